@@ -67,6 +67,7 @@ nav:
           - guides/demo.md
           - guides/configure.md
           - guides/tls.md
+          - guides/rotate.md
           - guides/members.md
           - guides/monitor.md
           - guides/backup.md

@@ -23,6 +23,7 @@ local function add_entries(out, keys, prefix)
         assert(key.help and key.help ~= "", path .. " has no description")
         local facts = { ("Type: %s."):format(value_type.name), default_of(key) }
         if key.shared then facts[#facts + 1] = "Must be the same on all nodes." end
+        if key.reloaded then facts[#facts + 1] = "`reload` applies a change." end
         out[#out + 1] = ("%s `%s`\n\n%s\n\n%s"):format(prefix == "" and "##" or "###", path, table.concat(facts, " "),
             key.help .. (key.reload and " " .. key.reload or ""))
         if value_type.keys then add_entries(out, value_type.keys, path .. ".") end

@@ -23,8 +23,9 @@ local INTRODUCTION = [[
 # Metrics
 
 Each node exports these metrics at `/metrics` on its HTTP address, in the Prometheus text format. The endpoint needs the
-access level `operator`. Counters start at zero when the node starts. Request metrics cover every interface: HTTP, RESP,
-the console and scripts. [Monitor a cluster](../guides/monitor.md) explains how to collect them.]]
+access level `operator`, or an API key with `--access metrics`. Counters start at zero when the node starts. Request
+metrics cover every interface: HTTP, RESP, the console and scripts.
+[Monitor a cluster](../guides/monitor.md) explains how to collect them.]]
 
 -- Returns the C files that write metrics as one text, with adjacent string literals joined.
 local function read_sources()

@@ -4,7 +4,7 @@ local audit = require "engine.audit"
 local staff = require "engine.staff"
 
 local PREFIX = "\1key:"
-local LEVELS = { "public", "client", "operator", "admin" }
+local LEVELS = { "public", "client", "operator", "admin", "metrics" }
 
 --- Calls visit(storage_key, record) for every stored API key.
 local function each(tx, visit)
@@ -62,6 +62,9 @@ function actions.create(tx, req)
     elseif req.staff_role and tx.feature_level < 3 then
         deny { code = "CONFLICT", message = "staff roles cannot be used while a node runs an older version",
             hint = "upgrade all nodes" }
+    elseif req.access == "metrics" and tx.feature_level < 3 then
+        deny { code = "CONFLICT", message = "access `metrics` cannot be used while a node runs an older version",
+            hint = "upgrade all nodes" }
     end
     local record = requested(req)
     check_manageable(tx, record)
@@ -118,6 +121,7 @@ return {
         description = [[Manages the keys that HTTP clients send as `Authorization: Bearer KEY`. A key is shown only
             once, when it is created. Usher stores only its hash. Revoking a key takes effect on every node. Keys
             that were created with the revoked key keep working, and the response lists them in `created_keys`.
+            A key with `--access metrics` can read `/metrics` and nothing else.
 
             A manager can list, create and revoke only keys that have a staff role.]],
         args = {
@@ -133,7 +137,8 @@ return {
             BADARG = "`create` or `revoke` is used without a name, or both `--access` and `--staff-role`.",
             NOPERM = "A manager creates or revokes a key without a staff role.",
             NOTFOUND = "There is no key with this name to revoke.",
-            CONFLICT = "A key with this name already exists, or a staff role is used below feature level 3.",
+            CONFLICT = "A key with this name already exists, or a staff role or `metrics` is used below feature "
+                .. "level 3.",
         },
         run = function(tx, req) return actions[req.action](tx, req) end,
         again = function(tx, req) -- A repeated request does not get the secret again.

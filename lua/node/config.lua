@@ -13,16 +13,28 @@ local M = {}
 function M.env(getenv)
     return function(name, default)
         if type(name) ~= "string" then error("env needs the name of a variable", 2) end
-        return getenv(name) or default or types.unset(name)
+        return getenv(name) or default
+            or types.unset(("the environment variable %s is not set; set it, or give env a default"):format(name))
     end
 end
 
---- Raises an error if `value`, or anything nested in it, refers to an environment variable that is not set.
+--- Returns the `file` function that configuration files call. Unlike the environment, a file can change while the node
+--- runs, so `reload` can read a new secret from it.
+---@param read fun(path: string): string?, string?
+---@return fun(path: string): any
+function M.file(read)
+    return function(path)
+        if type(path) ~= "string" then error("file needs a path", 2) end
+        local text, why = read(path)
+        if text and text:find("\0", 1, true) then text, why = nil, "it is not a text file" end
+        return text and text:gsub("\r?\n$", "") or types.unset(("cannot read %s: %s"):format(path, why))
+    end
+end
+
+--- Raises an error if `value`, or anything nested in it, refers to a missing environment variable or file.
 local function reject_unset(path, value)
     if type(value) ~= "table" then return end
-    if types.is_unset(value) then
-        fail(path, "the environment variable %s is not set; set it, or give env a default", value.name)
-    end
+    if types.is_unset(value) then fail(path, "%s", value.problem) end
     for _, key in ipairs(sorted_keys(value)) do
         reject_unset(path .. (math.type(key) and ("[%d]"):format(key) or "." .. key), value[key])
     end
@@ -152,13 +164,13 @@ function to_json(value_type, value, quote)
     return "[" .. table.concat(parts, ",") .. "]"
 end
 
--- Returns the settings that must be the same on all nodes as one string, without the key `ignored_key`. Nodes compare a
--- hash of this string. It includes the webhook secrets, because receivers would reject the messages of a new leader
--- that signs with a different secret.
-local function shared_text(profile, quote, ignored_key)
+-- Returns the settings that must be the same on all nodes as one string. Nodes compare a hash of this
+-- string. It includes the webhook secrets, because receivers would reject the messages of a new leader that signs
+-- with a different secret.
+local function shared_text(profile, quote)
     local shared = {}
     for _, key in ipairs(keys) do
-        if key.shared and key[1] ~= ignored_key then shared[#shared + 1] = key end
+        if key.shared then shared[#shared + 1] = key end
     end
     local parts = { json_members(shared, profile, quote) }
     for _, name in ipairs(sorted_keys(profile.webhooks or {})) do
@@ -167,27 +179,83 @@ local function shared_text(profile, quote, ignored_key)
     return table.concat(parts)
 end
 
+--- Returns a validated value as a Lua expression, including its secrets. Equal values give the same text.
+local function source_of(value)
+    if type(value) ~= "table" then return ("%q"):format(value) end
+    local parts = {}
+    for i, key in ipairs(sorted_keys(value)) do parts[i] = ("[%q]=%s"):format(key, source_of(value[key])) end
+    return "{" .. table.concat(parts, ",") .. "}"
+end
+
+--- Compares the tables `running` and `fresh`, whose keys `declared` describes. It copies the changed values of the keys
+--- that `takes` selects into `running`, and lists their paths in `out.reloaded`. It lists other differences in
+--- `out.need_restart`.
+local function merge(declared, running, fresh, takes, prefix, out)
+    for _, key in ipairs(declared) do
+        local name = key[1]
+        if source_of(running[name]) ~= source_of(fresh[name]) then
+            if takes(key) then
+                running[name] = fresh[name]
+                table.insert(out.reloaded, prefix .. name)
+            elseif key[2].kind == "record" and running[name] and fresh[name] then
+                merge(key[2].keys, running[name], fresh[name], takes, prefix .. name .. ".", out)
+            elseif name ~= "scripts" and name ~= "extends" then
+                table.insert(out.need_restart, prefix .. name)
+            end
+        end
+    end
+end
+
+--- Returns the profile that a node runs with after it has reloaded options.part from `fresh`. Fills `out` like `merge`.
+local function reloaded_profile(fresh, options, out)
+    local running = assert(load("return " .. options.running, "=profile", "t", {}))()
+    local function takes(key)
+        if options.part == "scripts" then return key[1] == "scripts" end
+        return key.reloaded
+    end
+    -- These two keys decide whether other machines may connect and whether local clients are admin.
+    for _, name in ipairs(options.part == "settings" and { "secret", "users" } or {}) do
+        if (next(running[name] or {}) == nil) ~= (next(fresh[name] or {}) == nil) then
+            fail(options.profile .. "." .. name, "a running node cannot turn this key on or off; restart it")
+        end
+    end
+    merge(keys, running, fresh, takes, "", out)
+    return running
+end
+
+---@class ResolveOptions
+---@field file string
+---@field profile string
+---@field port_shift integer
+---@field demo boolean
+---@field quote function Encodes a JSON string.
+---@field running? string For a reload, the `source` of the profile that the node runs with.
+---@field part? "settings"|"scripts" The keys that the reload takes from the file.
+
 --- Validates all profiles, and returns the one that options.profile names, with short forms expanded and defaults
 --- filled in.
 ---@param profiles any The value that the configuration file returned.
----@param options { file: string, profile: string, port_shift: integer, demo: boolean, quote: function }
---- `quote` encodes a JSON string.
+---@param options ResolveOptions
 ---@return table profile
 ---@return string json The profile without its secrets, for `config show`.
 ---@return string shared The settings that must be the same on all nodes, for hashing.
----@return string shared_without_scripts The same without the list of scripts, which a node can reload.
+---@return string users The users with their passwords, for hashing.
+---@return string limits The limits for guests, for hashing.
 function M.resolve(profiles, options)
     local profile, quote = select_profile(profiles, options.profile), options.quote
+    local differences = { reloaded = {}, need_restart = {} }
     if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
+    if options.running then profile = reloaded_profile(profile, options, differences) end
     -- Collect the settings that nodes compare before adapt_for_demo changes them, so that a manually started node can
     -- join the demo's cluster.
-    local shared, shared_without_scripts = shared_text(profile, quote), shared_text(profile, quote, "scripts")
+    local shared, source = shared_text(profile, quote), source_of(profile)
     if options.demo then adapt_for_demo(profile) end
     local resolved = with_defaults(types.record(keys), profile)
     resolved.profile, resolved.file = options.profile, options.file
+    resolved.source, resolved.reloaded, resolved.need_restart = source, differences.reloaded, differences.need_restart
     local json = ('{"profile":%s,"file":%s,%s}'):format(quote(options.profile), quote(options.file),
         json_members(keys, profile, quote))
-    return resolved, json, shared, shared_without_scripts
+    return resolved, json, shared, source_of(resolved.users), source_of(resolved.web and resolved.web.guest_limits)
 end
 
 return M

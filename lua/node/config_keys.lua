@@ -74,6 +74,14 @@ local webhook_secret = {
     end,
 }
 
+-- A secret or a password, or a list of two during a rotation. Error messages must not reveal the values.
+local rotating = types.with_short_form("string, or list of two", types.list(types.string, { nonempty = true }),
+    function(path, value)
+        if type(value) ~= "table" then return { types.string.check(path, value) } end
+        if #value > 2 then fail(path, "has at most two entries: the old and the new value") end
+        return value
+    end)
+
 local WEBHOOK_EVENTS = { "held", "booked", "released", "expired", "cancelled", "moved", "changed", "served", "event" }
 -- All kinds of webhook messages. Those about payments, refunds and check-ins are not sent by default, so a webhook must
 -- list them in its `events`.
@@ -127,7 +135,7 @@ local web = types.record {
         help = "Sites that may show the shop in a frame. No site may frame the staff page." },
     { "shop", shop, default_text = "open only if the profile has no `users`",
         help = "`true` opens the shop to guests and `false` closes it. A table opens it and sets its appearance." },
-    { "guest_limits", guest_limits, default = {}, default_text = "the defaults of its keys",
+    { "guest_limits", guest_limits, reloaded = true, default = {}, default_text = "the defaults of its keys",
         help = "The limits for all guests of the shop at one IP address. Each node keeps its own counts." },
     { "checkout", types.text("URL", "^https?://[%w%.%-_%[%]:]+[%w/%.%-_~?&=%%+]*$", "write https://shop.example/pay"),
         help = "The page of your own server where buyers pay. Guests can then only hold seats, and your server "
@@ -164,8 +172,9 @@ local function expand_staff_role(path, value)
 end
 
 local user = types.with_short_form("table", types.record {
-    { "password", types.string, required = 'env "SOME_VARIABLE"', show = false,
-        help = "The password as plain text, or the hash that `usher config password` prints." },
+    { "password", rotating, required = 'env "SOME_VARIABLE"', show = false,
+        help = "The password as plain text, or the hash that `usher config password` prints. With a list "
+            .. "of two, both are accepted, so that you can [rotate it](../guides/rotate.md#rotate-a-password)." },
     { "access", types.choice("access level", { "public", "client", "operator", "admin" }), default = "client",
         show_default = true, help = "The user's access level. Each level includes the ones before it." },
     { "staff_role", types.choice("staff role", { "door", "cashier", "manager" }),
@@ -297,16 +306,19 @@ return {
         help = "A random key of at least 32 characters that encrypts backups and the archive. With a list, the first "
             .. "key encrypts and any of them decrypts." },
     { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
-        default_text = "128 MiB", help = "The memory limit of one script." },
+        reloaded = true, default_text = "128 MiB", help = "The memory limit of one script." },
     { "script_instructions", types.integer(1000000, 1 << 50), shared = true, default = 2000000000,
+        reloaded = true,
         help = "The limit on Lua instructions for one script. The default allows about half a minute of computing." },
     { "script_file_bytes", types.integer(4096, 1 << 40), shared = true, default = 64 << 20, default_text = "64 MiB",
-        help = "The file size at which the script function `append` rotates a file." },
-    { "secret", types.string, shared = true, show = function(value) return value ~= nil end,
+        reloaded = true, help = "The file size at which the script function `append` rotates a file." },
+    { "secret", rotating, shared = true, reloaded = true, show = function(value) return value ~= nil end,
         help = "The shared secret with which nodes authenticate each other and encrypt their traffic. Unless both "
-            .. "`secret` and `users` are set, a node accepts connections from its own machine only." },
+            .. "`secret` and `users` are set, a node accepts connections from its own machine only. During a "
+            .. "[rotation](../guides/rotate.md#rotate-the-cluster-secret), a node uses the first secret of the list "
+            .. "and accepts both." },
     { "users", types.map(user, function() return true end, "a user needs a name: write name = { ... }"),
-        shared = true, show = function(value) return value or {} end,
+        shared = true, reloaded = true, show = function(value) return value or {} end,
         help = "The users who can log in. Without users, local clients have `admin` access." },
     { "outgoing", types.list(outgoing), shared = true,
         help = "The URLs that scripts may request with `http{}`.",

@@ -20,6 +20,7 @@ local M = {}
 ---@field required? string Makes the key mandatory. The text is an example value for the error message.
 ---@field shared? boolean The value must be the same on all nodes, and `doctor` compares it.
 ---@field reload? string How a change takes effect without a restart, if it can.
+---@field reloaded? boolean The command `reload` applies a change.
 ---@field show? false|fun(value: any): any Hides the value from `config show`, or converts it.
 ---@field show_default? boolean `config show` prints the default if the key is absent.
 ---@field shown_as? string The name in `config show`, if it differs.
@@ -64,14 +65,14 @@ function M.expect(path, value, kind)
 end
 local expect = M.expect
 
--- The metatable of the placeholder that `env "NAME"` returns if the variable is not set. Concatenating text with a
--- placeholder gives the placeholder again. Validation skips placeholders, because a missing variable is an error only
--- in the profile that is in use.
+-- The metatable of the placeholder that `env "NAME"` returns if the variable is not set, and `file "PATH"` if the file
+-- cannot be read. Concatenating text with a placeholder gives the placeholder again. Validation skips placeholders,
+-- because a missing value is an error only in the profile that is in use.
 local Unset = {}
 
----@param name string The name of the environment variable.
+---@param problem string The error message if the value is needed.
 ---@return table placeholder
-function M.unset(name) return setmetatable({ name = name }, Unset) end
+function M.unset(problem) return setmetatable({ problem = problem }, Unset) end
 
 ---@param value any
 ---@return boolean

@@ -23,7 +23,8 @@ local LEVEL = {
         add-production set-production remove-production cancel-production add-dates
         set-price-list price-list price-lists remove-price-list preview-prices
         add-showtime remove-showtime get-logs get-raw-logs get-node-status]],
-    admin = [[key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies
+    admin = [[reload
+        key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies
         deploy-policy rollback-policy plugin plugins install-plugin change-plugin plugin-get plugin-set plugin-keys
         finish-jobs]],
 }

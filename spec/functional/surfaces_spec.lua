@@ -54,7 +54,7 @@ local SUCCEEDING = {
 --- are still compared.
 local NOT_COMPARED = [[status nodes health doctor latency ps kill log monitor watch history exit complete scripts
     get-node-status get-raw-logs add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk
-    policy deploy-policy rollback-policy rehearse-policy]]
+    reload policy deploy-policy rollback-policy rehearse-policy]]
 
 --- Commands that need a plugin, a policy with codes or questions, or a ticket's code. command_reference_spec.lua
 --- prepares those and runs the commands over RESP and HTTP.

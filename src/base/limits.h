@@ -307,6 +307,9 @@
 /* The longest inline command. Redis has the same limit. */
 #define INLINE_BYTES_MAX          (64 * 1024)
 #define SUBSCRIPTIONS_MAX         1024
+/* The cluster has at most this many secrets, and a user this many passwords: the old and the new
+ * one during a rotation. */
+#define SECRETS_MAX               2
 /* The longest password. It is enough for any passphrase, and bounds the cost of hashing. */
 #define PASSWORD_BYTES_MAX        1024
 /* The most logins that may wait for password hashing, which takes a quarter of a second each. */

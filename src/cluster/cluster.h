@@ -86,6 +86,11 @@ struct cluster_vitals {
      * bits, or 0 if unknown. */
     uint64_t tzdata;
     uint64_t scripts_hash; /* A hash of the running node scripts, or 0 if unknown. */
+    /* Fingerprints of the node's first and second secret. Older versions report neither. */
+    uint64_t secret_id, second_secret_id;
+    /* Hashes of the users with their passwords, and of the guests' limits, or 0 if unknown. */
+    uint64_t users_hash, limits_hash;
+    uint64_t backup_ms; /* The result of cluster_backup_ms(). */
 };
 
 struct cluster_options {
@@ -93,8 +98,8 @@ struct cluster_options {
     /* This node's advertised address. It is listed in `nodes`, unless the node is added to an
      * existing cluster. */
     const char *address;
-    const char *const *nodes; /* The profile's node addresses, terminated by NULL. */
-    struct span secret;
+    const char *const *nodes;          /* The profile's node addresses, terminated by NULL. */
+    struct span secret, second_secret; /* See struct transport_options. */
     unsigned election_timeout_ms; /* 0 selects 500 ms. The heartbeat interval is a tenth of this. */
     bool found;                   /* --found: bootstrap once a majority of `nodes` is present. */
     uint32_t version;             /* Usher's version number. */
@@ -279,9 +284,14 @@ uint64_t cluster_snapshot_bytes(const struct cluster *c);
 /* Returns the size limit, in bytes, of the log entries that are kept from before the newest
  * snapshot so that past requests can be replayed. */
 uint64_t cluster_replay_bytes(const struct cluster *c);
-/* Returns the wall clock time of the last complete backup from this node, or 0 if there has been
- * none since startup. */
+/* Returns the wall clock time of the newest backup of the cluster that this node knows of, or 0.
+ * Members tell each other this time in their status reports. */
 uint64_t cluster_backup_ms(const struct cluster *c);
+/* Records that a backup was completed at `wall_ms`, unless a newer one is known. */
+void cluster_note_backup(struct cluster *c, uint64_t wall_ms);
+/* Replaces the node's secrets without interrupting its connections. `second` may be empty. Returns
+ * ERR_CONFLICT and changes nothing if a connected member could not reconnect afterwards. */
+int cluster_set_secrets(struct cluster *c, struct span first, struct span second, struct error *e);
 
 /* ---- Membership (member_*.c) ---------------------------------------------- */
 

@@ -26,7 +26,7 @@ struct account {
     char **roles;
     int level, staff_role;
     bool has_digest; /* True if `digest` holds the HMAC of the correct password. */
-    bool hashed;
+    bool hashed, retired;
     uint64_t resends_ms;
     unsigned iterations;
     size_t salt_len;
@@ -34,8 +34,9 @@ struct account {
 };
 
 struct access {
-    struct account *accounts;
+    struct account *accounts, *retired;
     size_t count;
+    unsigned max_hashes; /* The largest number of hashed passwords that one user has. */
     /* Iteration count of the slowest password hash, or 0 if no password is hashed. */
     unsigned max_iterations;
     unsigned char key[DIGEST_BYTES];
@@ -62,13 +63,21 @@ static void account_free(struct account *account)
     mem_free(account);
 }
 
+static void accounts_free(struct account *list)
+{
+    while (list != NULL) {
+        struct account *next = list->next;
+        account_free(list);
+        list = next;
+    }
+}
+
 /* Frees all accounts and `a` itself. `a` may be NULL. */
 void access_free(struct access *a)
 {
-    while (a != NULL && a->accounts != NULL) {
-        struct account *next = a->accounts->next;
-        account_free(a->accounts);
-        a->accounts = next;
+    if (a != NULL) {
+        accounts_free(a->accounts);
+        accounts_free(a->retired);
     }
     mem_free(a);
 }
@@ -118,14 +127,18 @@ static bool parse_hash(struct account *account, const char *text)
            read_hex(hash + 1, strlen(hash + 1), account->hash, DIGEST_BYTES) == DIGEST_BYTES;
 }
 
-/* Returns the account with this name, or NULL. An empty name means "default". */
+/* Returns true if the account belongs to the user `name`. An empty name means "default". */
+static bool has_name(const struct account *account, struct span name)
+{
+    return span_is(name.len > 0 ? name : span_of("default"), account->name);
+}
+
+/* Returns an account of the user with this name, or NULL. */
 static struct account *find_account(const struct access *a, struct span name)
 {
     struct account *found = NULL;
     for (struct account *account = a->accounts; account != NULL; account = account->next) {
-        if (span_is(name.len > 0 ? name : span_of("default"), account->name)) {
-            found = account;
-        }
+        found = has_name(account, name) ? account : found;
     }
     return found;
 }
@@ -133,10 +146,11 @@ static struct account *find_account(const struct access *a, struct span name)
 /* Gives a user a staff role, which then replaces the user's access level. */
 void access_set_staff_role(struct access *a, const char *name, int role)
 {
-    struct account *account = find_account(a, span_of(name));
-    if (account != NULL && role != STAFF_UNSET) {
-        account->staff_role = role;
-        account->level = ACCESS_PUBLIC;
+    for (struct account *account = a->accounts; account != NULL; account = account->next) {
+        if (has_name(account, span_of(name)) && role != STAFF_UNSET) {
+            account->staff_role = role;
+            account->level = ACCESS_PUBLIC;
+        }
     }
 }
 
@@ -144,9 +158,8 @@ void access_set_staff_role(struct access *a, const char *name, int role)
  * counts as a resend of the earlier write. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms)
 {
-    struct account *account = find_account(a, span_of(name));
-    if (account != NULL) {
-        account->resends_ms = ms;
+    for (struct account *account = a->accounts; account != NULL; account = account->next) {
+        account->resends_ms = has_name(account, span_of(name)) ? ms : account->resends_ms;
     }
 }
 
@@ -175,14 +188,12 @@ static bool copy_roles(struct account *account, const char *const *roles)
     return account->roles != NULL;
 }
 
-int access_add(struct access *a, const char *name, const char *password, int level,
-               const char *const *roles, struct error *e)
+/* Adds an account for one password of a user, as the first of the list. */
+static int add_account(struct access *a, const char *name, const char *password, int level,
+                       const char *const *roles, struct error *e)
 {
     if (!text_is_id(span_of(name)) || password == NULL || password[0] == 0) {
         return error_set(e, ERR_BADARG, "user %s: a valid name and a password are required", name);
-    }
-    if (find_account(a, span_of(name)) != NULL) {
-        return error_set(e, ERR_BADARG, "user %s is defined twice", name);
     }
     struct account *account = mem_zalloc(sizeof *account);
     if (account == NULL) {
@@ -210,8 +221,94 @@ int access_add(struct access *a, const char *name, const char *password, int lev
     }
     account->next = a->accounts;
     a->accounts = account;
-    a->count++;
+    unsigned hashes = 0;
+    for (; account != NULL; account = account->next) {
+        hashes += account->hashed && has_name(account, span_of(name));
+    }
+    ASSERT(hashes <= SECRETS_MAX);
+    a->max_hashes = hashes > a->max_hashes ? hashes : a->max_hashes;
     return 0;
+}
+
+int access_add(struct access *a, const char *name, const char *password, int level,
+               const char *const *roles, struct error *e)
+{
+    if (name[0] != 0 && find_account(a, span_of(name)) != NULL) {
+        return error_set(e, ERR_BADARG, "user %s is defined twice", name);
+    }
+    int code = add_account(a, name, password, level, roles, e);
+    a->count += code == 0;
+    return code;
+}
+
+int access_add_password(struct access *a, const char *name, const char *password, struct error *e)
+{
+    const struct account *first = find_account(a, span_of(name));
+    ASSERT(first != NULL);
+    int code = add_account(a, name, password, first->level, (const char *const *)first->roles, e);
+    if (code == 0) {
+        a->accounts->staff_role = first->staff_role;
+        a->accounts->resends_ms = first->resends_ms;
+    }
+    return code;
+}
+
+struct access *access_new_like(const struct access *a)
+{
+    struct access *next = mem_zalloc(sizeof *next);
+    if (next != NULL) {
+        memcpy(next->key, a->key, sizeof a->key); /* This makes their digests comparable. */
+    }
+    return next;
+}
+
+/* Returns true if two accounts have the same name, password and rights. */
+static bool same_account(const struct account *x, const struct account *y)
+{
+    size_t i = 0;
+    while (x->roles[i] != NULL && y->roles[i] != NULL && strcmp(x->roles[i], y->roles[i]) == 0) {
+        i++;
+    }
+    return strcmp(x->name, y->name) == 0 && x->level == y->level &&
+           x->staff_role == y->staff_role && x->roles[i] == NULL && y->roles[i] == NULL &&
+           x->hashed == y->hashed &&
+           memcmp(x->hashed ? x->hash : x->digest, y->hashed ? y->hash : y->digest, DIGEST_BYTES) ==
+               0;
+}
+
+void access_replace(struct access *a, struct access *next)
+{
+    while (a->accounts != NULL) {
+        struct account *old = a->accounts, **at = &next->accounts;
+        a->accounts = old->next;
+        while (*at != NULL && !same_account(*at, old)) {
+            at = &(*at)->next;
+        }
+        if (*at == NULL) {
+            old->retired = true;
+            old->next = a->retired;
+            a->retired = old;
+        } else { /* Connections point to the old account, so it takes the place of its copy. */
+            struct account *copy = *at;
+            old->resends_ms = copy->resends_ms;
+            old->next = copy->next;
+            *at = old;
+            account_free(copy);
+        }
+    }
+    next->retired = a->retired;
+    *a = *next;
+    OPENSSL_cleanse(next, sizeof *next);
+    mem_free(next);
+}
+
+bool access_is_retired(const struct access *a, const struct policy_user *user)
+{
+    const struct account *account = a != NULL ? a->retired : NULL;
+    while (account != NULL && account->name != user->name.data) {
+        account = account->next;
+    }
+    return account != NULL;
 }
 
 size_t access_count(const struct access *a) { return a != NULL ? a->count : 0; }
@@ -237,24 +334,29 @@ static struct policy_user user_of(const struct account *account)
 }
 
 /* Checks a password without blocking, by comparing its HMAC with the account's cached one. Returns
- * ACCESS_SLOW if only the PBKDF2 check in access_check_slow() can decide. */
+ * ACCESS_SLOW if only the PBKDF2 check in access_attempt_run() can decide. */
 enum access_result access_check(const struct access *a, struct span name, struct span password,
                                 struct policy_user *user)
 {
     unsigned char digest[DIGEST_BYTES];
-    static const unsigned char zero_digest[DIGEST_BYTES];
-    const struct account *account = find_account(a, name);
+    const struct account *found = NULL;
+    bool known = false, hashed = false;
     digest_of(a, password, digest);
-    bool same =
-        CRYPTO_memcmp(digest, account != NULL ? account->digest : zero_digest, DIGEST_BYTES) == 0;
-    if (account != NULL && account->has_digest && same) {
-        *user = user_of(account);
+    for (const struct account *account = a->accounts; account != NULL; account = account->next) {
+        bool same = CRYPTO_memcmp(digest, account->digest, DIGEST_BYTES) == 0;
+        if (has_name(account, name)) {
+            known = true;
+            hashed = hashed || account->hashed;
+            found = account->has_digest && same ? account : found;
+        }
+    }
+    if (found != NULL) {
+        *user = user_of(found);
         return ACCESS_GRANTED;
     }
     /* An unknown name must take as long as a known one. Otherwise the timing would reveal which
      * accounts exist. */
-    return (account != NULL ? account->hashed : a->max_iterations > 0) ? ACCESS_SLOW
-                                                                       : ACCESS_DENIED;
+    return (known ? hashed : a->max_iterations > 0) ? ACCESS_SLOW : ACCESS_DENIED;
 }
 
 static bool pbkdf2(struct span password, const unsigned char *salt, size_t salt_len,
@@ -264,21 +366,47 @@ static bool pbkdf2(struct span password, const unsigned char *salt, size_t salt_
                              (int)salt_len, (int)iterations, EVP_sha256(), DIGEST_BYTES, out) == 1;
 }
 
-/* Checks a password against its PBKDF2 hash. This blocks, so run it on a background thread. */
-bool access_check_slow(const struct access *a, struct span name, struct span password)
+void access_attempt_begin(const struct access *a, struct span name, struct access_attempt *t)
 {
+    size_t count = 0;
+    *t = (struct access_attempt){ .hashes = a->max_hashes, .iterations = a->max_iterations };
+    for (struct account *account = a->accounts; account != NULL; account = account->next) {
+        if (account->hashed && has_name(account, name)) {
+            t->candidates[count++] = account;
+        }
+    }
+}
+
+void access_attempt_run(struct access_attempt *t, struct span password)
+{
+    static const unsigned char any_salt[16];
     unsigned char out[DIGEST_BYTES];
-    const struct account *account = find_account(a, name);
-    if (password.len > PASSWORD_BYTES_MAX || (account != NULL && !account->hashed)) {
-        return false;
+    for (size_t i = 0; i < t->hashes && t->matched == NULL && password.len <= PASSWORD_BYTES_MAX;
+         i++) {
+        struct account *account = t->candidates[i];
+        if (account == NULL) {
+            /* Hash anyway, so that an unknown user takes as long as a wrong password. */
+            (void)pbkdf2(password, any_salt, sizeof any_salt, t->iterations, out);
+        } else if (pbkdf2(password, account->salt, account->salt_len, account->iterations, out) &&
+                   CRYPTO_memcmp(out, account->hash, DIGEST_BYTES) == 0) {
+            t->matched = account;
+        }
     }
-    if (account == NULL) {
-        /* Hash anyway, so that an unknown user takes as long as a wrong password. */
-        (void)pbkdf2(password, a->key, sizeof a->key, a->max_iterations, out);
-        return false;
+}
+
+enum access_result access_attempt_end(const struct access *a, const struct access_attempt *t,
+                                      struct span password, struct policy_user *user)
+{
+    if (t->matched == NULL) {
+        return ACCESS_DENIED;
     }
-    return pbkdf2(password, account->salt, account->salt_len, account->iterations, out) &&
-           CRYPTO_memcmp(out, account->hash, DIGEST_BYTES) == 0;
+    if (t->matched->retired) {
+        return ACCESS_SLOW;
+    }
+    digest_of(a, password, t->matched->digest);
+    t->matched->has_digest = true;
+    *user = user_of(t->matched);
+    return ACCESS_GRANTED;
 }
 
 static void put_hex(char *out, const unsigned char *bytes, size_t len)
@@ -305,16 +433,4 @@ int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_
     put_hex(hash_hex, hash, sizeof hash);
     (void)snprintf(out, ACCESS_HASH_BYTES, PREFIX "%u$%s$%s", iterations, salt_hex, hash_hex);
     return 0;
-}
-
-/* Caches the digest of a password that the caller has verified, so that later logins are fast. Sets
- * `*user` to the account's user. The account must exist. */
-void access_cache_password(struct access *a, struct span name, struct span password,
-                           struct policy_user *user)
-{
-    struct account *account = find_account(a, name);
-    ASSERT(account != NULL);
-    digest_of(a, password, account->digest);
-    account->has_digest = true;
-    *user = user_of(account);
 }

@@ -7,6 +7,10 @@
  * cannot block the event loop. PBKDF2 hashes are checked on a background thread, one at a time.
  * After a successful check, the password is cached as an HMAC too.
  *
+ * A user may have two passwords while one replaces the other. Each pair of a user and a password is
+ * an account. Accounts that a reload removes are retired instead of freed, because requests and
+ * background checks may still point to them.
+ *
  * If the profile has no users, every client has admin access (see listener_options.loopback_only).
  * If it has users, an unauthenticated client has only `public` access. */
 #ifndef USHER_NET_ACCESS_H
@@ -14,9 +18,11 @@
 
 #include "base/buf.h"
 #include "base/error.h"
+#include "base/limits.h"
 #include "policy/policy.h"
 
 struct access;
+struct account;
 
 /* The PBKDF2 iteration count that `usher config password` uses. A check takes about a quarter of a
  * second. */
@@ -35,6 +41,16 @@ void access_free(struct access *a);
  * ERR_BADARG for a malformed hash, an empty password or a duplicate name. */
 int access_add(struct access *a, const char *name, const char *password, int level,
                const char *const *roles, struct error *e);
+/* Gives an existing user another password, with the same rights. Returns the errors of
+ * access_add(). */
+int access_add_password(struct access *a, const char *name, const char *password, struct error *e);
+/* Creates an empty set of accounts for access_replace(). Returns NULL if out of memory. */
+struct access *access_new_like(const struct access *a);
+/* Replaces the accounts of `a` with those of `next`, and frees `next`. An account is retired unless
+ * `next` has one with the same name, password and rights. */
+void access_replace(struct access *a, struct access *next);
+/* Returns true if `user` has logged in with an account that is now retired. */
+bool access_is_retired(const struct access *a, const struct policy_user *user);
 /* Sets the resend window of an existing user. If the user repeats a write on a new connection
  * within `ms`, both writes are treated as the same request (see service/requests/resend.h). The
  * default, 0, disables resend detection. */
@@ -51,12 +67,25 @@ struct policy_user access_anonymous(const struct access *a);
 
 enum access_result { ACCESS_DENIED, ACCESS_GRANTED, ACCESS_SLOW };
 /* Checks a password without blocking. An empty name means the user "default". On ACCESS_GRANTED,
- * fills `user` with pointers into `a`. On ACCESS_SLOW, the caller must run access_check_slow() on a
- * background thread and, if that succeeds, call access_cache_password() on the event loop. */
+ * fills `user` with pointers into `a`. On ACCESS_SLOW, the caller must use the functions below. */
 enum access_result access_check(const struct access *a, struct span name, struct span password,
                                 struct policy_user *user);
-bool access_check_slow(const struct access *a, struct span name, struct span password);
-void access_cache_password(struct access *a, struct span name, struct span password,
-                           struct policy_user *user);
+
+/* A check of a password against PBKDF2 hashes. It does not read the list of accounts, so a reload
+ * may happen while it runs. */
+struct access_attempt {
+    struct account *candidates[SECRETS_MAX], *matched;
+    /* A failed check always computes `hashes` hashes. Those without a candidate use
+     * `iterations`. */
+    unsigned hashes, iterations;
+};
+/* Prepares the check on the event loop. */
+void access_attempt_begin(const struct access *a, struct span name, struct access_attempt *t);
+/* Computes the hashes. This blocks, so run it on a background thread. */
+void access_attempt_run(struct access_attempt *t, struct span password);
+/* Finishes the check on the event loop, and caches a correct password. Returns ACCESS_SLOW if a
+ * reload has retired the matching account, in which case the login must start again. */
+enum access_result access_attempt_end(const struct access *a, const struct access_attempt *t,
+                                      struct span password, struct policy_user *user);
 
 #endif

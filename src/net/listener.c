@@ -564,4 +564,9 @@ int listener_start(const struct listener_options *o, struct listener **out, stru
 }
 
 /* Gives the listener the cluster to which it passes connections from peers. */
+size_t listener_reload(struct listener *l, const struct config_guest_limits *limits)
+{
+    return resp_reload(l->resp) + (l->http != NULL ? http_reload(l->http, limits) : 0);
+}
+
 void listener_set_cluster(struct listener *l, struct cluster *c) { l->o.cluster = c; }

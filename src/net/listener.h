@@ -45,6 +45,9 @@ struct listener_options {
  * ERR_BADARG if the address is unusable. */
 int listener_start(const struct listener_options *o, struct listener **out, struct error *e);
 void listener_set_cluster(struct listener *l, struct cluster *c);
+/* Applies new limits for guests, and closes the connections of the accounts that access_replace()
+ * has retired. Returns the number of those connections. */
+size_t listener_reload(struct listener *l, const struct config_guest_limits *limits);
 /* Stops accepting connections. Established connections stay open. */
 void listener_stop_accepting(struct listener *l);
 /* Stops reading requests and finishes those already read. Calls cb, possibly before returning, when

@@ -17,13 +17,12 @@
 
 #define READ_BYTES (1024 * 1024)
 
-/* Stores the profile's hash, and computes the hash of the running executable. */
-void machine_init(struct machine *m, uint64_t profile_hash)
+/* Computes the hash of the running executable. */
+void machine_init(struct machine *m)
 {
     FILE *in = fopen("/proc/self/exe", "re");
     char *bytes = mem_alloc(READ_BYTES);
     size_t n = 0;
-    m->profile_hash = profile_hash;
     m->build_hash = 0;
     while (in != NULL && bytes != NULL && (n = fread(bytes, 1, READ_BYTES, in)) > 0) {
         m->build_hash = hash_mix(m->build_hash, hash64(bytes, n));
@@ -35,7 +34,7 @@ void machine_init(struct machine *m, uint64_t profile_hash)
 }
 
 /* Fills in this process's part of the node's health report `v`: the time zone data version, the
- * hashes of the profile and the executable, and the file descriptor usage. */
+ * hash of the executable, and the file descriptor usage. */
 void machine_vitals(const struct machine *m, struct cluster_vitals *v)
 {
     struct rlimit limit;
@@ -45,7 +44,6 @@ void machine_vitals(const struct machine *m, struct cluster_vitals *v)
     for (size_t i = 0; tzdata[i] != 0; i++) {
         v->tzdata |= (uint64_t)(uint8_t)tzdata[i] << (i * 8);
     }
-    v->profile_hash = m->profile_hash;
     v->build_hash = m->build_hash;
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
         v->files_max = limit.rlim_cur;

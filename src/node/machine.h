@@ -7,12 +7,12 @@
 #include "cluster/cluster.h"
 
 struct machine {
-    uint64_t profile_hash, build_hash;
+    uint64_t build_hash;
 };
 
 /* Stores the profile's hash and hashes the running executable. It blocks, so call it only at
  * startup. */
-void machine_init(struct machine *m, uint64_t profile_hash);
+void machine_init(struct machine *m);
 void machine_vitals(const struct machine *m, struct cluster_vitals *v);
 
 #endif

@@ -199,7 +199,8 @@ static const char *signal_text(int number)
     }
 }
 
-/* Reloads the scripts and the certificate on a reload signal, and stops the node on any other. */
+/* Reloads the profile, the scripts and the certificate on a reload signal, and stops the node on
+ * any other. */
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct node *n = handle->data;
@@ -289,6 +290,35 @@ static const struct service_events script_events = {
     .member = fire_member_hook,
 };
 
+/* ---- Reloading ------------------------------------------------------------------------------- */
+
+/* Applies the secrets, users and limits of a reloaded profile. All steps that can fail come first,
+ * so an error changes nothing. */
+static int apply_profile(void *arg, const struct config *next, size_t *closed, struct error *e)
+{
+    struct node *n = arg;
+    struct access *users = NULL;
+    if (n->stopping) {
+        return error_set(e, ERR_NOTREADY, "this node is stopping");
+    }
+    int code = profile_check_secrets(next, e);
+    code = code != 0 ? code : profile_access(next, n->access, &users, e);
+    code = code != 0
+               ? code
+               : cluster_set_secrets(n->cluster, config_secret(next, 0), config_secret(next, 1), e);
+    if (code != 0) {
+        access_free(users);
+        return code;
+    }
+    if (n->tls != NULL &&
+        !span_is(config_secret(next, 0), config_secret(scripts_profile(n->scripts), 0).data)) {
+        tls_set_secret(n->tls, next->secrets[0]);
+    }
+    access_replace(n->access, users);
+    *closed = listener_reload(n->listener, &next->web.guest_limits);
+    return 0;
+}
+
 /* ---- Starting --------------------------------------------------------------------------- */
 
 /* Raises the limit on open files to the hard limit, at most 65536, because each connection needs a
@@ -345,6 +375,8 @@ static int start_lua(struct node *n, struct error *e)
         .files = (const char *const *)config->scripts,
         .config_json = span_make((const char *)config->json.data, config->json.len),
         .config = config,
+        .apply_profile = apply_profile,
+        .apply_arg = n,
         .profile = config->profile,
         .version = n->o->version,
         .dir = n->o->dir,
@@ -409,13 +441,21 @@ static int start_listener(struct node *n, struct error *e)
     return listener_start(&lo, &n->listener, e);
 }
 
-/* Appends the metrics of webhooks, jobs and rules. */
+/* Appends the metrics of webhooks, jobs, rules and the certificate. */
 static void write_delivery_metrics(void *arg, struct buf *out)
 {
     const struct node *n = arg;
     outgoing_metrics(n->outgoing, out);
     scripts_metrics(n->scripts, out);
     policy_metrics(n->policy, out);
+    if (n->tls != NULL) {
+        buf_printf(out,
+                   "# HELP usher_certificate_expiry_timestamp_seconds Time at which the TLS "
+                   "certificate expires. Absent without TLS.\n"
+                   "# TYPE usher_certificate_expiry_timestamp_seconds gauge\n"
+                   "usher_certificate_expiry_timestamp_seconds %lld\n",
+                   (long long)tls_expires_s(n->tls));
+    }
 }
 
 /* Sets up outgoing HTTP requests, mail and webhooks. */
@@ -454,9 +494,10 @@ static void fill_vitals(void *arg, struct cluster_vitals *v)
     service_vitals(n->service, v);
     v->policy_state |= scripts_plugin_flags(n->scripts);
     v->scripts_hash = scripts_hash(n->scripts);
-    if (scripts_reloaded_profile_hash(n->scripts) != 0) {
-        v->profile_hash = scripts_reloaded_profile_hash(n->scripts);
-    }
+    const struct config *profile = scripts_profile(n->scripts);
+    v->profile_hash = profile->alike_hash;
+    v->users_hash = profile->users_hash;
+    v->limits_hash = profile->limits_hash;
 }
 
 /* Tells the followers that this leader is still alive while a slow policy blocks the event loop, so
@@ -478,7 +519,8 @@ static int start_cluster(struct node *n, struct error *e)
         .dir = n->o->dir,
         .address = n->o->address,
         .nodes = (const char *const *)config->nodes,
-        .secret = config->secret != NULL ? span_of(config->secret) : span_make("", 0),
+        .secret = config_secret(config, 0),
+        .second_secret = config_secret(config, 1),
         .election_timeout_ms = (unsigned)config->election_timeout_ms,
         .found = n->o->found,
         .version = version_number(n->o->version),
@@ -491,7 +533,7 @@ static int start_cluster(struct node *n, struct error *e)
         .arg = n->service,
     };
     service_cluster_events(&co.on);
-    machine_init(&n->machine, config->alike_hash);
+    machine_init(&n->machine);
     co.machine = fill_vitals;
     co.machine_arg = n;
     int code = cluster_start(n->env, &co, &n->cluster, e);
@@ -602,7 +644,7 @@ static void log_local_only(const struct config *config)
     const char *missing = "users and secret";
     if (users) {
         missing = "secret";
-    } else if (config->secret != NULL) {
+    } else if (config->secrets[0] != NULL) {
         missing = "users";
     }
     log_info("the profile has no %s, so only clients on this machine are accepted%s", missing,
@@ -630,7 +672,7 @@ int node_start(const struct node_options *o, struct node **out, struct error *e)
         raise_file_limit();
     }
     int code = start_loop(n, e);
-    code = code != 0 ? code : profile_access(n->o->config, &n->access, e);
+    code = code != 0 ? code : profile_access(n->o->config, NULL, &n->access, e);
     code = code != 0 ? code : profile_web(n->o->config, o->address, &n->web, e);
     code = code != 0 ? code : profile_tls(o->config, n->env, &n->tls, e);
     code = code != 0 ? code : start_lua(n, e);

@@ -11,21 +11,26 @@
 #include "base/address.h"
 #include "base/mem.h"
 #include "net/outgoing.h"
+#include "net/tls/authority.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "script/script.h"
 
-int profile_access(const struct config *config, struct access **out, struct error *e)
+int profile_access(const struct config *config, const struct access *running, struct access **out,
+                   struct error *e)
 {
-    struct access *a = access_new();
+    struct access *a = running != NULL ? access_new_like(running) : access_new();
     if (a == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     for (size_t i = 0; i < config->users_count; i++) {
         const struct config_user *user = &config->users[i];
-        int code = access_add(a, user->name, user->password, user->access,
+        int code = access_add(a, user->name, user->passwords[0], user->access,
                               (const char *const *)user->roles, e);
         access_set_staff_role(a, user->name, user->staff_role);
         access_set_resends(a, user->name, user->resends_ms);
+        if (code == 0 && user->passwords[1] != NULL) {
+            code = access_add_password(a, user->name, user->passwords[1], e);
+        }
         if (code != 0) {
             error_prefix(e, "%s: %s.users.%s", config->file, config->profile, user->name);
             access_free(a);
@@ -167,9 +172,24 @@ static char **tls_names(const struct config *config)
     return names;
 }
 
+int profile_check_secrets(const struct config *config, struct error *e)
+{
+    bool own_ca = config->tls.on && config->tls.certificate == NULL;
+    for (size_t i = 0; own_ca && config->secrets[i] != NULL; i++) {
+        if (authority_check_secret(config_secret(config, i), e) != 0) {
+            error_prefix(e, "%s: %s.tls", config->file, config->profile);
+            return ERR_BADARG;
+        }
+    }
+    return 0;
+}
+
 /* Creates the TLS context for the profile. If `env` is NULL, it only validates the settings. */
 static int load_tls(const struct config *config, struct env *env, struct tls **out, struct error *e)
 {
+    if (profile_check_secrets(config, e) != 0) {
+        return ERR_BADARG;
+    }
     char **names = tls_names(config);
     if (names == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
@@ -178,7 +198,7 @@ static int load_tls(const struct config *config, struct env *env, struct tls **o
         .env = env,
         .certificate = config->tls.certificate,
         .key = config->tls.key,
-        .secret = config->secret != NULL ? span_of(config->secret) : SPAN_EMPTY,
+        .secret = config_secret(config, 0),
         .names = (const char *const *)names,
     };
     int code = env != NULL ? tls_new(&o, out, e) : tls_check_options(&o, e);
@@ -242,7 +262,7 @@ static int check_folder(const struct config *config, struct error *e)
 int profile_check(const struct config *config, struct error *e)
 {
     struct access *a = NULL;
-    int code = profile_access(config, &a, e);
+    int code = profile_access(config, NULL, &a, e);
     if (a != NULL) {
         access_free(a);
     }

@@ -9,8 +9,10 @@
 #include "net/tls/tls.h"
 #include "script/config.h"
 
-/* Builds the user table. On success, the caller frees *out. An error names the invalid user. */
-int profile_access(const struct config *config, struct access **out, struct error *e);
+/* Builds the user table, as a replacement for `running` unless that is NULL. On success, the caller
+ * frees *out. An error names the invalid user. */
+int profile_access(const struct config *config, const struct access *running, struct access **out,
+                   struct error *e);
 /* Validates the profile's users, TLS and outgoing settings, checks that its scripts and Lua
  * directory exist, and compiles its first policy in a separate VM. It blocks, so do not call it on
  * the event loop. An error names the configuration key. */
@@ -30,6 +32,9 @@ int profile_web(const struct config *config, const char *address, struct profile
                 struct error *e);
 void profile_web_free(struct profile_web *web);
 
+/* Returns 0 unless the cluster issues its own certificates and one of its secrets is too short for
+ * that. */
+int profile_check_secrets(const struct config *config, struct error *e);
 /* Creates the TLS context for clients, or sets *out to NULL if the profile does not enable TLS. A
  * generated certificate covers the hosts of all nodes and the names in `web`. An error names the
  * configuration key. */

@@ -28,6 +28,7 @@
 
 #define CONFIG_INSTRUCTIONS_MAX 50000000
 #define CONFIG_BYTES_MAX        ((size_t)64 << 20)
+#define CONFIG_VALUE_BYTES_MAX  4096 /* The largest file that `file "PATH"` reads. */
 #define CONFIG_INSTALLED        "/etc/usher/config.lua"
 
 /* The built-in profile, which is used if there is no configuration file. It is enough for trying
@@ -39,6 +40,8 @@ static const char built_in[] =
 struct config_source {
     const char *file, *profile;
     struct config_changes changes;
+    const struct config *running; /* The profile that is being reloaded, or NULL. */
+    enum config_part part;
     struct span text;
     struct buf quoted; /* Scratch space for l_quote(). */
     struct config *out;
@@ -82,6 +85,25 @@ static int l_getenv(lua_State *L)
     return 1;
 }
 
+/* Returns the contents of a file to Lua, or nil and the reason why it cannot be read. */
+static int l_read_file(lua_State *L)
+{
+    char text[CONFIG_VALUE_BYTES_MAX + 1];
+    FILE *in = fopen(luaL_checkstring(L, 1), "re");
+    size_t len = in != NULL ? fread(text, 1, sizeof text, in) : 0;
+    int failure = in == NULL || ferror(in) ? errno : len == sizeof text ? EFBIG : 0;
+    if (in != NULL) {
+        (void)fclose(in);
+    }
+    if (failure != 0) {
+        lua_pushnil(L);
+        lua_pushstring(L, strerror(failure));
+        return 2;
+    }
+    lua_pushlstring(L, text, len);
+    return 1;
+}
+
 /* Pushes the table of globals that the configuration file can use. [-0, +1] MAY_RAISE */
 static void push_environment(lua_State *L, int module)
 {
@@ -97,6 +119,10 @@ static void push_environment(lua_State *L, int module)
     lua_pushcfunction(L, l_getenv);
     lua_call(L, 1, 1);
     lua_setfield(L, -2, "env");
+    lua_getfield(L, module, "file");
+    lua_pushcfunction(L, l_read_file);
+    lua_call(L, 1, 1);
+    lua_setfield(L, -2, "file");
 }
 
 /* Implements quote(text), which returns a JSON string. Upvalue 1 is a scratch buffer. */
@@ -140,6 +166,14 @@ static int l_require(lua_State *L)
     return 1;
 }
 
+/* Pops a string and returns its hash. */
+static uint64_t pop_hash(lua_State *L)
+{
+    uint64_t hash = hash64(lua_tostring(L, -1), lua_rawlen(L, -1));
+    lua_pop(L, 1);
+    return hash;
+}
+
 /* Validates the profiles at index 2 with the module at index 1, and fills source->out. MAY_RAISE */
 static void resolve_profile(lua_State *L, struct config_source *source)
 {
@@ -159,12 +193,19 @@ static void resolve_profile(lua_State *L, struct config_source *source)
     lua_setfield(L, -2, "quote");
     /* The results are the profile, its JSON, and the settings that must be equal on all nodes, with
      * and without `scripts`. */
-    lua_call(L, 2, 4);
-    source->out->alike_hash_without_scripts = hash64(lua_tostring(L, -1), lua_rawlen(L, -1));
+    if (source->running != NULL) {
+        lua_pushstring(L, source->running->source);
+        lua_setfield(L, -2, "running");
+        lua_pushstring(L, source->part == CONFIG_SCRIPTS ? "scripts" : "settings");
+        lua_setfield(L, -2, "part");
+    }
+    lua_call(L, 2, 5);
+    source->out->limits_hash = pop_hash(L);
+    source->out->users_hash = pop_hash(L);
+    source->out->alike_hash = pop_hash(L);
+    buf_put(&source->out->json, lua_tostring(L, -1), lua_rawlen(L, -1));
     lua_pop(L, 1);
-    source->out->alike_hash = hash64(lua_tostring(L, -1), lua_rawlen(L, -1));
-    buf_put(&source->out->json, lua_tostring(L, -2), lua_rawlen(L, -2));
-    lua_pop(L, 2);
+    source->out->changes = source->changes;
     config_fields_copy(L, source->out);
 }
 
@@ -314,17 +355,12 @@ static int read_config(const char *path, struct buf *text, struct error *e)
     return code;
 }
 
-int config_load(const char *file, const char *profile, struct config *out, struct error *e)
-{
-    return config_load_changed(file, profile, (struct config_changes){ 0 }, out, e);
-}
-
-int config_load_changed(const char *file, const char *profile, struct config_changes changes,
-                        struct config *out, struct error *e)
+/* Loads the profile that `source` names. Its `file` may be NULL, as for config_load(). */
+static int load(struct config_source source, struct config *out, struct error *e)
 {
     memset(out, 0, sizeof *out);
     char beside[PATH_MAX];
-    const char *path = find_file(file, beside, e);
+    const char *path = find_file(source.file, beside, e);
     if (path == NULL) {
         return e != NULL ? e->code : ERR_NOTFOUND;
     }
@@ -336,12 +372,10 @@ int config_load_changed(const char *file, const char *profile, struct config_cha
         buf_free(&text);
         return code != 0 ? code : error_set(e, ERR_NOMEM, "out of memory");
     }
-    struct config_source source = { .file = path,
-                                    .profile = profile != NULL ? profile : "default",
-                                    .changes = changes,
-                                    .text = buf_span(&text),
-                                    .quoted = BUF_INIT,
-                                    .out = out };
+    source.file = path;
+    source.profile = source.profile != NULL ? source.profile : "default";
+    source.text = buf_span(&text);
+    source.out = out;
     (void)sandbox_reserve_stack(L); /* If memory is short, the call below reports it. */
     lua_pushcfunction(L, load_protected);
     lua_pushlightuserdata(L, &source);
@@ -356,6 +390,34 @@ int config_load_changed(const char *file, const char *profile, struct config_cha
     return code;
 }
 
+int config_load(const char *file, const char *profile, struct config *out, struct error *e)
+{
+    return config_load_changed(file, profile, (struct config_changes){ 0 }, out, e);
+}
+
+int config_load_changed(const char *file, const char *profile, struct config_changes changes,
+                        struct config *out, struct error *e)
+{
+    return load((struct config_source){ .file = file, .profile = profile, .changes = changes }, out,
+                e);
+}
+
+int config_reload(const struct config *running, enum config_part part, struct config *out,
+                  struct error *e)
+{
+    const struct config_source source = { .file = running->file,
+                                          .profile = running->profile,
+                                          .changes = running->changes,
+                                          .running = running,
+                                          .part = part };
+    return load(source, out, e);
+}
+
+struct span config_secret(const struct config *c, size_t i)
+{
+    return c->secrets[0] != NULL && c->secrets[i] != NULL ? span_of(c->secrets[i]) : span_of("");
+}
+
 /* Frees the contents of a loaded configuration and zeroes the struct. */
 void config_free(struct config *c)
 {
@@ -366,5 +428,5 @@ void config_free(struct config *c)
 
 bool config_loopback_only(const struct config *c)
 {
-    return c->secret == NULL || c->users_count == 0;
+    return c->secrets[0] == NULL || c->users_count == 0;
 }

@@ -1,8 +1,8 @@
 /* Loads a profile from the configuration file, for nodes and for clients.
  *
  * The file is Lua. It runs in its own state with limits on instructions and memory, and can only
- * compute and read environment variables. The keys, with their meanings and defaults, are declared
- * in lua/node/config_keys.lua.
+ * compute and read environment variables and files. The keys, with their meanings and defaults, are
+ * declared in lua/node/config_keys.lua.
  *
  * In the structs below, a string is NULL if its key is absent. A list of strings is never NULL and
  * ends with a NULL entry. struct config owns everything that it points to. */
@@ -17,9 +17,10 @@
 #include "base/error.h"
 
 struct config_user {
-    char *name, *password;
-    int access;     /* An enum access_level. */
-    int staff_role; /* An enum staff_role. If it is set, `access` does not apply. */
+    char *name;
+    char **passwords; /* One password, or two during a rotation. */
+    int access;       /* An enum access_level. */
+    int staff_role;   /* An enum staff_role. If it is set, `access` does not apply. */
     char **roles;
     /* The period within which a command that this user sends again is recognized as a retry, or 0
      * to disable that. */
@@ -108,12 +109,21 @@ struct config_archive {
     uint64_t keep_ms;
 };
 
+/* What `usher demo` changes in a profile. */
+struct config_changes {
+    /* This number is added to the ports of all nodes and of the HTTP listener, so that several
+     * clusters can run on one machine. */
+    unsigned port_shift;
+    bool demo; /* Allows test payments, and replaces the mail relay with a mailbox. */
+};
+
 struct config {
     char *file;    /* The path that was read. */
     char *profile; /* The profile's name. */
     char **nodes;
     size_t nodes_count; /* At least 1. */
-    char *data, *policy, *lua, *secret;
+    char *data, *policy, *lua;
+    char **secrets; /* None, one, or two during a rotation. */
     char **scripts;
     struct config_user *users; /* Sorted by name. */
     size_t users_count;
@@ -133,7 +143,14 @@ struct config {
     uint64_t script_memory_bytes, script_instructions, script_file_bytes;
     struct buf json; /* The profile as JSON, with shorthand forms expanded and without secrets. */
     uint64_t alike_hash; /* A hash of the settings that must be the same on all nodes. */
-    uint64_t alike_hash_without_scripts;
+    /* Hashes of the users and of the guests' limits. `alike_hash` omits passwords and those limits,
+     * because older versions must compute the same value. */
+    uint64_t users_hash, limits_hash;
+    struct config_changes changes;
+    char *source; /* The validated profile as a Lua expression, for config_reload(). */
+    /* After config_reload(), the keys that it took from the file, and those that differ in the file
+     * but need a restart. */
+    char **reloaded, **need_restart;
 };
 
 /* The file name of the built-in profile, which is used if there is no configuration file. */
@@ -144,17 +161,19 @@ struct config {
  * built-in profile. Returns 0, ERR_NOTFOUND, ERR_IO or ERR_BADARG. The message names the file and
  * the key. After success, call config_free(). */
 int config_load(const char *file, const char *profile, struct config *out, struct error *e);
-/* What `usher demo` changes in a profile. */
-struct config_changes {
-    /* This number is added to the ports of all nodes and of the HTTP listener, so that several
-     * clusters can run on one machine. */
-    unsigned port_shift;
-    bool demo; /* Allows test payments, and replaces the mail relay with a mailbox. */
-};
 /* Like config_load(), but applies `changes` to the profile. */
 int config_load_changed(const char *file, const char *profile, struct config_changes changes,
                         struct config *out, struct error *e);
+/* The keys that config_reload() takes from the file. */
+enum config_part { CONFIG_SETTINGS, CONFIG_SCRIPTS };
+/* Reads the file of `running` again. `out` becomes a copy of `running` with the new values of the
+ * keys in `part`, so it describes the node after the reload. It blocks, and returns the errors of
+ * config_load(). */
+int config_reload(const struct config *running, enum config_part part, struct config *out,
+                  struct error *e);
 void config_free(struct config *c);
+/* Returns the profile's first (0) or second (1) secret, or an empty span. */
+struct span config_secret(const struct config *c, size_t i);
 /* Returns true if the node must accept only local connections: it lacks users or a secret. */
 bool config_loopback_only(const struct config *c);
 

@@ -46,7 +46,7 @@ static const char *const mail_tls_names[] = { "required", "none", NULL };
 
 static const struct config_field user_fields[] = {
     { FIELD(config_user, "name", STRING, name) },
-    { FIELD(config_user, "password", STRING, password) },
+    { FIELD(config_user, "password", STRINGS, passwords) },
     { FIELD(config_user, "access", CHOICE, access), .names = access_names },
     { FIELD(config_user, "staff_role", CHOICE, staff_role), .names = staff_role_names },
     { FIELD(config_user, "roles", STRINGS, roles) },
@@ -93,7 +93,10 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "data", STRING, data) },
     { FIELD(config, "policy", STRING, policy) },
     { FIELD(config, "lua", STRING, lua) },
-    { FIELD(config, "secret", STRING, secret) },
+    { FIELD(config, "secret", STRINGS, secrets) },
+    { FIELD(config, "source", STRING, source) },
+    { FIELD(config, "reloaded", STRINGS, reloaded) },
+    { FIELD(config, "need_restart", STRINGS, need_restart) },
     { FIELD(config, "scripts", STRINGS, scripts) },
     { FIELD(config, "election_timeout_ms", U64, election_timeout_ms) },
     { FIELD(config, "snapshot_bytes", U64, snapshot_bytes) },

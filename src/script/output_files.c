@@ -1,6 +1,6 @@
 /* Writes files for scripts: the files that append() creates under files/ in the data directory, and
- * the commit cursor in the file `hooks`. Writes run on a background thread, one at a time and in
- * order.
+ * the small files `hooks` and `last-backup`. Writes run on a background thread, one at a time and
+ * in order.
  *
  * A file that would exceed its size limit is first renamed to NAME.1 (and NAME.1 to NAME.2, and so
  * on), and APPEND_FILES_KEPT old files are kept. A failed write is truncated away, so a full disk
@@ -19,6 +19,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "script/tasks/task.h"
 
 struct file_op {
@@ -37,8 +38,8 @@ struct file_queue {
     /* The queued writes. While `busy` is true, the background job owns the first one. */
     QUEUE(struct file_op) ops;
     bool busy;
-    uint64_t rotate_bytes;
-    char dir[4096]; /* The node's data directory. */
+    _Atomic uint64_t rotate_bytes; /* A reload may change it while a write is running. */
+    char dir[4096];                /* The node's data directory. */
 };
 
 struct file_queue *file_queue_new(struct scripts *s, const char *dir, uint64_t rotate_bytes)
@@ -50,6 +51,33 @@ struct file_queue *file_queue_new(struct scripts *s, const char *dir, uint64_t r
         (void)snprintf(q->dir, sizeof q->dir, "%s", dir);
     }
     return q;
+}
+
+void file_queue_set_limit(struct file_queue *q, uint64_t rotate_bytes)
+{
+    q->rotate_bytes = rotate_bytes;
+}
+
+bool file_queue_read_number(const struct file_queue *q, const char *name, uint64_t *out)
+{
+    char path[4400], text[32] = "";
+    struct env_file *f;
+    size_t got = 0;
+    int64_t n = 0;
+    const struct env_ops *ops = q->env->ops;
+    (void)snprintf(path, sizeof path, "%s/%s", q->dir, name);
+    if (ops->file_open(q->env, path, ENV_READ, &f, NULL) != 0) {
+        return false;
+    }
+    int code = ops->file_read(f, 0, text, sizeof text - 1, &got, NULL);
+    ops->file_close(f);
+    text[code == 0 ? got : 0] = 0;
+    text[strcspn(text, "\n")] = 0;
+    if (!text_int64(span_of(text), &n) || n < 0) {
+        return false;
+    }
+    *out = (uint64_t)n;
+    return true;
 }
 
 static void op_free(struct file_op *op)

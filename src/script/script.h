@@ -26,6 +26,10 @@ struct scripts_options {
     struct span config_json;     /* The profile without secrets, as `config` shows it. */
     /* Provides the secrets of plugins. It may be NULL, and must outlive the struct scripts. */
     const struct config *config;
+    /* Applies a reloaded profile to the other parts of the node, and sets *closed to the number of
+     * connections that it closes. After an error, it must have changed nothing. May be NULL. */
+    int (*apply_profile)(void *arg, const struct config *next, size_t *closed, struct error *e);
+    void *apply_arg;
     const char *profile;
     const char *version;
     const char *dir;           /* The data directory. append() writes to files/ inside it. */
@@ -45,9 +49,9 @@ void scripts_metrics(const struct scripts *s, struct buf *out);
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster);
 /* Returns a hash of the texts of the profile's scripts that are running. It is never 0. */
 uint64_t scripts_hash(const struct scripts *s);
-/* Returns the profile hash that this node reports to the others, if a `scripts reload` has changed
- * it. Returns 0 if the hash from startup still applies. */
-uint64_t scripts_reloaded_profile_hash(const struct scripts *s);
+/* Returns the profile that the node runs with, including what it has reloaded. The result is valid
+ * until the next reload. */
+const struct config *scripts_profile(const struct scripts *s);
 /* Enables outgoing HTTP requests (http_call.h). Call it before any task runs. */
 void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink);
 /* Enables mail (mail_call.h). Call it before any task runs. */
@@ -93,7 +97,7 @@ void scripts_policy(struct scripts *s, uint32_t version);
 /* Records, for `doctor`, that a client resent a write without a request ID after losing its
  * connection. */
 void scripts_resent(struct scripts *s);
-/* Reloads all node scripts, as `scripts reload` does, and logs the outcome. */
+/* Runs `reload` and then `scripts reload`, and logs the outcomes. */
 void scripts_reload(struct scripts *s);
 /* Fires any other hook, such as "member", with a JSON payload. */
 void scripts_event(struct scripts *s, const char *hook, struct span json);

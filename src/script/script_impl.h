@@ -63,9 +63,13 @@ struct scripts {
     struct script_file *files;   /* files/node_scripts.c */
     size_t files_count;
     const struct config *config; /* The profile that the node started with, or NULL. */
-    uint64_t reloaded_profile_hash;
-    struct reload *reload; /* files/reload.c */
-    struct session *own;   /* The session for reloads on SIGHUP, or NULL until first used. */
+    struct config *reloaded;     /* The profile after the latest reload, or NULL. */
+    int (*apply_profile)(void *arg, const struct config *next, size_t *closed, struct error *e);
+    void *apply_arg;
+    struct reload *reload;    /* files/reload.c */
+    struct session *own;      /* The session for reloads on SIGHUP, or NULL until first used. */
+    unsigned reload_signals;  /* The number of SIGHUPs whose reload has not finished. */
+    uint64_t saved_backup_ms; /* last_backup.c */
 
     /* Callbacks into submodules that tasks/ may not include. scripts.c sets them. */
     lua_CFunction push_host;              /* [-0, +1] Pushes the `host` table for a new VM. */

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "script/files/node_scripts.h"
 #include "script/hooks/hooks.h"
+#include "script/last_backup.h"
 #include "script/library/library.h"
 #include "script/output_files.h"
 #include "script/plugins/plugin_host.h"
@@ -66,6 +67,7 @@ static void on_tick(void *arg)
     struct scripts *s = arg;
     s->env->ops->timer_start(s->tick, SCRIPTS_TICK_MS);
     plugin_host_tick(s);
+    last_backup_save(s);
     hooks_tick(s);
     queries_tick(s->queries);
 }
@@ -88,6 +90,8 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     s->free_handlers = hooks_free_vm;
     s->free_plugin = plugin_instance_free;
     s->config = o->config;
+    s->apply_profile = o->apply_profile;
+    s->apply_arg = o->apply_arg;
     s->plugins = plugin_host_new(s, o->config);
     s->hooks = hook_state_new();
     s->queries = queries_new(s);
@@ -159,6 +163,7 @@ void scripts_free(struct scripts *s)
     mem_free(s->profile);
     mem_free(s->version);
     mem_free(s->config_json);
+    profile_free(s->reloaded);
     mem_free(s->dir);
     mem_free(s);
 }
@@ -167,6 +172,7 @@ void scripts_attach(struct scripts *s, const struct request_sink *sink, struct c
 {
     s->sink = *sink;
     s->cluster = cluster;
+    last_backup_load(s);
 }
 
 void scripts_resent(struct scripts *s)

@@ -171,6 +171,19 @@ return {
         from = "u->read_buffer + i * share", to = "u->read_buffer + i / 2 * share",
         test = "test_resp_crowd", case = "test_each_client_gets_its_response",
     },
+    {
+        name = "old-secret-kept", breaks = "removing a secret disconnects the peers that have proved only that one",
+        file = "src/raftio/transport/transport_handshake.c",
+        from = "if (!crypto_equal(c->peer_key, s->keys[0], KEY_BYTES) &&",
+        to = "if (!crypto_equal(s->keys[0], s->keys[0], KEY_BYTES) &&",
+        test = "test_transport", case = "removed_secret_closes_links",
+    },
+    {
+        name = "new-proof-ignored", breaks = "links stay up while the secret is rotated",
+        file = "src/raftio/transport/transport_handshake.c",
+        from = "new_proof_label(!c->dialer)", to = "new_proof_label(c->dialer)",
+        test = "test_transport", case = "rotation_keeps_links",
+    },
 
     -- ---- Power cuts on a real file system. These need root and loop devices. ----
     {

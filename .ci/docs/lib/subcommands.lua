@@ -26,7 +26,7 @@ return {
         usage = "node --id N [--config PROFILE] [--file FILE] [--data DIR] [--no-console] [--user NAME] [--found] "
             .. "[--rebuild] [--shift-ports N]",
         description = "Runs one node of a profile until it receives SIGTERM or Ctrl-C. In a terminal it also opens a "
-            .. "console. SIGHUP reloads the node's scripts.",
+            .. "console. SIGHUP runs `reload` and `scripts reload`, and reloads the TLS certificate.",
         options = {
             { "--id N", "The position of the node's address in the profile's `nodes`, starting at 0. It only selects "
                 .. "the address; the node's identity is stored in its data directory." },

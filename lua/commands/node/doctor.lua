@@ -3,6 +3,7 @@
 local node = ...
 local delivery_checks = node.require "node.delivery_checks"
 local payment_checks = node.require "node.payment_checks"
+local profile_checks = node.require "node.profile_checks"
 
 local SEVERITIES = { ok = 0, warn = 1, error = 2 }
 
@@ -367,15 +368,13 @@ local function check_migration(rows, status)
         status.feature_level < 3 and "; this starts when every node is upgraded" or ""))
 end
 
---- Checks the age of the last backup. A node only knows about the backups taken from it since it started.
+--- Checks the age of the last backup that any member has made.
 local function check_backup(status)
-    local since = status.backup_ms > 0 and now() - status.backup_ms or status.uptime_ms
-    if since < BACKUP_DAYS * DAY_MS then
-        return row("backup", "ok", status.backup_ms > 0 and ("%.1f days ago from this node"):format(since / DAY_MS)
-            or "none from this node since it started")
-    end
-    return row("backup", "warn", ("none from this node for %d days"):format(since // DAY_MS),
-        "run `backup FILE` or schedule it in a script, unless another node takes the backups")
+    local advice = "run `backup FILE`, and schedule it (docs/guides/backup.md)"
+    if status.backup_ms == 0 then return row("backup", "warn", "this cluster has never been backed up", advice) end
+    local days = math.max(0, now() - status.backup_ms) / DAY_MS
+    if days < BACKUP_DAYS then return row("backup", "ok", ("%.1f days ago"):format(days)) end
+    return row("backup", "warn", ("none for %d days"):format(math.floor(days)), advice)
 end
 
 --- Checks that this node's log archive keeps up. Returns nil if the profile has no archive.
@@ -432,8 +431,7 @@ return {
             rows[#rows + 1] = check_same(members, "binary", "build_hash", "binaries",
                 "finish the upgrade: install the same version and restart, one node at a time")
             rows[#rows + 1] = check_policy(members)
-            rows[#rows + 1] = check_same(members, "profile", "profile_hash", "profiles",
-                "make users, secret, scripts, policy and timeout the same in each config.lua, then restart one by one")
+            profile_checks.add(node, fresh(members), #members, rows)
             rows[#rows + 1] = check_tzdata(members)
             rows[#rows + 1] = check_disk(members)
             rows[#rows + 1] = check_files(members)

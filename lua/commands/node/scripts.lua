@@ -1,9 +1,10 @@
 --- The commands that manage this node's scripts and running tasks.
 local node = ...
+local begin_reload = node.require "node.begin_reload"
 
 --- Loads all node scripts again and then activates them together. If any of them fails, none is replaced.
 local function reload(ctx)
-    local done, message, code = node.reload("read")
+    local done, message, code = begin_reload(node, "read")
     if not done then return nil, message .. "; the scripts keep running unchanged", code end
     if message then
         message = "the list of scripts is unchanged, because the profile cannot be read: " .. message

@@ -62,8 +62,6 @@ struct cluster {
     struct buf conf;     /* The encoded configuration as of index `applied`. */
     uint64_t conf_index; /* Log index of the configuration in `conf`. */
 
-    uint64_t backup_ms; /* Wall clock time of the last complete backup from this node. */
-
     enum membership membership;
     enum lifecycle lifecycle;
     /* This node is the leader and has applied its whole log, including an entry of its own term. */

@@ -5,6 +5,11 @@
 #include "cluster/core/core.h"
 #include "cluster/core/peers.h"
 
+/* ---- Rotating the secret (secrets.c) --------------------------------------------------------- */
+
+/* Stores the fingerprints of this node's secrets for its status reports. */
+void secrets_remember(struct cluster *c, struct span first, struct span second);
+
 /* ---- Status reports and pings (vitals.c) ----------------------------------------------------- */
 
 int health_state_open(struct cluster *c);

@@ -9,6 +9,11 @@ struct health_state {
     uint64_t started_ms, vitals_sent_ms;
     struct cluster_vitals vitals; /* The status report that this node last sent. */
 
+    uint64_t backup_ms; /* Wall clock time of the newest known backup, or 0. */
+
+    /* secrets.c */
+    uint64_t secret_id, second_secret_id;
+
     /* leader_disk.c */
     /* Time since which this leader's disk has been full, or 0 if it has space. */
     uint64_t full_since_ms;

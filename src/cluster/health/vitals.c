@@ -30,6 +30,27 @@
 #define CUT_OFF_MS        2000
 #define CUT_OFF_ELECTIONS 3
 
+/* A backup time that is further in the future comes from a wrong clock. It is ignored, because it
+ * would hide missing backups until that time. */
+#define BACKUP_AHEAD_MS_MAX 60000
+
+static bool is_plausible(const struct cluster *c, uint64_t wall_ms)
+{
+    return wall_ms <= c->env->ops->wall_ms(c->env) + BACKUP_AHEAD_MS_MAX;
+}
+
+uint64_t cluster_backup_ms(const struct cluster *c)
+{
+    return is_plausible(c, c->health_state->backup_ms) ? c->health_state->backup_ms : 0;
+}
+
+void cluster_note_backup(struct cluster *c, uint64_t wall_ms)
+{
+    if (wall_ms > cluster_backup_ms(c) && is_plausible(c, wall_ms)) {
+        c->health_state->backup_ms = wall_ms;
+    }
+}
+
 /* Builds the status report that this node sends to the other members. */
 static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
 {
@@ -55,6 +76,9 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
     v->version = c->o.version;
     v->draining = cluster_draining(c);
     v->disk = disk_state(c);
+    v->secret_id = c->health_state->secret_id;
+    v->second_secret_id = c->health_state->second_secret_id;
+    v->backup_ms = cluster_backup_ms(c);
     if (store_policy(c->store, 0, &policy)) {
         v->policy_version = policy.version;
         v->policy_hash = hash64(policy.sha256.data, policy.sha256.len);
@@ -175,4 +199,5 @@ void vitals_on_frame(struct cluster *c, struct cluster_peer *p, struct reader *r
     }
     memcpy(&p->vitals, words, sizeof words);
     p->vitals_ms = now_ms(c);
+    cluster_note_backup(c, p->vitals.backup_ms);
 }

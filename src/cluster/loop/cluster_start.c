@@ -47,14 +47,12 @@ static int copy_options(struct cluster *c, const struct cluster_options *o)
     struct loop_state *state = c->loop_state;
     state->dir = mem_strndup(o->dir, strlen(o->dir));
     state->address = mem_strndup(o->address, strlen(o->address));
-    state->secret = mem_strndup(o->secret.len > 0 ? o->secret.data : "", o->secret.len);
     size_t n = 0;
     while (o->nodes != NULL && o->nodes[n] != NULL) {
         n++;
     }
     state->nodes = mem_zalloc((n + 1) * sizeof *state->nodes);
-    if (state->dir == NULL || state->address == NULL || state->secret == NULL ||
-        state->nodes == NULL) {
+    if (state->dir == NULL || state->address == NULL || state->nodes == NULL) {
         return ERR_NOMEM;
     }
     for (; c->nodes_count < n; c->nodes_count++) {
@@ -67,7 +65,6 @@ static int copy_options(struct cluster *c, const struct cluster_options *o)
     c->o = *o;
     c->o.dir = state->dir;
     c->o.address = state->address;
-    c->o.secret = span_make(state->secret, o->secret.len);
     c->o.nodes = (const char *const *)state->nodes;
     c->election_ms = o->election_timeout_ms != 0 ? o->election_timeout_ms : ELECTION_MS;
     if (c->election_ms < ELECTION_MS_MIN) {

@@ -34,7 +34,6 @@ static void free_all(struct cluster *c)
     mem_free(state->nodes);
     mem_free(state->dir);
     mem_free(state->address);
-    mem_free(state->secret);
     submodules_close(c);
     peers_free(c);
     log_cache_free(&c->log);

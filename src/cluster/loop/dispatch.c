@@ -19,6 +19,7 @@
 #include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/core/peers.h"
+#include "cluster/health/health.h"
 #include "cluster/members/members.h"
 #include "cluster/raft/driver.h"
 #include "cluster/snapshot/cluster_snapshot.h"
@@ -208,6 +209,7 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
 int dispatch_open(struct cluster *c, struct error *e)
 {
     struct transport_options t = { .secret = c->o.secret,
+                                   .second_secret = c->o.second_secret,
                                    .node_id = c->identity.node_id,
                                    .address = c->o.address,
                                    .version = c->o.version,
@@ -217,6 +219,8 @@ int dispatch_open(struct cluster *c, struct error *e)
                                    .frame = on_frame,
                                    .link = on_link,
                                    .arg = c };
+    secrets_remember(c, t.secret, t.second_secret);
+    c->o.secret = c->o.second_secret = SPAN_EMPTY; /* They belong to cluster_start()'s caller. */
     return transport_new(c->env, &t, &c->transport, e);
 }
 

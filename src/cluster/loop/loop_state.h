@@ -8,7 +8,7 @@
 
 struct loop_state {
     /* Copies of the strings in struct cluster_options. */
-    char *dir, *address, **nodes, *secret;
+    char *dir, *address, **nodes;
 
     /* work_loop.c */
     unsigned tick_ms; /* Interval between checks of deadlines. */

@@ -42,6 +42,7 @@ struct backup_file {
 static void end_backup(struct backup_file *f, int status, const struct error *e)
 {
     if (status == 0) {
+        cluster_backup_completed(f->b);
         log_info("backup of entry %llu written to %s, %llu bytes",
                  (unsigned long long)cluster_backup_head(f->b)->index, f->path,
                  (unsigned long long)f->at);

@@ -233,7 +233,6 @@ static void on_job_done(struct env_job *job)
             b->bytes += b->out.len;
             b->cb = NULL;
             b->state = b->last ? BACKUP_ENDED : b->state;
-            c->backup_ms = b->last ? c->env->ops->wall_ms(c->env) : c->backup_ms;
             cb(b->arg, 0, NULL, &b->out, b->last); /* The callback may free `b`. */
         }
     }
@@ -385,4 +384,7 @@ void cluster_backup_free(struct cluster_backup *b)
     }
 }
 
-uint64_t cluster_backup_ms(const struct cluster *c) { return c->backup_ms; }
+void cluster_backup_completed(const struct cluster_backup *b)
+{
+    cluster_note_backup(b->c, b->c->env->ops->wall_ms(b->c->env));
+}

@@ -26,6 +26,8 @@ void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *a
 const struct backup_head *cluster_backup_head(const struct cluster_backup *b);
 /* Returns the number of bytes delivered so far. */
 uint64_t cluster_backup_bytes(const struct cluster_backup *b);
+/* Records the time of a backup that has been written or sent completely. */
+void cluster_backup_completed(const struct cluster_backup *b);
 /* Frees a backup stream. This is allowed at any time, and it cancels a pending callback. */
 void cluster_backup_free(struct cluster_backup *b);
 

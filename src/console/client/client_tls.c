@@ -71,23 +71,28 @@ int client_tls_trust_file(const char *path, struct error *e)
     return 0;
 }
 
-/* Trusts the cluster's own CA, which is derived from the cluster secret. */
-static int trust_cluster_ca(const char *secret, struct error *e)
+/* Trusts the cluster's own CAs, one for each of the NULL-terminated `secrets`. */
+static int trust_cluster_ca(char *const *secrets, struct error *e)
 {
-    struct authority *a;
     SSL_CTX *context;
-    int code = authority_new(secret != NULL ? span_of(secret) : SPAN_EMPTY, &a, e);
+    int code = secrets[0] == NULL ? authority_check_secret(SPAN_EMPTY, e) : 0;
+    code = code != 0 ? code : context_new(&context, e);
     if (code != 0) {
         return code;
     }
-    code = context_new(&context, e);
-    if (code == 0 && X509_STORE_add_cert(SSL_CTX_get_cert_store(context), a->certificate) != 1) {
-        SSL_CTX_free(context);
-        code = error_set(e, ERR_NOMEM, "out of memory");
+    for (; code == 0 && *secrets != NULL; secrets++) {
+        struct authority *a;
+        code = authority_new(span_of(*secrets), &a, e);
+        if (code == 0 &&
+            X509_STORE_add_cert(SSL_CTX_get_cert_store(context), a->certificate) != 1) {
+            code = error_set(e, ERR_NOMEM, "out of memory");
+        }
+        authority_free(a);
     }
-    authority_free(a);
     if (code == 0) {
         trust.context = context;
+    } else {
+        SSL_CTX_free(context);
     }
     return code;
 }
@@ -107,7 +112,7 @@ int client_tls_profile(const struct config *config, bool always, struct error *e
     if (tls->authority != NULL) {
         return client_tls_trust_file(tls->authority, e);
     }
-    return tls->certificate == NULL ? trust_cluster_ca(config->secret, e) : 0;
+    return tls->certificate == NULL ? trust_cluster_ca(config->secrets, e) : 0;
 }
 
 /* Remembers which profile to load for its CA certificate if a node turns out to use TLS. */

@@ -208,6 +208,10 @@ static void respond_unmatched(struct http_exchange *x)
 
 void route_dispatch(struct http_exchange *x)
 {
+    if (x->metrics_only && !span_is(x->in.path, "/metrics")) {
+        respond_error(x, 0, ERR_NOPERM, "use another key", "this key may only read /metrics");
+        return;
+    }
     for (size_t i = 0; i < ROUTES_COUNT; i++) {
         struct span parts[PATH_WILDCARDS_MAX] = { { "", 0 }, { "", 0 } };
         if (method_matches(x, routes[i].method) &&

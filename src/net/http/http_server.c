@@ -94,6 +94,9 @@ int http_new(const struct http_options *o, struct http **out, struct error *e)
         mem_free(proxies);
         return error_set(e, ERR_NOMEM, "http: out of memory");
     }
+    if (o->web != NULL) {
+        h->guest_limits = o->web->guest_limits;
+    }
     h->exchange_cleanup = on_exchange_cleanup;
     h->end = (struct env_defer){ .cb = on_end, .arg = h };
     o->env->ops->timer_start(h->sweep, SWEEP_MS);
@@ -104,6 +107,32 @@ int http_new(const struct http_options *o, struct http **out, struct error *e)
     }
     *out = h;
     return 0;
+}
+
+/* Returns true if the connection has a stream whose user has logged in with a retired account. */
+static bool has_retired_stream(const struct http_conn *c)
+{
+    for (const struct http_exchange *x = c->pipeline.first; x != NULL; x = x->next) {
+        if ((x->stream != NULL || x->route_streams) &&
+            access_is_retired(c->server->o.access, &x->user)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+size_t http_reload(struct http *h, const struct config_guest_limits *limits)
+{
+    size_t closed = 0;
+    h->guest_limits = *limits;
+    shop_update_limits(h);
+    for (struct http_conn *c = h->conns; c != NULL; c = c->next) {
+        if (!c->closing && has_retired_stream(c)) {
+            http_conn_kill(c);
+            closed++;
+        }
+    }
+    return closed;
 }
 
 void http_drain(struct http *h, void (*cb)(void *arg), void *arg)

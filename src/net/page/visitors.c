@@ -21,6 +21,7 @@ struct guest_network {
     struct guest_network *chain, *older, *newer;
     uint8_t address[16];
     unsigned streams;
+    unsigned holds_cap, codes_cap;  /* The lengths of the arrays `holds` and `codes`. */
     unsigned counted[QUOTAS_COUNT]; /* Usage in the time window that began at since_ms. */
     uint64_t since_ms[QUOTAS_COUNT];
     /* Hashes of the codes counted in the current window. The array is allocated directly after
@@ -45,11 +46,18 @@ static const struct {
     [QUOTA_BOOKED] = { "booked", 3600 }, [QUOTA_STREAMS] = { "streams", 0 },
 };
 
+void visitors_set_limits(struct visitors *v, const uint64_t limits[QUOTAS_COUNT])
+{
+    for (int i = 0; i < QUOTAS_COUNT; i++) {
+        v->limits[i] = (unsigned)limits[i];
+    }
+}
+
 struct visitors *visitors_new(const uint64_t limits[QUOTAS_COUNT])
 {
     struct visitors *v = mem_zalloc(sizeof *v);
-    for (int i = 0; v != NULL && i < QUOTAS_COUNT; i++) {
-        v->limits[i] = (unsigned)limits[i];
+    if (v != NULL) {
+        visitors_set_limits(v, limits);
     }
     return v;
 }
@@ -103,23 +111,45 @@ static struct guest_network *find(struct visitors *v, const uint8_t address[16])
     return entry;
 }
 
-/* Returns the entry for an address, creating it if needed. Returns NULL if out of memory, in which
- * case nothing is counted or limited. */
+static unsigned larger(unsigned a, unsigned b) { return a > b ? a : b; }
+
+/* Allocates an entry that is large enough for the current limits, with the usage of `old` unless
+ * that is NULL. Returns NULL if out of memory. */
+static struct guest_network *entry_new(const struct visitors *v, const struct guest_network *old)
+{
+    unsigned holds = larger(v->limits[QUOTA_HOLDS], old != NULL ? old->holds_cap : 0);
+    unsigned codes = larger(v->limits[QUOTA_CODES], old != NULL ? old->codes_cap : 0);
+    struct guest_network *entry =
+        mem_zalloc(sizeof *entry + holds * sizeof *entry->holds + codes * sizeof *entry->codes);
+    if (entry == NULL) {
+        return NULL;
+    }
+    if (old != NULL) {
+        memcpy(entry, old, sizeof *old + old->holds_cap * sizeof *old->holds);
+        memcpy(entry->holds + holds, old->codes, old->codes_cap * sizeof *old->codes);
+    }
+    entry->holds_cap = holds;
+    entry->codes_cap = codes;
+    entry->codes = (uint64_t *)(void *)(entry->holds + holds);
+    return entry;
+}
+
+/* Returns the entry for an address, creating it if needed, or enlarging it if the limits were
+ * raised. Returns NULL if out of memory, in which case nothing is counted or limited. */
 static struct guest_network *find_or_add(struct visitors *v, const uint8_t address[16])
 {
-    struct guest_network *entry = find(v, address);
-    if (entry != NULL) {
-        DEQUE_UNLINK(&v->by_use, entry);
-        DEQUE_APPEND(&v->by_use, entry);
-        return entry;
+    struct guest_network *old = find(v, address);
+    if (old != NULL && old->holds_cap >= v->limits[QUOTA_HOLDS] &&
+        old->codes_cap >= v->limits[QUOTA_CODES]) {
+        DEQUE_UNLINK(&v->by_use, old);
+        DEQUE_APPEND(&v->by_use, old);
+        return old;
     }
-    if (v->count >= VISITORS_MAX) {
-        remove_entry(v, v->by_use.first);
+    struct guest_network *entry = entry_new(v, old);
+    if (old != NULL || v->count >= VISITORS_MAX) {
+        remove_entry(v, old != NULL ? old : v->by_use.first);
     }
-    entry = mem_zalloc(sizeof *entry + v->limits[QUOTA_HOLDS] * sizeof *entry->holds +
-                       v->limits[QUOTA_CODES] * sizeof *entry->codes);
     if (entry != NULL) {
-        entry->codes = (uint64_t *)(void *)(entry->holds + v->limits[QUOTA_HOLDS]);
         network_of(address, entry->address);
         struct guest_network **chain = bucket_of(v, entry->address);
         entry->chain = *chain;
@@ -134,8 +164,8 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
 
 /* Returns how much of a quota the network `entry` is using. Sets *frees_ms to the time at which
  * this usage next decreases, or to 0 if that time is unknown. */
-static unsigned quota_used(const struct visitors *v, const struct guest_network *entry, int quota,
-                           uint64_t now_ms, uint64_t *frees_ms)
+static unsigned quota_used(const struct guest_network *entry, int quota, uint64_t now_ms,
+                           uint64_t *frees_ms)
 {
     unsigned sum = 0;
     *frees_ms = 0;
@@ -149,7 +179,7 @@ static unsigned quota_used(const struct visitors *v, const struct guest_network 
         *frees_ms = entry->since_ms[quota] + quotas[quota].seconds * 1000ull;
         return now_ms < *frees_ms ? entry->counted[quota] : 0;
     }
-    for (size_t i = 0; i < v->limits[QUOTA_HOLDS]; i++) {
+    for (size_t i = 0; i < entry->holds_cap; i++) {
         const struct counted_hold *h = &entry->holds[i];
         if (h->seats > 0 && h->ends_ms > now_ms) {
             sum += quota == QUOTA_HOLDS ? 1 : h->seats;
@@ -171,7 +201,7 @@ unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], in
                                unsigned count, uint64_t now_ms)
 {
     uint64_t frees_ms;
-    unsigned in_use = quota_used(v, find(v, address), quota, now_ms, &frees_ms);
+    unsigned in_use = quota_used(find(v, address), quota, now_ms, &frees_ms);
     return count <= v->limits[quota] && in_use <= v->limits[quota] - count
                ? 0
                : seconds_until(frees_ms, now_ms);
@@ -200,13 +230,13 @@ unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], stru
 {
     uint64_t frees_ms, hash = hash64(code.data, code.len);
     struct guest_network *entry = find_or_add(v, address);
-    unsigned count = quota_used(v, entry, QUOTA_CODES, now_ms, &frees_ms);
+    unsigned count = quota_used(entry, QUOTA_CODES, now_ms, &frees_ms);
     for (unsigned i = 0; i < count; i++) {
         if (entry->codes[i] == hash) {
             return 0;
         }
     }
-    if (count == v->limits[QUOTA_CODES]) {
+    if (count >= v->limits[QUOTA_CODES]) {
         return seconds_until(frees_ms, now_ms);
     }
     if (entry != NULL) {
@@ -236,7 +266,7 @@ void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct spa
     struct guest_network *entry = seats > 0 ? find_or_add(v, address) : find(v, address);
     struct counted_hold *slot = NULL;
     uint64_t id = hash64(order.data, order.len);
-    for (size_t i = 0; entry != NULL && i < v->limits[QUOTA_HOLDS]; i++) {
+    for (size_t i = 0; entry != NULL && i < entry->holds_cap; i++) {
         struct counted_hold *h = &entry->holds[i];
         if (h->seats > 0 && h->order == id) {
             slot = h;
@@ -257,7 +287,7 @@ void visitors_put_headers(struct visitors *v, const uint8_t address[16], int fro
     const struct guest_network *entry = find(v, address);
     for (int i = from; i <= to; i++) {
         uint64_t frees_ms;
-        unsigned limit = v->limits[i], in_use = quota_used(v, entry, i, now_ms, &frees_ms);
+        unsigned limit = v->limits[i], in_use = quota_used(entry, i, now_ms, &frees_ms);
         const char *comma = i > from ? ", " : "";
         buf_printf(policy, "%s\"%s\";q=%u", comma, quotas[i].name, limit);
         if (quotas[i].seconds > 0) {

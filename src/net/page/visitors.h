@@ -25,6 +25,8 @@ struct visitors;
 /* Creates an empty table. `limits` has the limit of each quota, at most 1,000,000. Returns NULL if
  * out of memory. */
 struct visitors *visitors_new(const uint64_t limits[QUOTAS_COUNT]);
+/* Changes the limits. The usage that has been counted is kept. */
+void visitors_set_limits(struct visitors *v, const uint64_t limits[QUOTAS_COUNT]);
 void visitors_free(struct visitors *v);
 
 /* Returns 0 if the address may use `count` more units of the quota now. Otherwise returns the

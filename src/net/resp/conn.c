@@ -152,9 +152,9 @@ static bool drain_linger(struct resp_conn *c)
     return true;
 }
 
-/* Starts closing a connection for shutdown. It stops reading, ends the subscriptions and kills a
- * running script, but pending responses are still sent. */
-static void begin_drain(struct resp_conn *c)
+/* Starts closing a connection. It stops reading, ends the subscriptions and kills a running script
+ * with the reason `why`, but pending responses are still sent. */
+static void begin_drain(struct resp_conn *c, const char *why)
 {
     if (c->closing || c->linger_ms != 0) {
         return;
@@ -162,7 +162,7 @@ static void begin_drain(struct resp_conn *c)
     push_free(c);
     resp_conn_set_reading(c, false);
     if (c->task != NULL) {
-        scripts_kill(c->task, "this node is stopping");
+        scripts_kill(c->task, why);
     }
     resp_conn_end(c);
 }
@@ -185,9 +185,23 @@ void resp_drain(struct resp *r, void (*cb)(void *arg), void *arg)
     r->drained = cb;
     r->drain_arg = arg;
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
-        begin_drain(c);
+        begin_drain(c, "this node is stopping");
     }
     drain_check(r);
+}
+
+size_t resp_reload(struct resp *r)
+{
+    size_t closed = 0;
+    for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
+        if (!c->ending && !c->closing && access_is_retired(r->o.access, &c->user)) {
+            begin_drain(c, "the user's password or rights have changed");
+            closed++;
+        } else if (c->authenticated) {
+            c->resends.window_ms = access_resends_ms(r->o.access, c->user.name);
+        }
+    }
+    return closed;
 }
 
 /* ---- Writing -------------------------------------------------------------------- */

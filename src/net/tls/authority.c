@@ -149,6 +149,18 @@ static bool make_authority(struct authority *a, const uint8_t seed[SEED_BYTES])
     return ok;
 }
 
+int authority_check_secret(struct span secret, struct error *e)
+{
+    if (secret.len < AUTHORITY_SECRET_BYTES_MIN) {
+        (void)error_set(e, ERR_BADARG,
+                        "the cluster's own certificates need a `secret` of %d characters or more",
+                        AUTHORITY_SECRET_BYTES_MIN);
+        error_hint(e, "generate one with `openssl rand -hex 32` and use it on all nodes");
+        return ERR_BADARG;
+    }
+    return 0;
+}
+
 /* Derives the cluster's certificate authority from the cluster secret. The same secret always gives
  * the same key and certificate. */
 int authority_new(struct span secret, struct authority **out, struct error *e)
@@ -156,11 +168,7 @@ int authority_new(struct span secret, struct authority **out, struct error *e)
     static const uint8_t salt[] = "usher authority 1";
     uint8_t seed[SEED_BYTES];
     *out = NULL;
-    if (secret.len < AUTHORITY_SECRET_BYTES_MIN) {
-        (void)error_set(e, ERR_BADARG,
-                        "the cluster's own certificates need a `secret` of %d characters or more",
-                        AUTHORITY_SECRET_BYTES_MIN);
-        error_hint(e, "generate one with `openssl rand -hex 32` and use it on all nodes");
+    if (authority_check_secret(secret, e) != 0) {
         return ERR_BADARG;
     }
     struct authority *a = mem_zalloc(sizeof *a);

@@ -22,6 +22,8 @@ struct authority {
     X509 *certificate;
 };
 
+/* Returns 0, or ERR_BADARG if the secret is too short for a CA. */
+int authority_check_secret(struct span secret, struct error *e);
 /* Derives the CA from `secret`. Returns ERR_BADARG if the secret is too short. On success, the
  * caller must free *out with authority_free(). */
 int authority_new(struct span secret, struct authority **out, struct error *e);

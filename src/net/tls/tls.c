@@ -7,6 +7,7 @@
  * keys are copied to the new context, so that clients can still resume their sessions. */
 #include <openssl/err.h>
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/assert.h"
@@ -25,6 +26,8 @@ struct renewal {
     struct env_job job;
     struct tls *tls;
     int64_t now_s;
+    char *secret; /* If not NULL, `authority` is derived from it and issues the certificate. */
+    struct authority *authority;
     struct certificate new_certificate;
     int code;
     struct error e;
@@ -115,7 +118,12 @@ static int64_t now_s(const struct tls *t)
 static void renewal_run(struct env_job *job)
 {
     struct renewal *r = job->arg;
-    r->code = get_certificate(r->tls, r->now_s, &r->new_certificate, &r->e);
+    if (r->secret == NULL) {
+        r->code = get_certificate(r->tls, r->now_s, &r->new_certificate, &r->e);
+    } else if ((r->code = authority_new(span_of(r->secret), &r->authority, &r->e)) == 0) {
+        r->code = certificate_issue(r->authority, (const char *const *)r->tls->names, r->now_s,
+                                    &r->new_certificate, &r->e);
+    }
 }
 
 /* Installs the renewed certificate, or logs why the old one stays in use. */
@@ -134,13 +142,22 @@ static void renewal_done(struct env_job *job)
         log_error("keeping the old certificate, valid until %s: %s", format_date(t->expires_s, day),
                   r->e.message);
     }
+    if (r->authority != NULL) {
+        authority_free(t->authority);
+        t->authority = r->authority;
+    }
     certificate_free(&r->new_certificate);
+    mem_free(r->secret);
     mem_free(r);
+    if (t->renew_again) {
+        tls_renew(t);
+    }
 }
 
 void tls_renew(struct tls *t)
 {
-    if (t->renewal != NULL) {
+    t->renew_again = t->renewal != NULL;
+    if (t->renew_again) {
         return;
     }
     struct renewal *r = mem_zalloc(sizeof *r);
@@ -148,11 +165,25 @@ void tls_renew(struct tls *t)
         return; /* The next on_check() tries again. */
     }
     r->tls = t;
+    r->secret = t->new_secret;
+    t->new_secret = NULL;
     r->now_s = now_s(t);
     r->job = (struct env_job){ .run = renewal_run, .done = renewal_done, .arg = r };
     t->renewal = r;
     t->inner->ops->job(t->inner, &r->job);
 }
+
+void tls_set_secret(struct tls *t, const char *secret)
+{
+    if (t->authority != NULL) {
+        size_t bytes = strlen(secret) + 1;
+        mem_free(t->new_secret);
+        t->new_secret = memcpy(mem_must_alloc(bytes), secret, bytes);
+    }
+    tls_renew(t);
+}
+
+int64_t tls_expires_s(const struct tls *t) { return t->expires_s; }
 
 static void warn_if_expiring(const struct tls *t)
 {
@@ -227,6 +258,7 @@ static void free_prepared(struct tls *t)
     mem_free(t->names);
     mem_free(t->certificate);
     mem_free(t->key);
+    mem_free(t->new_secret);
     mem_free(t);
 }
 

@@ -243,6 +243,16 @@ void webhooks_metrics(const struct webhooks *w, struct buf *out)
                        (unsigned long long)s.waiting);
         }
     }
+    buf_put_str(out, "# HELP usher_webhook_stuck 1 if a webhook's receiver keeps failing or has "
+                     "stopped it, else 0; reported by the leader only.\n"
+                     "# TYPE usher_webhook_stuck gauge\n");
+    for (size_t i = 0; i < w->count; i++) {
+        webhook_state(w->list[i].webhook, &s);
+        if (s.sending || w->list[i].ended) {
+            buf_printf(out, "usher_webhook_stuck{webhook=\"%s\"} %d\n", w->list[i].config->name,
+                       s.failing || w->list[i].ended);
+        }
+    }
 }
 
 /* ---- Lifecycle ------------------------------------------------------------------------------- */

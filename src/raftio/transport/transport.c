@@ -422,7 +422,8 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     }
     t->env = env;
     t->o = *o;
-    t->o.secret = SPAN_EMPTY; /* The caller owns the secret. Only the derived key is kept. */
+    /* The caller owns the secrets. Only the derived keys are kept. */
+    t->o.secret = t->o.second_secret = SPAN_EMPTY;
     t->o.address = t->shared.address;
     t->shared.env = env;
     t->shared.node_id = o->node_id;
@@ -431,14 +432,41 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     t->shared.cluster_id = o->cluster_id;
     t->shared.arg = o->arg;
     memcpy(t->shared.address, o->address, len);
-    if (!crypto_base_key(o->secret, t->shared.key)) {
+    int code = transport_set_secrets(t, o->secret, o->second_secret, e);
+    if (code != 0) {
         mem_free(t);
-        return error_set(e, ERR_INTERNAL, "libcrypto does not provide HMAC-SHA-256");
+        return code;
     }
     t->tick = env->ops->timer_new(env, on_tick, t);
     env->ops->timer_start(t->tick, TICK_MS);
     *out = t;
     return 0;
+}
+
+int transport_set_secrets(struct transport *t, struct span first, struct span second,
+                          struct error *e)
+{
+    uint8_t keys[SECRETS_MAX][KEY_BYTES];
+    if (!crypto_base_key(first, keys[0]) ||
+        !crypto_base_key(second.len > 0 ? second : first, keys[1])) {
+        return error_set(e, ERR_INTERNAL, "libcrypto does not provide HMAC-SHA-256");
+    }
+    memcpy(t->shared.keys, keys, sizeof keys);
+    crypto_wipe(keys, sizeof keys);
+    for (struct peer_conn *c = t->conns; c != NULL; c = c->next) {
+        handshake_renew(c);
+    }
+    return 0;
+}
+
+uint64_t transport_secret_id(struct span secret)
+{
+    uint8_t key[KEY_BYTES], id[KEY_BYTES];
+    struct reader r;
+    bool ok = crypto_base_key(secret, key) && crypto_derive(key, "secret's ID", NULL, 0, id);
+    crypto_wipe(key, sizeof key);
+    reader_init(&r, id, sizeof id);
+    return ok ? reader_u64(&r) | 1 : 0;
 }
 
 /* Stops reconnecting a link and closes its connection. The link is freed once it is unused. */

@@ -7,6 +7,10 @@
  * per-connection key and its sequence number, so a replayed, reordered or modified frame closes the
  * connection. Without a secret, the same protocol runs with an empty one (on loopback only).
  *
+ * During a rotation, a node has two secrets. It proves the first one, and accepts a proof of
+ * either. When its first secret changes, it proves the new one on its open connections, so that
+ * they outlive the old secret.
+ *
  * No frame is delivered before the handshake is complete. A node that is still bootstrapping or
  * joining uses cluster ID 0. The `admit` callback decides which peers are accepted.
  *
@@ -31,6 +35,9 @@ struct transport;
  * admitted. */
 #define TRANSPORT_SECRET_LEVEL 2
 
+/* Peers with at least this feature level understand a new proof on an open connection. */
+#define TRANSPORT_ROTATION_LEVEL 3
+
 struct transport_peer {
     uint64_t node_id, cluster_id;
     char address[256]; /* The peer's advertised address, authenticated by the handshake. */
@@ -46,7 +53,8 @@ enum transport_channel {
 };
 
 struct transport_options {
-    struct span secret; /* The cluster secret, which may be empty. */
+    struct span secret;        /* The cluster secret, which may be empty. */
+    struct span second_secret; /* Another secret that peers may prove, or empty. */
     uint64_t node_id;
     const char *address; /* This node's advertised address. */
     uint32_t version, feature_level;
@@ -66,6 +74,13 @@ struct transport_options {
 
 int transport_new(struct env *env, const struct transport_options *o, struct transport **out,
                   struct error *e);
+/* Replaces both secrets, and closes the connections of peers that have proved neither of the new
+ * ones. Returns 0, or ERR_INTERNAL if nothing was changed. */
+int transport_set_secrets(struct transport *t, struct span first, struct span second,
+                          struct error *e);
+/* Returns a fingerprint with which authenticated peers compare a secret, or 0 if libcrypto fails.
+ * Never show it to clients, because it allows guessing the secret offline. */
+uint64_t transport_secret_id(struct span secret);
 /* Closes all links and connections, frees the transport and then calls cb. */
 void transport_close(struct transport *t, void (*cb)(void *arg), void *arg);
 

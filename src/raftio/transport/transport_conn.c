@@ -219,6 +219,15 @@ void conn_send_control(struct peer_conn *c, enum control_type type, const struct
     send_frame(c, CHANNEL_CONTROL, &b);
 }
 
+/* Sends a control frame with the proof of this node's new first secret. */
+void conn_send_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES])
+{
+    struct buf b = BUF_INIT;
+    buf_put_u8(&b, CONTROL_PROOF);
+    buf_put(&b, proof, PROOF_BYTES);
+    send_frame(c, CHANNEL_CONTROL, &b);
+}
+
 void conn_reject(struct peer_conn *c, const struct error *why)
 {
     if (!conn_is_closing(c)) {
@@ -238,7 +247,7 @@ void conn_set_up(struct peer_conn *c)
 /* ---- Receiving frames ---- */
 
 /* Handles a control frame: a keep-alive, the notice that the peer has accepted this node's
- * connection, or a rejection. */
+ * connection, the proof of a new secret, or a rejection. */
 static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
 {
     struct reader r;
@@ -251,6 +260,10 @@ static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
     }
     if (type == CONTROL_WELCOME && c->state == CONN_VERDICT && len == 1) {
         conn_set_up(c);
+        return;
+    }
+    if (type == CONTROL_PROOF && c->state == CONN_UP && len == 1 + PROOF_BYTES) {
+        handshake_on_new_proof(c, data + 1);
         return;
     }
     if (type == CONTROL_REFUSE) {
@@ -464,6 +477,7 @@ void conn_tick(struct peer_conn *c, uint64_t now)
         } else if (now - c->last_sent_ms >= LINK_KEEP_MS) {
             conn_send_control(c, CONTROL_KEEP, NULL);
         }
+        handshake_renew(c); /* The secrets may have changed during the handshake. */
         break;
     case CONN_ANSWER:
     case CONN_VERDICT:

@@ -5,6 +5,7 @@
 #ifndef USHER_RAFTIO_TRANSPORT_CONN_H
 #define USHER_RAFTIO_TRANSPORT_CONN_H
 
+#include "base/limits.h"
 #include "raftio/transport/transport.h"
 #include "raftio/transport/transport_crypto.h"
 
@@ -64,7 +65,8 @@ struct conn_hooks {
 /* State shared by all connections of one transport. */
 struct conn_shared {
     struct env *env;
-    uint8_t key[KEY_BYTES]; /* Derived from the cluster secret. */
+    /* Derived from the cluster's secrets. If there is only one, both keys are the same. */
+    uint8_t keys[SECRETS_MAX][KEY_BYTES];
     uint64_t node_id;
     uint32_t version, feature_level;
     char address[256];
@@ -96,6 +98,9 @@ struct peer_conn {
     uint8_t hello[GREETING_BYTES_MAX], answer[GREETING_BYTES_MAX];
     size_t hello_len, answer_len;
     uint8_t private_key[KEY_BYTES]; /* Ephemeral X25519 private key. Its public key is our nonce. */
+    /* The keys of the secrets that this node and the peer have last proved. During the handshake,
+     * both are the key of the acceptor's first secret. */
+    uint8_t own_key[KEY_BYTES], peer_key[KEY_BYTES];
     uint8_t handshake_in[HANDSHAKE_BYTES_MAX];
     size_t handshake_in_len;
     /* State for sending and receiving frames. */
@@ -128,7 +133,7 @@ const char *conn_state_name(enum conn_state s);
 
 /* ---- Shared by transport_conn.c and transport_handshake.c ---- */
 
-enum control_type { CONTROL_KEEP = 1, CONTROL_WELCOME, CONTROL_REFUSE };
+enum control_type { CONTROL_KEEP = 1, CONTROL_WELCOME, CONTROL_REFUSE, CONTROL_PROOF };
 
 uint64_t conn_now_ms(const struct peer_conn *c);
 void conn_set_state(struct peer_conn *c, enum conn_state to);
@@ -143,11 +148,17 @@ void conn_crypto_failed(struct peer_conn *c);
 void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error *why);
 void conn_write(struct peer_conn *c, struct buf *b);
 void conn_send_control(struct peer_conn *c, enum control_type type, const struct error *why);
+void conn_send_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES]);
 void conn_set_up(struct peer_conn *c);
 
 /* ---- The handshake (transport_handshake.c) ---- */
 
 void handshake_greet(struct peer_conn *c);
+/* Adapts an established connection to this node's current secrets. Closes it if the peer has proved
+ * neither of them, and otherwise proves the first one unless that has already been done. */
+void handshake_renew(struct peer_conn *c);
+/* Handles a peer's proof of another secret on an established connection. */
+void handshake_on_new_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES]);
 /* Buffers input until one handshake message is complete, and then handles that message. Returns the
  * number of bytes consumed. */
 size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len);

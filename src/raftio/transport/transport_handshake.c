@@ -93,12 +93,41 @@ static int peer_decode(const uint8_t *data, size_t len, struct transport_peer *p
 }
 
 /* Computes the HMAC of `label`, the handshake transcript and the extra data `extra`. */
-static bool derive(const struct peer_conn *c, const char *label, struct span extra,
-                   uint8_t out[PROOF_BYTES])
+static bool derive_with(const struct peer_conn *c, const uint8_t key[KEY_BYTES], const char *label,
+                        struct span extra, uint8_t out[PROOF_BYTES])
 {
     struct span parts[3] = { span_make((const char *)c->hello, c->hello_len),
                              span_make((const char *)c->answer, c->answer_len), extra };
-    return crypto_derive(c->shared->key, label, parts, 3, out);
+    return crypto_derive(key, label, parts, 3, out);
+}
+
+/* Like derive_with(), with the key of the secret that this node uses on the connection. */
+static bool derive(const struct peer_conn *c, const char *label, struct span extra,
+                   uint8_t out[PROOF_BYTES])
+{
+    return derive_with(c, c->own_key, label, extra, out);
+}
+
+/* Returns the key of the secret that `proof` was made with, or NULL if this node has no such
+ * secret. */
+static const uint8_t *proved_key(const struct peer_conn *c, const char *label,
+                                 const uint8_t proof[PROOF_BYTES])
+{
+    uint8_t expected[PROOF_BYTES];
+    for (size_t i = 0; i < SECRETS_MAX; i++) {
+        if (derive_with(c, c->shared->keys[i], label, SPAN_EMPTY, expected) &&
+            crypto_equal(expected, proof, PROOF_BYTES)) {
+            return c->shared->keys[i];
+        }
+    }
+    return NULL;
+}
+
+/* Selects the secret that both sides use for the rest of the handshake. */
+static void use_key(struct peer_conn *c, const uint8_t key[KEY_BYTES])
+{
+    memcpy(c->own_key, key, KEY_BYTES);
+    memcpy(c->peer_key, key, KEY_BYTES);
 }
 
 #define LABEL_ANSWER "acceptor's proof"
@@ -184,6 +213,7 @@ static void handle_hello(struct peer_conn *c, const uint8_t *body, size_t len)
     memcpy(c->hello, c->handshake_in, TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len);
     c->hello_len = TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len;
     c->answer_len = put_identity(c, c->answer);
+    use_key(c, c->shared->keys[0]);
     uint8_t proof[PROOF_BYTES];
     if (c->answer_len == 0 || !derive(c, LABEL_ANSWER, SPAN_EMPTY, proof)) {
         conn_crypto_failed(c);
@@ -210,18 +240,16 @@ static void handle_answer(struct peer_conn *c, const uint8_t *body, size_t len)
     c->answer_len = len - PROOF_BYTES;
     memcpy(c->answer, body, c->answer_len);
     uint8_t proof[PROOF_BYTES];
-    if (!derive(c, LABEL_ANSWER, SPAN_EMPTY, proof)) {
-        conn_crypto_failed(c);
-        return;
-    }
+    const uint8_t *key = proved_key(c, LABEL_ANSWER, body + c->answer_len);
     struct error e;
     error_clear(&e);
-    if (!crypto_equal(proof, body + c->answer_len, PROOF_BYTES)) {
+    if (key == NULL) {
         (void)error_set(&e, ERR_NOAUTH, "the two nodes have different secrets");
         error_hint(&e, "give both profiles the same secret");
         send_reject(c, FAULT_SECRET, &e);
         return;
     }
+    use_key(c, key);
     if (!create_ciphers(c)) {
         conn_crypto_failed(c);
         return;
@@ -390,5 +418,40 @@ size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
             fail_malformed(c);
             return len;
         }
+    }
+}
+
+/* ---- Rotating the secret ---- */
+
+/* Each side has its own label, so that a peer cannot send this node's proof back. */
+static const char *new_proof_label(bool of_dialer)
+{
+    return of_dialer ? "dialer's new proof" : "acceptor's new proof";
+}
+
+void handshake_renew(struct peer_conn *c)
+{
+    const struct conn_shared *s = c->shared;
+    uint8_t proof[PROOF_BYTES];
+    if (c->state != CONN_UP) {
+        return;
+    }
+    if (!crypto_equal(c->peer_key, s->keys[0], KEY_BYTES) &&
+        !crypto_equal(c->peer_key, s->keys[1], KEY_BYTES)) {
+        conn_fail(c, FAULT_SECRET, ERR_NOAUTH, "it uses a secret that this node no longer accepts");
+    } else if (!crypto_equal(c->own_key, s->keys[0], KEY_BYTES) &&
+               c->peer.feature_level >= TRANSPORT_ROTATION_LEVEL &&
+               derive_with(c, s->keys[0], new_proof_label(c->dialer), SPAN_EMPTY, proof)) {
+        memcpy(c->own_key, s->keys[0], KEY_BYTES);
+        conn_send_proof(c, proof);
+    }
+}
+
+void handshake_on_new_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES])
+{
+    /* The proof of an unknown secret is ignored, because the earlier proof is still valid. */
+    const uint8_t *key = proved_key(c, new_proof_label(!c->dialer), proof);
+    if (key != NULL) {
+        memcpy(c->peer_key, key, KEY_BYTES);
     }
 }

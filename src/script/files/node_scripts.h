@@ -25,6 +25,8 @@ int files_load(struct scripts *s, const char *const *paths, struct error *e);
 void files_free(struct scripts *s);
 /* Frees the state of an unfinished reload. Its background job must not be running. */
 void reload_free(struct scripts *s);
+/* Frees a reloaded profile, which may be NULL. */
+void profile_free(struct config *config);
 /* The Lua functions node.scripts() and node.reload(). */
 int node_scripts(lua_State *L);
 int node_reload(lua_State *L);

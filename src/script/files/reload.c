@@ -1,10 +1,11 @@
-/* Implements `scripts reload`.
+/* Implements `reload` and `scripts reload`. Each takes its own keys from the profile's file, on a
+ * background thread, and replaces the running profile with one that has the new values.
  *
- * It reads the list of scripts from the profile again, reads the scripts on a background thread,
- * and loads them in time slices while the old ones keep running. The new scripts replace the old
- * ones only if all of them load; otherwise the error gives the file and line. At the swap, the
- * events queued for an old handler move to the corresponding new one, and the tasks of the old
- * scripts are killed.
+ * `scripts reload` reads the list of scripts from the profile again, reads the scripts on a
+ * background thread, and loads them in time slices while the old ones keep running. The new scripts
+ * replace the old ones only if all of them load; otherwise the error gives the file and line. At
+ * the swap, the events queued for an old handler move to the corresponding new one, and the tasks
+ * of the old scripts are killed.
  *
  * Only one reload runs at a time. The command in lua/commands/node/scripts.lua drives the steps. If
  * that command is killed, the next reload starts over. */
@@ -19,6 +20,7 @@
 #include "script/config.h"
 #include "script/files/node_scripts.h"
 #include "script/hooks/hooks.h"
+#include "script/output_files.h"
 #include "script/tasks/task.h"
 
 struct reload {
@@ -30,9 +32,8 @@ struct reload {
     size_t count, at;
     struct buf *texts; /* The text of each new script. */
     size_t texts_count;
-    /* The profile hash that the node reports once the new scripts are active, or 0 to keep the
-     * current hash. */
-    uint64_t profile_hash;
+    enum config_part part;
+    struct config *profile; /* The node's profile after the reload, or NULL if it is unchanged. */
     struct error profile_error; /* Why the profile could not be read, if its code is not 0. */
     struct script_load load;
     uint64_t owner; /* ID of the task that started the reload. */
@@ -40,6 +41,38 @@ struct reload {
     int code;
     struct error error;
 };
+
+void profile_free(struct config *config)
+{
+    if (config != NULL) {
+        config_free(config);
+    }
+    mem_free(config);
+}
+
+const struct config *scripts_profile(const struct scripts *s)
+{
+    return s->reloaded != NULL ? s->reloaded : s->config;
+}
+
+/* Makes the reload's profile the running one, if it has been read. */
+static void adopt_profile(struct scripts *s, struct reload *r)
+{
+    if (r->profile == NULL) {
+        return;
+    }
+    profile_free(s->reloaded);
+    s->reloaded = r->profile;
+    r->profile = NULL;
+    s->memory_max = (size_t)s->reloaded->script_memory_bytes;
+    s->instructions_max = s->reloaded->script_instructions;
+    file_queue_set_limit(s->out, s->reloaded->script_file_bytes);
+    char *json = mem_strndup((const char *)s->reloaded->json.data, s->reloaded->json.len);
+    if (json != NULL) {
+        mem_free(s->config_json);
+        s->config_json = json;
+    }
+}
 
 /* Frees the state of a reload, and marks any script VMs that it still owns for closing. */
 static void reload_drop(struct reload *r)
@@ -53,6 +86,7 @@ static void reload_drop(struct reload *r)
         }
     }
     mem_free(r->texts);
+    profile_free(r->profile);
     script_files_free(r->files, r->count);
     mem_free(r);
 }
@@ -67,30 +101,33 @@ void reload_free(struct scripts *s)
     }
 }
 
-/* Replaces r->files with the scripts that the profile lists now. If the profile cannot be read, it
- * keeps the list and sets r->profile_error. Runs on the background thread. */
-static void read_script_list(struct reload *r)
+/* Sets r->profile, or r->profile_error if the file is invalid. Runs on the background thread. */
+static void read_profile(struct reload *r)
 {
-    const struct config *running = r->s->config;
-    struct config now;
-    if (running == NULL || running->file == NULL ||
-        config_load(running->file, running->profile, &now, &r->profile_error) != 0) {
+    const struct config *running = scripts_profile(r->s);
+    if (running == NULL || running->file == NULL) {
         return;
     }
-    script_files_free(r->files, r->count);
-    r->files = script_files_new((const char *const *)now.scripts, &r->count);
-    /* If only the list of scripts has changed, the node matches the new profile after the reload,
-     * so it can report that profile's hash. */
-    r->profile_hash =
-        now.alike_hash_without_scripts == running->alike_hash_without_scripts ? now.alike_hash : 0;
-    config_free(&now);
+    r->profile = mem_must_alloc(sizeof *r->profile);
+    if (config_reload(running, r->part, r->profile, &r->profile_error) != 0) {
+        mem_free(r->profile);
+        r->profile = NULL;
+    }
 }
 
-/* Reads the list of scripts and their texts. Runs on the background thread. */
+/* Reads the profile, and for `scripts reload` also the scripts that it lists. If the profile cannot
+ * be read, the list stays the same. Runs on the background thread. */
 static void reload_run(struct env_job *job)
 {
     struct reload *r = job->arg;
-    read_script_list(r);
+    read_profile(r);
+    if (r->part == CONFIG_SETTINGS) {
+        return;
+    }
+    if (r->profile != NULL) {
+        script_files_free(r->files, r->count);
+        r->files = script_files_new((const char *const *)r->profile->scripts, &r->count);
+    }
     r->texts = r->files != NULL ? mem_zalloc(r->count * sizeof *r->texts) : NULL;
     if (r->texts == NULL) {
         r->code = error_set(&r->error, ERR_NOMEM, "out of memory");
@@ -146,6 +183,50 @@ static int read_done(lua_State *L, int status, lua_KContext context)
     return push_outcome(L, code, &e);
 }
 
+/* Sets the field `name` of the table on top of the stack to a list of the NULL-terminated `texts`.
+ * MAY_RAISE */
+static void set_list(lua_State *L, const char *name, char *const *texts)
+{
+    lua_newtable(L);
+    for (lua_Integer i = 0; texts[i] != NULL; i++) {
+        lua_pushstring(L, texts[i]);
+        lua_rawseti(L, -2, i + 1);
+    }
+    lua_setfield(L, -2, name);
+}
+
+/* Applies the settings that have been read. Returns { reloaded, need_restart, closed } to Lua, or
+ * nil, message, code, hint. */
+static int settings_done(lua_State *L, int status, lua_KContext context)
+{
+    (void)status, (void)context;
+    struct await *a = await_end(L);
+    struct scripts *s = script_vm(L)->scripts;
+    struct reload *r = s->reload;
+    size_t closed = 0;
+    a->error = r->profile_error;
+    a->code = a->error.code;
+    if (a->code == 0) {
+        a->code = r->profile == NULL || s->apply_profile == NULL
+                      ? error_set(&a->error, ERR_CONFLICT, "this node has no profile to reload")
+                      : s->apply_profile(s->apply_arg, r->profile, &closed, &a->error);
+    }
+    if (a->code == 0) {
+        adopt_profile(s, r);
+    }
+    reload_free(s);
+    if (a->code != 0) {
+        return await_error(L, a);
+    }
+    await_free(a);
+    lua_newtable(L);
+    set_list(L, "reloaded", s->reloaded->reloaded);
+    set_list(L, "need_restart", s->reloaded->need_restart);
+    lua_pushinteger(L, (lua_Integer)closed);
+    lua_setfield(L, -2, "closed");
+    return 1;
+}
+
 static bool task_exists(const struct scripts *s, uint64_t id)
 {
     for (const struct task *t = s->tasks; t != NULL; t = t->next) {
@@ -170,11 +251,13 @@ static struct script_file *copy_script_list(const struct scripts *s, size_t *cou
     return files;
 }
 
-/* Starts reading the scripts in the background, and suspends the task `t` until that is done. */
-static int reload_begin(lua_State *L, struct scripts *s, struct task *t)
+/* Starts reading the files in the background, and suspends the task `t` until that is done. The Lua
+ * caller gets false if it must wait for another reload and call again. */
+static int reload_begin(lua_State *L, struct scripts *s, struct task *t, enum config_part part)
 {
     if (s->reload != NULL && (s->reload->busy || task_exists(s, s->reload->owner))) {
-        return luaL_error(L, "a reload is already in progress");
+        lua_pushboolean(L, 0);
+        return 1;
     }
     reload_free(s);
     struct reload *r = mem_zalloc(sizeof *r);
@@ -184,13 +267,13 @@ static int reload_begin(lua_State *L, struct scripts *s, struct task *t)
         mem_free(a);
         return luaL_error(L, "out of memory");
     }
-    *r = (struct reload){ .s = s, .env = s->env, .await = a, .owner = t->id };
+    *r = (struct reload){ .s = s, .env = s->env, .await = a, .owner = t->id, .part = part };
     r->files = copy_script_list(s, &r->count);
     r->job = (struct env_job){ .run = reload_run, .done = on_scripts_read, .arg = r };
     r->busy = true;
     s->reload = r;
     s->env->ops->job(s->env, &r->job);
-    return await_yield(L, a, read_done);
+    return await_yield(L, a, part == CONFIG_SCRIPTS ? read_done : settings_done);
 }
 
 /* Loads the new scripts for one time slice. The Lua caller gets true when all scripts are loaded,
@@ -289,55 +372,88 @@ static int reload_swap(lua_State *L, struct scripts *s)
                 retire_old(s, &r->files[i]);
             }
         }
-        s->reloaded_profile_hash =
-            r->profile_hash != 0 ? r->profile_hash : s->reloaded_profile_hash;
+        adopt_profile(s, r);
     }
     s->reload = NULL;
     reload_drop(r);
     return push_outcome(L, code, &e);
 }
 
-uint64_t scripts_reloaded_profile_hash(const struct scripts *s) { return s->reloaded_profile_hash; }
-
 static void ignore_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     (void)arg, (void)kind, (void)text, (void)columns;
 }
 
-/* Logs the outcome of a reload that SIGHUP requested. */
-static void on_reloaded(void *arg, int status, const struct error *e, struct span traceback)
+static void start_settings_reload(struct scripts *s);
+
+/* Logs the outcome of the `scripts reload` that SIGHUP requested. Starts over if another signal has
+ * arrived in the meantime, because the files may have changed after they were read. */
+static void on_scripts_reloaded(void *arg, int status, const struct error *e, struct span traceback)
 {
-    (void)arg, (void)traceback;
+    struct scripts *s = arg;
+    (void)traceback;
     if (status == 0) {
         log_info("SIGHUP: reloaded all scripts");
     } else {
         log_error("SIGHUP: %s", e->message);
     }
+    s->reload_signals = s->reload_signals > 1 ? 1 : 0;
+    if (s->reload_signals > 0) {
+        start_settings_reload(s);
+    }
 }
 
-void scripts_reload(struct scripts *s)
+/* Runs a command for SIGHUP as the node's own user. */
+static void run_own(struct scripts *s, const char *line, const struct task_events *events)
 {
-    static const struct task_events events = { .output = ignore_output, .done = on_reloaded };
     struct error e;
     error_clear(&e);
     if (s->own == NULL) {
         s->own = scripts_session_new(s, &s->user, &e);
     }
-    if (s->own == NULL || scripts_line(s->own, span_of("scripts reload"), &events, s) == NULL) {
-        log_error("SIGHUP: cannot reload the scripts: %s",
-                  e.code != 0 ? e.message : "out of memory");
+    if (s->halting || s->own == NULL || scripts_line(s->own, span_of(line), events, s) == NULL) {
+        log_error("SIGHUP: cannot start `%s`%s%s", line, e.code != 0 ? ": " : "", e.message);
+        s->reload_signals = 0;
     }
 }
 
-/* Implements node.reload(step), where step is "read", "step" or "swap". */
+/* Logs a failure of the `reload` that SIGHUP requested, and continues with the scripts. */
+static void on_settings_reloaded(void *arg, int status, const struct error *e,
+                                 struct span traceback)
+{
+    static const struct task_events events = { .output = ignore_output,
+                                               .done = on_scripts_reloaded };
+    (void)traceback;
+    if (status != 0) {
+        log_error("SIGHUP: %s", e->message);
+    }
+    run_own(arg, "usher:scripts reload", &events);
+}
+
+static void start_settings_reload(struct scripts *s)
+{
+    static const struct task_events events = { .output = ignore_output,
+                                               .done = on_settings_reloaded };
+    run_own(s, "usher:reload", &events);
+}
+
+void scripts_reload(struct scripts *s)
+{
+    if (s->reload_signals++ == 0) {
+        start_settings_reload(s);
+    }
+}
+
+/* Implements node.reload(step), where step is "settings" for `reload`, and "read", "step" or "swap"
+ * for `scripts reload`. */
 int node_reload(lua_State *L)
 {
-    static const char *const steps[] = { "read", "step", "swap", NULL };
+    static const char *const steps[] = { "read", "step", "swap", "settings", NULL };
     struct scripts *s = script_vm(L)->scripts;
     struct task *t = task_current(L);
     int step = luaL_checkoption(L, 1, NULL, steps);
-    if (step == 0) {
-        return reload_begin(L, s, t);
+    if (step == 0 || step == 3) {
+        return reload_begin(L, s, t, step == 0 ? CONFIG_SCRIPTS : CONFIG_SETTINGS);
     }
     if (s->reload == NULL || s->reload->owner != t->id || s->reload->busy) {
         return luaL_error(L, "this task has not started a reload");

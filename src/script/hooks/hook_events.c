@@ -11,9 +11,9 @@
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "base/text.h"
 #include "script/hooks/hooks_impl.h"
 #include "script/jobs/job_runner.h"
+#include "script/last_backup.h"
 #include "script/output_files.h"
 
 #define CURSOR_FILE  "hooks"
@@ -210,30 +210,6 @@ static void save_cursor(struct scripts *s)
     file_queue_replace(s->out, CURSOR_FILE, span_of(text));
 }
 
-/* Reads the saved commit cursor. Returns false if there is no valid one. It blocks, so call it only
- * at startup. */
-static bool read_cursor(struct scripts *s, uint64_t *cursor)
-{
-    char path[4400], text[32] = "";
-    struct env_file *f;
-    size_t got = 0;
-    int64_t n = 0;
-    const struct env_ops *ops = s->env->ops;
-    (void)snprintf(path, sizeof path, "%s/%s", s->dir, CURSOR_FILE);
-    if (ops->file_open(s->env, path, ENV_READ, &f, NULL) != 0) {
-        return false;
-    }
-    int code = ops->file_read(f, 0, text, sizeof text - 1, &got, NULL);
-    ops->file_close(f);
-    text[code == 0 ? got : 0] = 0;
-    text[strcspn(text, "\n")] = 0;
-    if (!text_int64(span_of(text), &n) || n < 0) {
-        return false;
-    }
-    *cursor = (uint64_t)n;
-    return true;
-}
-
 /* ---- Other events ---------------------------------------------------------------------------- */
 
 /* Handles a change of this node's Raft role or of the leader, and fires the `leader` hook. If this
@@ -329,7 +305,7 @@ void scripts_begin(struct scripts *s)
     struct cluster_status st;
     cluster_status(s->cluster, &st);
     s->hooks->snapshot_seen = st.snapshot_index;
-    if (!read_cursor(s, &s->hooks->cursor)) {
+    if (!file_queue_read_number(s->out, CURSOR_FILE, &s->hooks->cursor)) {
         /* On the first run, skip the commits that predate the scripts. */
         s->hooks->cursor = st.last;
     }
@@ -385,6 +361,7 @@ static void stop_if_idle(struct scripts *s)
 
 void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg)
 {
+    last_backup_save(s);
     scripts_event(s, "stop", span_of("{}"));
     s->hooks->stopped = cb;
     s->hooks->stopped_arg = arg;

@@ -103,6 +103,10 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     set_packed_text(L, "policy_place", v->policy_place, POLICY_PLACE_WORDS);
     set_packed_text(L, "tzdata", &v->tzdata, 1);
     script_set_hex(L, "profile_hash", v->profile_hash);
+    script_set_hex(L, "users_hash", v->users_hash);
+    script_set_hex(L, "limits_hash", v->limits_hash);
+    script_set_hex(L, "secret_id", v->secret_id);
+    script_set_hex(L, "second_secret_id", v->second_secret_id);
     script_set_hex(L, "scripts_hash", v->scripts_hash);
     script_set_hex(L, "build_hash", v->build_hash);
     script_set_integer(L, "files", v->files);

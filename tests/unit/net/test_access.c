@@ -55,6 +55,48 @@ static void test_plain_text_password(void **state)
     access_free(a);
 }
 
+/* Runs all steps of a check against hashed passwords. */
+static bool check_slow(struct access *a, struct span name, struct span password)
+{
+    struct access_attempt t;
+    struct policy_user u;
+    access_attempt_begin(a, name, &t);
+    access_attempt_run(&t, password);
+    return access_attempt_end(a, &t, password, &u) == ACCESS_GRANTED;
+}
+
+/* A reload keeps unchanged accounts, and retires those whose password or rights differ. A check
+ * that was running for a retired account starts again. */
+static void test_reload_retires_changed_accounts(void **state)
+{
+    (void)state;
+    struct error e;
+    char hash[ACCESS_HASH_BYTES];
+    struct policy_user old, kept, bob;
+    struct access_attempt t;
+    struct access *a = access_new(), *next = access_new_like(a);
+    assert_int_equal(access_hash(span_of("pw"), 1000, hash, &e), 0);
+    assert_int_equal(access_add(a, "ann", "old", ACCESS_CLIENT, NULL, &e), 0);
+    assert_int_equal(access_add_password(a, "ann", "new", &e), 0);
+    assert_int_equal(access_add(a, "bob", hash, ACCESS_ADMIN, NULL, &e), 0);
+    assert_int_equal(check(a, "ann", "old", &old), ACCESS_GRANTED);
+    assert_int_equal(check(a, "ann", "new", &kept), ACCESS_GRANTED);
+    access_attempt_begin(a, span_of("bob"), &t);
+
+    assert_int_equal(access_add(next, "ann", "new", ACCESS_CLIENT, NULL, &e), 0);
+    assert_int_equal(access_add(next, "bob", hash, ACCESS_CLIENT, NULL, &e), 0);
+    access_replace(a, next);
+    assert_true(access_is_retired(a, &old));
+    assert_false(access_is_retired(a, &kept));
+    assert_int_equal(check(a, "ann", "old", &old), ACCESS_DENIED);
+    access_attempt_run(&t, span_of("pw"));
+    assert_int_equal(access_attempt_end(a, &t, span_of("pw"), &bob), ACCESS_SLOW);
+    assert_true(check_slow(a, span_of("bob"), span_of("pw")));
+    assert_int_equal(check(a, "bob", "pw", &bob), ACCESS_GRANTED);
+    assert_int_equal(bob.access, ACCESS_CLIENT);
+    access_free(a);
+}
+
 /* A hashed password needs the slow check only once. After that, it is cached. */
 static void test_hashed_password_is_cached(void **state)
 {
@@ -68,10 +110,9 @@ static void test_hashed_password_is_cached(void **state)
                                 ACCESS_ADMIN, NULL, &e),
                      0);
     assert_int_equal(check(a, "slow", "slow", &u), ACCESS_SLOW);
-    assert_false(access_check_slow(a, span_of("slow"), span_of("slo")));
-    assert_false(access_check_slow(a, span_of("eve"), span_of("slow")));
-    assert_true(access_check_slow(a, span_of("slow"), span_of("slow")));
-    access_cache_password(a, span_of("slow"), span_of("slow"), &u);
+    assert_false(check_slow(a, span_of("slow"), span_of("slo")));
+    assert_false(check_slow(a, span_of("eve"), span_of("slow")));
+    assert_true(check_slow(a, span_of("slow"), span_of("slow")));
     assert_int_equal(check(a, "slow", "slow", &u), ACCESS_GRANTED);
     assert_int_equal(check(a, "slow", "wrong", &u), ACCESS_SLOW);
     access_free(a);
@@ -157,10 +198,10 @@ static void test_generated_hash_verifies(void **state)
     assert_int_equal(check(a, "eve", "pw", &u), ACCESS_DENIED);
     assert_int_equal(access_add(a, "ann", hash, ACCESS_CLIENT, NULL, &e), 0);
     assert_int_equal(check(a, "ann", "pw", &u), ACCESS_SLOW);
-    assert_true(access_check_slow(a, span_of("ann"), span_of("pw")));
-    assert_false(access_check_slow(a, span_of("ann"), span_of("PW")));
+    assert_true(check_slow(a, span_of("ann"), span_of("pw")));
+    assert_false(check_slow(a, span_of("ann"), span_of("PW")));
     assert_int_equal(check(a, "eve", "pw", &u), ACCESS_SLOW);
-    assert_false(access_check_slow(a, span_of("eve"), span_of("pw")));
+    assert_false(check_slow(a, span_of("eve"), span_of("pw")));
     access_free(a);
 }
 
@@ -190,6 +231,7 @@ int main(void)
         cmocka_unit_test_teardown(test_anonymous_access_level, no_leaks),
         cmocka_unit_test_teardown(test_plain_text_password, no_leaks),
         cmocka_unit_test_teardown(test_hashed_password_is_cached, no_leaks),
+        cmocka_unit_test_teardown(test_reload_retires_changed_accounts, no_leaks),
         cmocka_unit_test_teardown(test_rejects_invalid_users, no_leaks),
         cmocka_unit_test_teardown(test_generated_hash_verifies, no_leaks),
         cmocka_unit_test_teardown(test_allowed_address_keeps_its_ca_or_fails, no_leaks),

@@ -138,12 +138,35 @@ static void test_table_size_is_bounded(void **state)
     assert_int_equal(mem_test_live(), 0);
 }
 
+/* Raising and lowering the limits keeps the holds and codes that were counted. */
+static void test_limits_change(void **state)
+{
+    (void)state;
+    uint64_t changed[QUOTAS_COUNT] = { [QUOTA_HOLDS] = 1, [QUOTA_CODES] = 1 };
+    struct visitors *v = visitors_new(changed);
+    uint8_t address[16];
+    make_v4(1, address);
+    visitors_set_hold(v, address, span_of("one"), 1, START + 1000, START);
+    assert_int_equal(visitors_count_code(v, address, span_of("one"), START), 0);
+    changed[QUOTA_HOLDS] = changed[QUOTA_CODES] = 2;
+    visitors_set_limits(v, changed);
+    assert_int_equal(visitors_wait_seconds(v, address, QUOTA_HOLDS, 1, START), 0);
+    visitors_set_hold(v, address, span_of("two"), 1, START + 1000, START);
+    assert_int_not_equal(visitors_wait_seconds(v, address, QUOTA_HOLDS, 1, START), 0);
+    assert_int_equal(visitors_count_code(v, address, span_of("two"), START), 0);
+    changed[QUOTA_CODES] = 1;
+    visitors_set_limits(v, changed);
+    assert_int_equal(visitors_count_code(v, address, span_of("one"), START), 0);
+    assert_int_not_equal(visitors_count_code(v, address, span_of("three"), START), 0);
+    visitors_free(v);
+    assert_int_equal(mem_test_live(), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_holds_expire_and_release),
-        cmocka_unit_test(test_counts_per_network),
-        cmocka_unit_test(test_repeated_code_counts_once),
+        cmocka_unit_test(test_holds_expire_and_release),  cmocka_unit_test(test_counts_per_network),
+        cmocka_unit_test(test_repeated_code_counts_once), cmocka_unit_test(test_limits_change),
         cmocka_unit_test(test_table_size_is_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

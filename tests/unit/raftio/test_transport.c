@@ -279,6 +279,64 @@ static void rejects_different_secret(void **state)
     world_end(&w);
 }
 
+static void set_secrets(struct tnode *n, const char *first, const char *second)
+{
+    struct error e;
+    assert_int_equal(transport_set_secrets(n->t, span_of(first), span_of(second), &e), 0);
+}
+
+/* Links stay up through all steps of a rotation, with the nodes taking each step in turn. */
+static void rotation_keeps_links(void **state)
+{
+    (void)state;
+    static const char *const steps[][2] = { { "s3cret", "new" },
+                                            { "new", "s3cret" },
+                                            { "new", "" } };
+    struct world w;
+    world_make(&w, 6);
+    w.a.level = w.b.level = TRANSPORT_ROTATION_LEVEL;
+    world_up(&w);
+    int downs = w.a.downs + w.b.downs;
+    for (size_t i = 0; i < 6; i++) {
+        set_secrets(i % 2 == 0 ? &w.a : &w.b, steps[i / 2][0], steps[i / 2][1]);
+        sim_run(w.sim, 2000);
+    }
+    assert_int_equal(w.a.downs + w.b.downs, downs);
+    world_end(&w);
+}
+
+/* Removing a secret disconnects a peer that has proved only that one, in both directions. */
+static void removed_secret_closes_links(void **state)
+{
+    (void)state;
+    struct world w;
+    world_make(&w, 6);
+    w.a.level = w.b.level = TRANSPORT_ROTATION_LEVEL;
+    world_up(&w);
+    set_secrets(&w.a, "new", "s3cret");
+    sim_run(w.sim, 2000);
+    assert_true(transport_is_up(w.a.t, "b:1") && transport_is_up(w.b.t, "a:1"));
+    set_secrets(&w.a, "new", "");
+    sim_run(w.sim, 5000);
+    assert_false(transport_is_up(w.a.t, "b:1") || transport_is_up(w.b.t, "a:1"));
+    lines_contain("it uses a secret that this node no longer accepts");
+    world_end(&w);
+}
+
+/* New links come up between nodes that list the same secrets in a different order. */
+static void connects_during_rotation(void **state)
+{
+    (void)state;
+    struct world w;
+    world_make(&w, 6);
+    world_open(&w);
+    set_secrets(&w.a, "new", "s3cret");
+    set_secrets(&w.b, "s3cret", "new");
+    sim_run(w.sim, 2000);
+    assert_true(transport_is_up(w.a.t, "b:1") && transport_is_up(w.b.t, "a:1"));
+    world_end(&w);
+}
+
 /* An empty secret works if both nodes use it, and not if only one does. */
 static void empty_secret(void **state)
 {
@@ -540,6 +598,9 @@ int main(void)
         cmocka_unit_test(unreachable_peer_is_reported_once),
         cmocka_unit_test(backs_off_from_peer_that_hangs_up),
         cmocka_unit_test(rejects_different_secret),
+        cmocka_unit_test(rotation_keeps_links),
+        cmocka_unit_test(removed_secret_closes_links),
+        cmocka_unit_test(connects_during_rotation),
         cmocka_unit_test(empty_secret),
         cmocka_unit_test(rejects_different_cluster),
         cmocka_unit_test(rejection_reaches_both_sides),

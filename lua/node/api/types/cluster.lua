@@ -171,9 +171,16 @@ object("LogEntry", "A transaction in the replicated log, or an entry without tra
     { "effects?", "string[]", "The changes that the transaction made to the state." },
 })
 
+object("Reloaded", "The result of `reload`.", {
+    { "node", "string", "The address of the node that has reloaded its profile." },
+    { "reloaded", "string[]", "The keys whose new values now apply." },
+    { "need_restart", "string[]", "The keys that have changed in the file, but apply only after a restart." },
+    { "closed", "integer", "The number of connections that were closed because their login is no longer valid." },
+})
+
 object("Key", "An API key.", {
     { "name", "string", "The key's name." },
-    { "access", "AccessLevel", "Its access level. For a staff role, it is the nearest level." },
+    { "access", "AccessLevel|'metrics'", "Its access level. For a staff role, it is the nearest level." },
     { "staff_role?", "StaffRole", "Its staff role." },
     { "key?", "string", "The secret. It is returned only once, by `key create`." },
     { "created?", "time", "When it was created. Only from `key list`." },

@@ -47,10 +47,9 @@ int config_program(const struct program_options *o)
 }
 
 /* Prints the certificate of the cluster's own CA, which clients need in order to trust the nodes.
- * The CA is derived from the profile's secret in the same way as on the nodes. */
+ * During a rotation, there is one CA for each of the profile's secrets. */
 static int print_authority(const struct config *config, struct error *e)
 {
-    struct authority *a;
     struct buf text = BUF_INIT;
     if (!config->tls.on || config->tls.certificate != NULL) {
         (void)error_set(e, ERR_NOTFOUND,
@@ -59,15 +58,16 @@ static int print_authority(const struct config *config, struct error *e)
         error_hint(e, "give clients the certificate of the CA that signed your certificate");
         return ERR_NOTFOUND;
     }
-    int code = authority_new(config->secret != NULL ? span_of(config->secret) : SPAN_EMPTY, &a, e);
-    if (code != 0) {
-        return code;
+    int code = authority_check_secret(config_secret(config, 0), e);
+    for (size_t i = 0; code == 0 && config->secrets[i] != NULL; i++) {
+        struct authority *a;
+        code = authority_new(config_secret(config, i), &a, e);
+        code = code != 0 ? code : authority_print(a, &text, e);
+        authority_free(a);
     }
-    code = authority_print(a, &text, e);
     if (code == 0) {
         (void)fwrite(text.data, 1, text.len, stdout);
     }
-    authority_free(a);
     buf_free(&text);
     return code;
 }

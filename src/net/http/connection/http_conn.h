@@ -56,6 +56,7 @@ struct http_exchange {
     exchange_result_fn on_result;
     struct policy_user user;
     char key_name[ID_BYTES_MAX + 8]; /* Storage for user.name when the request uses an API key. */
+    bool metrics_only;               /* The request's API key may read /metrics and nothing else. */
     struct buf headers;              /* Response headers in addition to the standard ones. */
     struct buf response;             /* Buffers the response while earlier exchanges are pending. */
     /* The size of this request in bytes, as last added to the memory totals of its connection and
@@ -152,6 +153,7 @@ struct http {
     struct layout_cache *layouts;
     struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
     struct visitors *visitors;
+    struct config_guest_limits guest_limits; /* From `o.web`, or from the last reload. */
     /* A counter that gives each guest request a unique name in the quota table. The request's seats
      * count under that name while its command runs. */
     uint64_t shop_holds;
@@ -365,6 +367,8 @@ void http_batch_free(struct http_exchange *x);
 
 /* http_shop*.c: the guest API under /shop/ */
 void shop_serve(struct http_exchange *x);
+/* Applies the limits in the server's options to its table of quotas, if it has one. */
+void shop_update_limits(struct http *h);
 /* Frees the shop state of an exchange that is being freed. */
 void shop_free(struct http_exchange *x);
 /* Adds a Set-Cookie header with a new guest cookie to the shop page's response, if the browser has

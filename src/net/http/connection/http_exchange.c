@@ -31,7 +31,7 @@ struct http_exchange *exchange_new(struct http_conn *c)
         x->next = NULL;
         x->conn = c;
         x->cache = CACHE_NONE;
-        x->submitted = x->done = x->has_retry_after = x->cut_off = false;
+        x->submitted = x->done = x->has_retry_after = x->cut_off = x->metrics_only = false;
         x->request.impl = NULL;
     }
     return x;

@@ -15,6 +15,7 @@
 #include "net/http/connection/http_conn.h"
 #include "net/http/endpoints/metrics.h"
 #include "net/resp/resp.h"
+#include "store/ledger/ledger.h"
 
 /* ---- Health ------------------------------------------------------------------------------- */
 
@@ -110,6 +111,23 @@ static void put_seats(struct buf *b, const struct store *s)
     }
 }
 
+/* Appends the metrics for refunds that are owed and have not been made. */
+static void put_refunds(struct buf *b, const struct store *s, uint64_t now_ms)
+{
+    uint64_t count = 0, oldest_ms = now_ms;
+    struct ledger_entry entry;
+    for (uint32_t serial = 0; (serial = ledger_next_owing(s, serial)) != 0; count++) {
+        if (count == 0) { /* Entries are in the order in which they were recorded. */
+            ledger_read(s, serial, &entry);
+            oldest_ms = entry.recorded_ms < now_ms ? entry.recorded_ms : now_ms;
+        }
+    }
+    put_one(b, "usher_refunds_owed", "gauge", "Orders that are owed a refund.", (double)count);
+    put_one(b, "usher_refunds_owed_age_seconds", "gauge",
+            "The longest time since the last ledger entry of an order that is owed a refund, or 0.",
+            (double)(now_ms - oldest_ms) / 1000);
+}
+
 /* Appends the metrics for holds, orders, seats and the size of the state. */
 static void put_store(struct buf *b, const struct store *s, uint64_t now_ms)
 {
@@ -122,6 +140,7 @@ static void put_store(struct buf *b, const struct store *s, uint64_t now_ms)
     put_one(b, "usher_state_bytes", "gauge", "Memory used by the replicated state.",
             (double)stats.bytes);
     put_seats(b, s);
+    put_refunds(b, s, now_ms);
 }
 
 /* Returns this node's entry in the list of cluster members, or NULL if it has none. */
@@ -173,6 +192,8 @@ static void put_cluster(struct buf *b, struct cluster *c)
     const struct cluster_member *self = own_member(&st);
     put_one(b, "usher_leader", "gauge", "1 if this node is the leader, else 0.",
             st.role == ROLE_LEADER);
+    put_one(b, "usher_has_leader", "gauge", "1 if this node knows a leader, else 0.",
+            st.leader[0] != 0);
     put_one(b, "usher_term", "gauge", "The current Raft term.", (double)st.term);
     put_one(b, "usher_commit_index", "gauge", "Index of the newest committed log entry.",
             (double)st.commit);
@@ -193,11 +214,9 @@ static void put_cluster(struct buf *b, struct cluster *c)
         put_one(b, "process_max_fds", "gauge", "Maximum number of open file descriptors.",
                 (double)self->vitals.files_max);
     }
-    if (cluster_backup_ms(c) != 0) {
-        put_one(b, "usher_last_backup_timestamp_seconds", "gauge",
-                "Time of the last backup from this node. Absent if none since it started.",
-                (double)cluster_backup_ms(c) / 1000);
-    }
+    put_one(b, "usher_last_backup_timestamp_seconds", "gauge",
+            "Time of the cluster's last backup from any node, or 0 if there was none.",
+            (double)cluster_backup_ms(c) / 1000);
     put_members(b, &st);
     put_archive(b, c);
 }
@@ -232,16 +251,17 @@ static void put_clients(struct buf *b, const struct http *h)
     }
 }
 
-/* Serves /metrics in the Prometheus text format. It requires operator access. */
+/* Serves /metrics in the Prometheus text format. It requires operator access or a key for metrics.
+ */
 void monitoring_metrics(struct http_exchange *x)
 {
     const struct http *h = x->conn->server;
     struct cluster *c = service_cluster(h->o.service);
     struct service_counters counters;
     struct buf b = BUF_INIT;
-    if (x->user.access < ACCESS_OPERATOR) {
+    if (x->user.access < ACCESS_OPERATOR && !x->metrics_only) {
         respond_error(x, 0, x->user.name.len > 0 ? ERR_NOPERM : ERR_NOAUTH, "",
-                      "/metrics needs access `operator`");
+                      "/metrics needs access `operator` or a key with access `metrics`");
         return;
     }
     put_head(&b, "usher_build_info", "gauge", "Always 1. The label has the version.");

@@ -33,7 +33,7 @@ struct login_job {
     struct env_job work;
     struct http *server;
     struct http_conn *conn; /* NULL if the connection has closed. */
-    bool ok;
+    struct access_attempt attempt;
     /* The credentials to check. For an API key, `name` is instead the key-value store's key under
      * which the API key's record is stored. */
     struct buf name, password;
@@ -148,8 +148,7 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
 static void job_run(struct env_job *work)
 {
     struct login_job *j = work->arg;
-    j->ok = access_check_slow(j->server->o.access, non_null_span(&j->name),
-                              non_null_span(&j->password));
+    access_attempt_run(&j->attempt, non_null_span(&j->password));
 }
 
 /* Dequeues and frees a password check, and resumes its request. `user` is NULL if the login
@@ -173,11 +172,11 @@ static void job_done(struct env_job *work)
     struct login_job *j = work->arg;
     struct http *h = j->server;
     struct policy_user user;
-    if (j->ok) {
-        access_cache_password(h->o.access, non_null_span(&j->name), non_null_span(&j->password),
-                              &user);
+    enum access_result v =
+        access_attempt_end(h->o.access, &j->attempt, non_null_span(&j->password), &user);
+    if (v != ACCESS_SLOW) {
+        job_finish(j, v == ACCESS_GRANTED ? &user : NULL);
     }
-    job_finish(j, j->ok ? &user : NULL);
     start_next_job(h);
     h->o.env->ops->defer(h->o.env, &h->end);
 }
@@ -194,6 +193,7 @@ static void start_next_job(struct http *h)
                                    : access_check(h->o.access, non_null_span(&j->name),
                                                   non_null_span(&j->password), &user);
         if (v == ACCESS_SLOW) {
+            access_attempt_begin(h->o.access, non_null_span(&j->name), &j->attempt);
             h->o.env->ops->job(h->o.env, &j->work);
             return;
         }
@@ -322,7 +322,8 @@ static bool read_key_value(struct http_exchange *x, struct span value)
             int n = snprintf(x->key_name, sizeof x->key_name, "key:%.*s", SPAN_ARG(s.text));
             len = n > 0 && n < (int)sizeof x->key_name ? (size_t)n : 0;
         } else if (level) {
-            access = access_parse(s.text);
+            x->metrics_only = span_is(s.text, "metrics");
+            access = x->metrics_only ? ACCESS_PUBLIC : access_parse(s.text);
         } else if (role) {
             staff_role = staff_role_parse(s.text);
         }

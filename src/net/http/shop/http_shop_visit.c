@@ -131,21 +131,19 @@ void shop_set_page_cookie(struct http_exchange *x)
 
 /* ---- Request state --------------------------------------------------------------------------- */
 
-/* Returns an empty table of quotas with the profile's limits, or NULL if out of memory. */
-static struct visitors *new_visitors(const struct config_web *web)
+void shop_update_limits(struct http *h)
 {
-    struct config_guest_limits limits = { 0 };
-    if (web != NULL) {
-        limits = web->guest_limits;
+    const struct config_guest_limits *limits = &h->guest_limits;
+    if (h->visitors != NULL) {
+        visitors_set_limits(h->visitors, (uint64_t[QUOTAS_COUNT]){
+                                             [QUOTA_CHANGES] = limits->changes,
+                                             [QUOTA_HOLDS] = limits->holds,
+                                             [QUOTA_SEATS] = limits->seats,
+                                             [QUOTA_CODES] = limits->codes,
+                                             [QUOTA_STREAMS] = limits->streams,
+                                             [QUOTA_BOOKED] = limits->booked,
+                                         });
     }
-    return visitors_new((uint64_t[QUOTAS_COUNT]){
-        [QUOTA_CHANGES] = limits.changes,
-        [QUOTA_HOLDS] = limits.holds,
-        [QUOTA_SEATS] = limits.seats,
-        [QUOTA_CODES] = limits.codes,
-        [QUOTA_STREAMS] = limits.streams,
-        [QUOTA_BOOKED] = limits.booked,
-    });
 }
 
 /* Creates the shop's state for a request (x->shop), and identifies the guest from the cookies or
@@ -154,7 +152,8 @@ bool shop_begin(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
     if (h->visitors == NULL) {
-        h->visitors = new_visitors(h->o.web);
+        h->visitors = visitors_new((uint64_t[QUOTAS_COUNT]){ 0 });
+        shop_update_limits(h);
     }
     x->shop = h->visitors != NULL ? mem_zalloc(sizeof *x->shop) : NULL;
     if (x->shop == NULL) {

@@ -25,7 +25,7 @@ struct auth_job {
     struct resp *server;
     struct resp_conn *conn; /* NULL if the connection has closed. */
     struct login login;
-    bool password_ok;
+    struct access_attempt attempt;
     struct buf name, password;
 };
 
@@ -108,22 +108,21 @@ static void reject_login(struct resp_conn *c, struct resp_request *req)
 static void job_run(uv_work_t *w)
 {
     struct auth_job *j = w->data;
-    j->password_ok = access_check_slow(j->server->o.access, non_null_span(&j->name),
-                                       non_null_span(&j->password));
+    access_attempt_run(&j->attempt, non_null_span(&j->password));
 }
 
 static void start_next_job(struct resp *r);
 
 /* Dequeues and frees a password check, and accepts or rejects the login if the client is still
- * connected. */
-static void job_finish(struct auth_job *j, struct policy_user *user)
+ * connected. `user` is NULL if the login failed. */
+static void job_finish(struct auth_job *j, const struct policy_user *user)
 {
     struct resp *r = j->server;
     struct resp_conn *c = j->conn;
     QUEUE_POP(&r->auth_jobs, next);
     if (c != NULL) {
         c->auth = NULL;
-        if (j->password_ok) {
+        if (user != NULL) {
             accept_login(c, &j->login, user);
         } else {
             reject_login(c, j->login.request);
@@ -140,11 +139,11 @@ static void job_done(uv_work_t *w, int status)
     struct resp *r = j->server;
     struct policy_user user = { .name = { "", 0 } };
     (void)status;
-    if (j->password_ok) {
-        access_cache_password(r->o.access, non_null_span(&j->name), non_null_span(&j->password),
-                              &user);
+    enum access_result v =
+        access_attempt_end(r->o.access, &j->attempt, non_null_span(&j->password), &user);
+    if (v != ACCESS_SLOW) {
+        job_finish(j, v == ACCESS_GRANTED ? &user : NULL);
     }
-    job_finish(j, &user);
     start_next_job(r);
     resp_free_when_closed(r);
 }
@@ -159,11 +158,11 @@ static void start_next_job(struct resp *r)
         enum access_result v = j->conn == NULL ? ACCESS_DENIED
                                                : access_check(r->o.access, non_null_span(&j->name),
                                                               non_null_span(&j->password), &user);
+        access_attempt_begin(r->o.access, non_null_span(&j->name), &j->attempt);
         if (v == ACCESS_SLOW && uv_queue_work(r->o.loop, &j->work, job_run, job_done) == 0) {
             return;
         }
-        j->password_ok = v == ACCESS_GRANTED;
-        job_finish(j, &user);
+        job_finish(j, v == ACCESS_GRANTED ? &user : NULL);
     }
 }
 

@@ -50,6 +50,7 @@ static void end_backup(struct conn_backup *x, const struct error *e)
     if (e != NULL) {
         (void)error_format(e, line, sizeof line);
     } else {
+        cluster_backup_completed(x->backup);
         backup_facts(&facts, cluster_backup_head(x->backup), cluster_backup_bytes(x->backup));
     }
     put_array(b, 4);

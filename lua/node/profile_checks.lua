@@ -1,0 +1,74 @@
+--- The checks of `doctor` that compare the members' profiles and secrets.
+local M = {}
+
+--- The parts of a profile that members compare, the most specific first. Older versions report only the last one.
+local PARTS = {
+    { key = "users_hash", what = "users or passwords", action = "run `reload` on it" },
+    { key = "limits_hash", what = "limits for guests", action = "run `reload` on it" },
+    { key = "profile_hash", action = "run `reload` on it; restart it if that lists a key in `need_restart`" },
+}
+
+local function row(check, status, text, advice)
+    return { check = check, status = status, text = text, advice = advice or "" }
+end
+
+local function is_set(hash) return hash:find "[^0]" ~= nil end
+
+--- Returns two members that report different values for `key`, or nothing. Members that report none are left out.
+local function differing(members, key)
+    local first
+    for _, member in ipairs(members) do
+        if is_set(member.vitals[key]) then
+            first = first or member
+            if member.vitals[key] ~= first.vitals[key] then return first, member end
+        end
+    end
+end
+
+local function check_profiles(members)
+    for _, part in ipairs(PARTS) do
+        local first, other = differing(members, part.key)
+        if first then
+            return row("profile", "warn", ("%s and %s run different profiles%s"):format(first.address, other.address,
+                part.what and ": their " .. part.what .. " differ" or ""),
+                "copy the same files to each node, and " .. part.action)
+        end
+    end
+    return row("profile", "ok", "the same profiles everywhere")
+end
+
+--- Describes how far a rotation of the secret has got. `total` includes the members that have not reported.
+local function check_secrets(members, total)
+    local reporting, with_two = 0, {}
+    for _, member in ipairs(members) do
+        if is_set(member.vitals.secret_id) then reporting = reporting + 1 end
+        if is_set(member.vitals.second_secret_id) then with_two[#with_two + 1] = member.address end
+    end
+    if #with_two == 0 then
+        return row("secret", "ok", ("%d of %d nodes report one secret"):format(reporting, total))
+    end
+    local first, other = differing(members, "secret_id")
+    if not first then first, other = differing(members, "second_secret_id") end
+    local text
+    if first then
+        text = ("%s and %s have different lists of secrets"):format(first.address, other.address)
+    elseif #with_two < total then
+        text = ("only %d of %d nodes report two secrets: %s"):format(#with_two, total, table.concat(with_two, ", "))
+    else
+        return row("secret", "warn", ("all %d nodes have the same two secrets"):format(total),
+            "continue with the next step of the rotation (docs/guides/rotate.md)")
+    end
+    return row("secret", "warn", text, "finish this step of the rotation on every node (docs/guides/rotate.md)")
+end
+
+--- Appends the row `profile`, and the row `secret` if the profile has a secret.
+---@param node table The functions that C provides to built-in commands.
+---@param members table[] The members that have recently reported their status.
+---@param total integer The number of all members.
+---@param rows table[] The rows of `doctor`.
+function M.add(node, members, total, rows)
+    rows[#rows + 1] = check_profiles(members)
+    if node.config().secret then rows[#rows + 1] = check_secrets(members, total) end
+end
+
+return M

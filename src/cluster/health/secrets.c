@@ -1,0 +1,77 @@
+/* Changes the cluster secret of a running node.
+ *
+ * Two nodes can connect in both directions if each accepts the other's first secret. Open
+ * connections would hide a mistake until the next restart, so a change is first checked against the
+ * fingerprints in the members' status reports. A member that is not connected cannot be checked. */
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+#include "cluster/health/health.h"
+#include "cluster/health/health_state.h"
+#include "raftio/transport/transport.h"
+
+#define STEPS_HINT "finish each step of docs/guides/rotate.md on all nodes before the next one"
+
+static uint64_t second_id(struct span second)
+{
+    return second.len > 0 ? transport_secret_id(second) : 0;
+}
+
+void secrets_remember(struct cluster *c, struct span first, struct span second)
+{
+    c->health_state->secret_id = transport_secret_id(first);
+    c->health_state->second_secret_id = second_id(second);
+    c->health_state->vitals_sent_ms = 0; /* The other members need them for their own checks. */
+}
+
+/* Returns 0 if the member `p` could connect to a node with these secrets, in both directions. */
+static int check_member(const struct cluster *c, const struct cluster_peer *p, uint64_t first,
+                        uint64_t second, struct error *e)
+{
+    const struct cluster_vitals *v = &p->vitals;
+    bool first_changes = first != c->health_state->secret_id;
+    if (p->feature_level < TRANSPORT_ROTATION_LEVEL) {
+        if (!first_changes) {
+            return 0;
+        }
+        (void)error_set(e, ERR_CONFLICT, "%s runs an older version, which has only one secret",
+                        p->address);
+        error_hint(e, "upgrade all nodes before you change the first secret");
+        return ERR_CONFLICT;
+    }
+    if (v->secret_id == 0) {
+        (void)error_set(e, ERR_CONFLICT, "%s has not reported its secrets yet", p->address);
+        error_hint(e, "try again in a second");
+        return ERR_CONFLICT;
+    }
+    if (first_changes && first != v->secret_id && first != v->second_secret_id) {
+        (void)error_set(e, ERR_CONFLICT, "%s does not accept the new first secret yet", p->address);
+    } else if (v->secret_id != first && v->secret_id != second) {
+        (void)error_set(e, ERR_CONFLICT, "%s still uses a secret that the profile no longer lists",
+                        p->address);
+    } else {
+        return 0;
+    }
+    error_hint(e, STEPS_HINT);
+    return ERR_CONFLICT;
+}
+
+int cluster_set_secrets(struct cluster *c, struct span first, struct span second, struct error *e)
+{
+    uint64_t id = transport_secret_id(first), other_id = second_id(second);
+    if (id == c->health_state->secret_id && other_id == c->health_state->second_secret_id) {
+        return 0;
+    }
+    if (c->transport == NULL || is_halted(c)) {
+        return error_set(e, ERR_NOTREADY, "this node is stopping");
+    }
+    int code = 0;
+    for (const struct cluster_peer *p = c->peers; p != NULL && code == 0; p = p->next) {
+        code = p->member && p->up ? check_member(c, p, id, other_id, e) : 0;
+    }
+    code = code != 0 ? code : transport_set_secrets(c->transport, first, second, e);
+    if (code == 0) {
+        secrets_remember(c, first, second);
+        vitals_tick(c);
+    }
+    return code;
+}

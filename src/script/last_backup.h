@@ -1,0 +1,12 @@
+/* Keeps the time of the cluster's last backup across restarts (last_backup.c). */
+#ifndef USHER_SCRIPT_LAST_BACKUP_H
+#define USHER_SCRIPT_LAST_BACKUP_H
+
+#include "script/script_impl.h"
+
+/* Passes the saved time to the cluster. It blocks, so call it only at startup. */
+void last_backup_load(struct scripts *s);
+/* Queues a write of the time if it has changed. */
+void last_backup_save(struct scripts *s);
+
+#endif
