@@ -18,6 +18,7 @@ install(DIRECTORY docs/ DESTINATION ${share}/doc/usher COMPONENT package EXCLUDE
 install_package(FILES contrib/nginx/usher.conf contrib/caddy/Caddyfile
                 DESTINATION ${share}/doc/usher/examples)
 install_package(FILES contrib/grafana-dashboard.json DESTINATION ${share}/doc/usher)
+install_package(DIRECTORY contrib/prometheus DESTINATION ${share}/usher)
 install_package(FILES ${package}/completion/usher.bash RENAME usher
                 DESTINATION ${share}/bash-completion/completions)
 install_package(FILES ${package}/completion/_usher DESTINATION ${share}/zsh/vendor-completions)
