@@ -72,6 +72,7 @@ nav:
           - guides/monitor.md
           - guides/backup.md
           - guides/archive.md
+          - guides/undo-removal.md
           - guides/recover.md
           - guides/upgrade.md
   - Concepts:

@@ -288,19 +288,25 @@ end
 --- Cancels all held and booked seats at an event, and returns the number of affected orders. An order that spans
 --- several events keeps its seats at the other events.
 local function cancel_orders(tx, event)
-    local ended = 0
+    local ended, removal = 0, nil
     while true do
         local orders = tx:orders { event = event, status = "live" }
+        if #orders > 0 and not removal and helpers.productions and tx.feature_level >= 3 then
+            removal = require("engine.removed_events").begin(tx, event) -- Older nodes lack this module.
+        end
         for _, order in ipairs(orders) do
             local here = {}
             for _, place in ipairs(order.seats) do
                 if place.event == event then here[#here + 1] = place end
             end
+            if removal then removal.note(order, here) end
             tx:finish(order, "cancelled", #here < #order.seats and here or nil)
             ended = ended + 1
         end
-        if #orders == 0 then return ended end
+        if #orders == 0 then break end
     end
+    if removal then removal.finish() end
+    return ended
 end
 
 --- Removes an event. If its waiting list or queue is too long to delete in one transaction, the event is only closed,
@@ -463,7 +469,8 @@ return {
         summary = "Remove an event that has no active orders",
         example = "remove-event 1",
         description = [[Deletes an event with its waiting list and its queue. With `--cancel-orders`, an order that
-            spans several events keeps its seats at the other events.
+            spans several events keeps its seats at the other events. For 7 days, `restore-event` can undo such a
+            removal, and refunds of online payments wait that long. To call an event off, use `cancel-event`.
 
             A very long waiting list or queue is deleted in parts. In that case the event is closed and the response has
             `"removed": false`. Repeat the command until `removed` is true.]],

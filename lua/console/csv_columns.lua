@@ -39,6 +39,7 @@ local LAYOUTS = {
         .. " other_order sold lines paid refund_owed recorded_at amount_decimal sold_decimal") },
     events = { EVENTS },
     event = { layout(EVENT_NAMES .. " index seats categories areas", "counts") },
+    ["restore-event"] = { layout "event restored orders failed unpaid next index" },
     ["remove-event"] = { layout("event index removed cancelled next", "removed") },
     charts = { layout(CHART_NAMES) },
     arrangement = { layout "chart sections levels coordinates index" },

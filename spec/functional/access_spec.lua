@@ -15,6 +15,7 @@ local LEVEL = {
         plugin-menu set-answers tickets reissue enqueue pay refund ledger
         start-payment set-payment settle expire-payment payment payments latest-payment]],
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
+        restore-event
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
         arrange-chart arrangement
         sell collect set-contact customer guest-list event-totals keep-house-seats release-house-seats house-seats

@@ -152,6 +152,10 @@ describe("the examples of commands", function()
     end
     function PREPARE.reserve(words) words["2027%-05%-01"] = os.date("%Y-%m-%d", os.time() + 30 * 86400) end
     PREPARE.waits = PREPARE.unwait
+    PREPARE["restore-event"] = function()
+        must("book", "1", "ann", "A1")
+        must("remove-event", "1", "--cancel-orders")
+    end
 
     -- Creates the state that an example assumes, and returns the example with real IDs and ports.
     local function prepare(name, line)

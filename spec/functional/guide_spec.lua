@@ -22,6 +22,7 @@ local PAGES = {
     { "guides/scripts", 2, manual.CINEMA },
     { "guides/season", 11 },
     { "guides/test-policy", 7 },
+    { "guides/undo-removal", 4 },
     { "guides/waiting-list", 12 },
     { "guides/write-policy", 10, manual.CINEMA },
 }

@@ -90,4 +90,22 @@ describe("paying online", function()
         assert.equal("paid", c:must(1, "transfer-received", reference:lower(), "50,00").status)
         assert.equal(5000, c:must(1, "cancel", order).refund_owed)
     end)
+
+    it("delays the refunds of a removed event, so that restoring it keeps the payments", function()
+        local order = fill_basket "dan"
+        choose(select(2, pay("test-pay", order, "dan")), "paid")
+        process.wait_for("the payment", 20, function() return c:must(1, "order", order).paid == 5000 end)
+        c:must(1, "remove-event", "1", "--cancel-orders")
+        local due
+        for _, job in ipairs(c:must(1, "jobs", "list", "test-pay/refund", "--state", "waiting")) do
+            if c:must(1, "jobs", "show", job.id).data.order == order then due = job.due_at end
+        end
+        assert.is_true(due > (os.time() + 6 * 86400) * 1000)
+
+        assert.same({}, c:must(1, "restore-event", "1").failed)
+        local restored = c:must(1, "order", order)
+        assert.same({ "booked", 5000, 0 }, { restored.status, restored.paid, restored.balance })
+        assert.equal(5000, c:must(1, "cancel", order).refund_owed)
+        process.wait_for("the refund", 20, function() return not c:must(1, "order", order).refund_owed, c:logs() end)
+    end)
 end)

@@ -10,7 +10,7 @@ local RANKS = { door = 1, cashier = 2, manager = 3, none = 4 }
 local LOWEST_ROLE = {
     door = "events seats admit scan admissions ticket order search",
     cashier = "book hold confirm cancel move pay refund reserve orders block takings",
-    manager = "add-event set-event remove-event cancel-event set-code codes forget sales audit key",
+    manager = "add-event set-event remove-event restore-event cancel-event set-code codes forget sales audit key",
     none = [[status nodes doctor health log monitor config ps kill scripts webhooks get set keys policy policies
         deploy-policy rollback-policy plugin install-plugin change-plugin backup snapshot drain add-node]],
 }

@@ -62,7 +62,8 @@ local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-
     add-production set-production remove-production cancel-production add-dates production productions programme
     set-price-list price-list price-lists remove-price-list preview-prices
     sell collect set-contact keep-house-seats release-house-seats
-    reconcile codes set-code remove-code set-answers ticket scan reserve cancel-orders latest-payment]]
+    reconcile codes set-code remove-code set-answers ticket scan reserve cancel-orders latest-payment
+    restore-event]]
 
 --- Requests for some of those commands. Their responses must have the same fields and types on every interface.
 local SAME_SHAPE = {

@@ -144,16 +144,26 @@ end
 
 -- ---- Refunds that Usher owes ----
 
+--- Returns the time until which the removal of the order's event can be undone, or nil if it is not being removed. A
+--- refund cannot be taken back, so it waits until then.
+local function removed_until(order)
+    for _, place in ipairs(order.status == "cancelled" and order.seats or {}) do
+        local time = place.event and place.event.attributes.removed_until
+        if math.type(time) == "integer" then return time end
+    end
+end
+
 --- Returns the plugin's `refund` hook, which adds a job whenever a payment made with this provider must be refunded.
 --- The job's `key` identifies the refund at the provider. It is derived from the ledger entry, because the job's ID
 --- changes each time the job repeats.
 ---@param provider PaymentProvider
 function M.hook(provider)
-    return function(tx, _, entry)
+    return function(tx, order, entry)
         if entry.kind ~= "refund_owed" or entry.method ~= provider.name or not entry.payment_reference then return end
         tx:enqueue("refund", { key = ("%s-%d"):format(entry.order, entry.entry), order = entry.order,
             payment = entry.payment, amount = entry.amount, currency = entry.currency,
-            reference = M.provider_reference(entry.payment_reference) }, { attempts = REFUND_ATTEMPTS })
+            reference = M.provider_reference(entry.payment_reference) },
+            { attempts = REFUND_ATTEMPTS, at = removed_until(order) })
     end
 end
 

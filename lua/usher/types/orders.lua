@@ -90,7 +90,8 @@
 --- An entry of the ledger. It has all fields of the [response type](responses.md#ledgerentry) `LedgerEntry`.
 ---@class LedgerEntry
 ---@field entry integer The entry's number.
----@field kind "sale"|"payment"|"refund_owed"|"refund"|"transfer_out"|"transfer_in" What the entry records.
+---@field kind "sale"|"payment"|"refund_owed"|"refund"|"transfer_out"|"transfer_in"|"refund_withdrawn" What the entry
+--- records.
 ---@field amount integer The amount paid, refunded or transferred.
 ---@field method? string The payment method.
 ---@field reference? string The provider's ID of the payment or refund.

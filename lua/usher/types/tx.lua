@@ -441,6 +441,13 @@ function Tx:event_set(event, changes) end
 ---@param event Event The event.
 function Tx:event_remove(event) end
 
+--- Books an order again that was cancelled when its event was removed, and withdraws the refunds that are still owed
+--- for it. The `take` and `booked` hooks run, but cannot prevent it. It needs feature level 3.
+---@param order Order The order. If it is still booked, only its payments change.
+---@param event Event The event, which has been added again with the same ID.
+---@param kept integer The non-refundable fees that the cancellation kept.
+function Tx:reinstate(order, event, kept) end
+
 --- Deletes an order that has ended.
 ---@param order Order The order.
 function Tx:order_drop(order) end

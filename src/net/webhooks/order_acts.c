@@ -94,6 +94,7 @@ void acts_put(struct order_acts *a, const struct effect *f)
         buf_put_span(&a->list, f->fields);
         buf_put_varint(&a->list, f->time_ms);
         break;
+    case EFFECT_REINSTATE: put_act(a, EFFECT_TAKE, f->id); break;
     case EFFECT_TAKE:
     case EFFECT_CONFIRM:
     case EFFECT_FINISH:

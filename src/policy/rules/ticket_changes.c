@@ -27,7 +27,8 @@ bool tickets_affected_by(const struct store *s, const struct effect *f)
 {
     bool changes = f->kind == EFFECT_RESEAT || f->kind == EFFECT_FINISH ||
                    f->kind == EFFECT_SPLIT || f->kind == EFFECT_GIVE;
-    return changes && (booked_order(s, f->id) != NULL || booked_order(s, f->id2) != NULL);
+    return f->kind == EFFECT_REINSTATE ||
+           (changes && (booked_order(s, f->id) != NULL || booked_order(s, f->id2) != NULL));
 }
 
 /* Returns a buffer that Lua owns. The caller must not exceed its capacity. [-0, +1] */
@@ -174,7 +175,7 @@ static int change_entry(lua_State *L)
     const struct effect *f = change->f;
     /* Copy the IDs, because effects can move orders in memory. */
     vm_push_span(L, f->id);
-    vm_push_span(L, f->id2);
+    vm_push_span(L, f->kind != EFFECT_REINSTATE ? f->id2 : SPAN_EMPTY); /* That is an event's ID. */
     struct span id = vm_to_span(L, 2), id2 = vm_to_span(L, 3);
     prepare_order(L, id, f);
     prepare_order(L, id2, f);

@@ -41,6 +41,7 @@
     X(EFFECT_ORDER_FIELDS, 25)  /* replaces optional fields of an order (level 3) */               \
     X(EFFECT_ORDER_MIGRATE, 26) /* gives an older order its typed fields (level 3) */              \
     X(EFFECT_LEDGER, 28)        /* records a sale, payment, refund or transfer (level 3) */        \
+    X(EFFECT_REINSTATE, 29)     /* books an order of a removed event again (level 3) */            \
     X(EFFECT_JOB, 32)           /* adds or changes jobs; see store/jobs.h (level 3) */
 
 enum effect_kind {

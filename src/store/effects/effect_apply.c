@@ -39,6 +39,7 @@ static const do_function functions[] = {
     [EFFECT_RECORD_SET] = do_record_set,
     [EFFECT_EMIT] = do_emit,
     [EFFECT_GIVE] = do_give,
+    [EFFECT_REINSTATE] = do_reinstate,
     [EFFECT_JOB] = do_job,
     [EFFECT_ORDER_FIELDS] = do_order_fields,
     [EFFECT_ORDER_MIGRATE] = do_order_fields,

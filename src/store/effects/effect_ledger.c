@@ -243,6 +243,7 @@ int do_ledger(struct store *s, const struct effect *f, struct error *e)
     case LEDGER_SALE:
     case LEDGER_PAYMENT: return record_sale(s, f, e);
     case LEDGER_REFUND_OWED:
+    case LEDGER_REFUND_WITHDRAWN:
     case LEDGER_REFUND:
         return record_movement(s, f, (enum ledger_kind)f->code, f->id, SPAN_EMPTY, e);
     case LEDGER_TRANSFER_OUT:

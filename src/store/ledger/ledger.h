@@ -35,6 +35,8 @@ enum ledger_kind {
     LEDGER_REFUND,       /* The venue paid `amount` back. This settles owed refunds first. */
     LEDGER_TRANSFER_OUT, /* `amount` moved to `other_order`, which was split off this order. */
     LEDGER_TRANSFER_IN,  /* `amount` came from `other_order`. */
+    /* An owed refund of `amount` was withdrawn, so the amount counts as paid again. */
+    LEDGER_REFUND_WITHDRAWN,
     LEDGER_KINDS
 };
 

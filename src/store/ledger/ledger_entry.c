@@ -17,8 +17,10 @@
 /* Returns the name of a kind of ledger entry, such as "payment". */
 const char *ledger_kind_name(enum ledger_kind kind)
 {
-    static const char *const names[LEDGER_KINDS] = { "sale",   "payment",      "refund_owed",
-                                                     "refund", "transfer_out", "transfer_in" };
+    static const char *const names[LEDGER_KINDS] = {
+        "sale",         "payment",     "refund_owed",     "refund",
+        "transfer_out", "transfer_in", "refund_withdrawn"
+    };
     return names[kind];
 }
 

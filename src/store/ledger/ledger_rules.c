@@ -71,6 +71,19 @@ static int withdraw(const struct store *s, struct ledger_entry *entry, struct er
     return 0;
 }
 
+/* Updates an entry's account totals for an owed refund that is withdrawn. */
+static int owe_less(const struct store *s, struct ledger_entry *entry, struct error *e)
+{
+    int64_t owed = ledger_share(s, entry->previous, entry->payment).owed;
+    if (entry->amount > owed) {
+        return error_set(e, ERR_CONFLICT, "order %.*s owes only %lld of payment %u",
+                         SPAN_ARG(entry->order), (long long)owed, entry->payment);
+    }
+    entry->account.owed -= entry->amount;
+    entry->account.paid += entry->amount;
+    return 0;
+}
+
 /* Returns true if the ledger entry just before `in` is the outgoing half of the same transfer
  * (invariant L3). */
 static bool completes_transfer(const struct store *s, const struct ledger_entry *in)
@@ -134,6 +147,8 @@ int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error
     }
     if (entry->kind == LEDGER_PAYMENT || entry->kind == LEDGER_TRANSFER_IN) {
         a->paid += entry->amount;
+    } else if (entry->kind == LEDGER_REFUND_WITHDRAWN) {
+        rc = owe_less(s, entry, e);
     } else if (entry->kind != LEDGER_SALE) {
         rc = withdraw(s, entry, e);
     }

@@ -227,6 +227,7 @@ static void same_effect(const struct effect *a, const struct effect *b)
         CHECK_SPAN(id);
         CHECK_SPAN(customer);
         break;
+    case EFFECT_REINSTATE:
     case EFFECT_FORGET:
         CHECK_SPAN(id);
         CHECK_SPAN(id2);

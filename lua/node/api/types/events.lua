@@ -54,6 +54,21 @@ object("Area", "A general admission area at one event.", {
     { "booked", "integer", "The number of booked places." },
 })
 
+object("EventRestored", "The result of restoring a removed event.", {
+    EVENT,
+    { "restored", "boolean", "False if the command must be repeated to finish." },
+    { "orders?", "integer", "The number of bookings that this call restored." },
+    { "failed?", "OrderNotRestored[]", "The bookings that this call could not restore." },
+    { "unpaid?", "string[]", "The restored bookings with a balance, for example because they were refunded." },
+    { "next?", "string", "The command that continues." },
+    INDEX,
+})
+
+object("OrderNotRestored", "A booking that `restore-event` could not restore.", {
+    { "order", "string", "The order's ID." },
+    { "message", "string", "The reason." },
+})
+
 object("EventRemoved", "The result of removing an event.", {
     EVENT,
     { "removed", "boolean", "False if the command must be repeated to finish." },

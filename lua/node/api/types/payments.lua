@@ -4,8 +4,9 @@ local section, alias, object = declare.section, declare.alias, declare.object
 
 section "Payments"
 
-alias("LedgerKind", "'sale'|'payment'|'refund_owed'|'refund'|'transfer_out'|'transfer_in'",
-    "The kind of a ledger entry. Only `payment` and `refund` are money that the venue received or paid out.")
+alias("LedgerKind", "'sale'|'payment'|'refund_owed'|'refund'|'transfer_out'|'transfer_in'|'refund_withdrawn'",
+    "The kind of a ledger entry. Only `payment` and `refund` are money that the venue received or paid out. "
+    .. "`refund_withdrawn` takes back a refund that was owed, when `restore-event` restores the order.")
 
 object("LedgerEntry", "An entry of the ledger. It never changes and contains no personal data.", {
     { "entry", "integer", "The entry's number. Entries are numbered from 1 without gaps." },

@@ -14,7 +14,7 @@ import { actionButton } from "./fields.js";
 
 const t = useWords("counter");
 
-const SHOWN_KINDS = ["payment", "refund_owed", "refund", "transfer_out", "transfer_in"];
+const SHOWN_KINDS = ["payment", "refund_owed", "refund", "transfer_out", "transfer_in", "refund_withdrawn"];
 const TRANSLATED_METHODS = ["cash", "card", "comp", "elsewhere"];
 
 /** Returns the list of an order's payments and refunds, which is filled in once it has loaded. @param {Order} order */

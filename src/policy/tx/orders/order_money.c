@@ -257,6 +257,26 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
     lua_settop(L, top);
 }
 
+void money_withdraw_refunds(lua_State *L, struct span id)
+{
+    struct store *s = vm_store(L);
+    int top = lua_gettop(L);
+    const struct payment_shares *shares = money_shares(L, ledger_newest(s, id));
+    for (uint32_t i = 0; i < shares->count; i++) {
+        const struct order *o = store_order(s, id);
+        struct ledger_account account = order_account(s, o);
+        struct effect f = money_effect(L, id, LEDGER_REFUND_WITHDRAWN);
+        f.number = shares->list[i].payment;
+        f.price = smaller(order_balance(o, &account), shares->list[i].share.owed);
+        if (f.price > 0) {
+            (void)copy_method(L, &f);
+            do_effect(L, &f);
+            lua_settop(L, top + 1);
+        }
+    }
+    lua_settop(L, top);
+}
+
 void money_settle(lua_State *L, struct span id, int64_t price_before)
 {
     struct store *s = vm_store(L);

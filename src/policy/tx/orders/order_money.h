@@ -66,6 +66,8 @@ void money_settle(lua_State *L, struct span id, int64_t price_before);
 /* Refunds whatever was paid beyond the order's price. A refund of a payment that was made outside
  * Usher is recorded as completed, or as still owed if `always_owed` is true. */
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed);
+/* Withdraws refunds that are still owed, as far as the order has an unpaid balance. */
+void money_withdraw_refunds(lua_State *L, struct span id);
 
 /* For each payment of an order, newest first: how much of it still counts as paid, and how much is
  * owed back to the customer. */

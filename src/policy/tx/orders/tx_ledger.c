@@ -401,7 +401,48 @@ static int do_waive(lua_State *L)
 
 static int tx_waive(lua_State *L) { return money_atomic(L, do_waive); }
 
+/* Runs a hook of the order `id`, which cannot reject the request. */
+static void notify_hook(lua_State *L, enum hook hook, struct span id)
+{
+    if (hooks_exist(vm_of(L), hook) && store_order(vm_store(L), id) != NULL) {
+        object_push_order(L, id);
+        hooks_run_without_veto(L, hook, lua_gettop(L), NULL);
+        lua_pop(L, 1);
+    }
+}
+
+/* tx:reinstate(order, event, kept) undoes a cancellation by `remove-event`. A cancelled order is
+ * booked again. Then the fees `kept` and the refunds that are still owed count as paid again. */
+static int do_reinstate(lua_State *L)
+{
+    object_check_tx(L);
+    money_need_ledger(L);
+    const struct order *o = object_order(L, 2);
+    bool cancelled = o->status != ORDER_BOOKED;
+    lua_Integer kept = luaL_checkinteger(L, 4);
+    luaL_argcheck(L, kept >= 0 && kept <= PRICE_MAX, 4, "out of range");
+    vm_push_span(L, order_id(o));
+    vm_push_span(L, vm_check_event(L, 3)->id);
+    const struct effect f = { .kind = EFFECT_REINSTATE,
+                              .id = vm_to_span(L, -2),
+                              .id2 = vm_to_span(L, -1) };
+    if (cancelled) {
+        do_effect(L, &f);
+    }
+    money_record_sale(L, f.id, -kept);
+    money_withdraw_refunds(L, f.id);
+    money_settle(L, f.id, 0);
+    if (cancelled) {
+        notify_hook(L, HOOK_TAKE, f.id);
+        notify_hook(L, HOOK_BOOKED, f.id);
+    }
+    return 0;
+}
+
+static int tx_reinstate(lua_State *L) { return money_atomic(L, do_reinstate); }
+
 const luaL_Reg tx_ledger_methods[] = {
+    { "reinstate", tx_reinstate },
     { "waive", tx_waive },
     { "pay", tx_pay },
     { "refund", tx_refund },

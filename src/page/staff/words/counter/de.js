@@ -120,6 +120,7 @@ export default {
     "ledger-refund_owed": "Zu erstatten: {amount}",
     "ledger-refund": "Erstattung: {amount}",
     "ledger-transfer_out": "Auf eine andere Bestellung übertragen: {amount}",
+    "ledger-refund_withdrawn": "Erstattung zurückgenommen: {amount}",
     "ledger-transfer_in": "Von einer anderen Bestellung übertragen: {amount}",
     "ledger-cash": "bar",
     "ledger-card": "Karte",

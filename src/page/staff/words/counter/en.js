@@ -119,6 +119,7 @@ export default {
     "ledger-refund_owed": "Refund owed: {amount}",
     "ledger-refund": "Refund: {amount}",
     "ledger-transfer_out": "Moved to another order: {amount}",
+    "ledger-refund_withdrawn": "Refund withdrawn: {amount}",
     "ledger-transfer_in": "Moved from another order: {amount}",
     "ledger-cash": "cash",
     "ledger-card": "card",

@@ -124,6 +124,7 @@ export default {
     "ledger-refund_owed": "Reembolso pendiente: {amount}",
     "ledger-refund": "Reembolso: {amount}",
     "ledger-transfer_out": "Transferido a otro pedido: {amount}",
+    "ledger-refund_withdrawn": "Reembolso anulado: {amount}",
     "ledger-transfer_in": "Transferido de otro pedido: {amount}",
     "ledger-cash": "efectivo",
     "ledger-card": "tarjeta",

@@ -120,6 +120,7 @@ export default {
     "ledger-refund_owed": "À rembourser : {amount}",
     "ledger-refund": "Remboursement : {amount}",
     "ledger-transfer_out": "Transféré vers une autre commande : {amount}",
+    "ledger-refund_withdrawn": "Remboursement annulé : {amount}",
     "ledger-transfer_in": "Transféré d’une autre commande : {amount}",
     "ledger-cash": "espèces",
     "ledger-card": "carte",

@@ -1,0 +1,142 @@
+--- The command `restore-event`, which undoes `remove-event --cancel-orders`.
+local audit = require "engine.audit"
+local helpers = require "engine.order_helpers"
+local house_seats = require "engine.house_seats"
+local removed_events = require "engine.removed_events"
+
+--- No further part of a removal is restored once the command has used this percentage of its budget.
+local USED_MAX = 40
+
+local function unless_empty(text) return text ~= "" and text or nil end
+
+--- Adds the event again. It stays closed until all of its orders are back, so that nobody can buy their seats.
+local function add_event(tx, removal)
+    if not tx:chart(removal.chart) then
+        deny { code = "NOTFOUND", message = ("the event's chart '%s' was removed"):format(removal.chart),
+            hint = "add it again with add-chart" }
+    end
+    local event = tx:event_put { id = removal.event, chart = removal.chart, open = false,
+        attributes = unless_empty(removed_events.attributes(tx, removal)), ruleset = unless_empty(removal.ruleset),
+        currency = unless_empty(removal.currency) }
+    local id = event.attributes.production
+    local production = type(id) == "string" and helpers.productions.get(tx, id)
+    if production then
+        helpers.productions.link(tx, production, event.id, true)
+        helpers.productions.save(tx, production)
+    end
+    audit.record(tx, "date", "created", event.id)
+    return event
+end
+
+local function block_again(tx, event, blocked)
+    for _, entry in ipairs(blocked) do
+        local seat = event:seat(entry.seat)
+        if entry.release_ms then
+            house_seats.keep(tx, event, { entry.seat }, entry.release_ms)
+        elseif seat and seat.status == "free" then
+            tx:block({ seat }, entry.reason)
+        end
+    end
+end
+
+--- Deletes the refund that the removal at time `at` added to the order, and returns the fees that it kept.
+local function take_back_refund(tx, order, at)
+    local refunds = tx:order_field(order, "refunds") or {}
+    if #refunds == 0 or refunds[#refunds].at ~= at then return 0 end
+    local kept = table.remove(refunds).kept or 0
+    tx:set_order_field(order, "refunds", refunds)
+    return kept
+end
+
+--- Gives an order that spans several events its places at this event again, at its earlier total.
+local function add_places(tx, event, order, part)
+    local places = table.move(order.seats, 1, #order.seats, 1, {})
+    for _, place in ipairs(part.places) do
+        places[#places + 1] = { event = event, type = place.type, seat = not place.area and place.label or nil,
+            area = place.area and place.label or nil, count = place.area and place.count or nil }
+    end
+    tx:reseat(order, places, { rules = false })
+    if order.price ~= part.price then tx:amend(order, { price = part.price }) end
+end
+
+--- Restores one order with its payments. Complimentary tickets count as refunded at once, so they are paid again.
+local function restore_order(tx, event, order, part)
+    local kept = take_back_refund(tx, order, part.at)
+    if part.places then add_places(tx, event, order, part) end
+    tx:reinstate(order, event, kept)
+    for _, entry in ipairs(order.balance > 0 and tx:ledger(order) or {}) do
+        if entry.kind == "refund" and entry.method == "comp" and entry.recorded_at == part.at then
+            tx:pay(order, { method = "comp", amount = math.min(entry.amount, order.balance) })
+        end
+    end
+end
+
+--- Restores the orders of one part of a removal, and adds the outcomes to `result`.
+local function restore_orders(tx, event, part, result)
+    for _, id in ipairs(part.orders or { part.order }) do
+        local order = tx:order(id)
+        local done, problem = false, "the order has been deleted"
+        if order then done, problem = tx:attempt(restore_order, tx, event, order, part) end
+        if not done then
+            local message = type(problem) == "table" and problem.message or problem
+            table.insert(result.failed, { order = id, message = message })
+        else
+            result.orders = result.orders + 1
+            if order.balance > 0 then table.insert(result.unpaid, id) end
+        end
+    end
+end
+
+local function restore_event(tx, req)
+    local removal, event = removed_events.get(tx, req.id), tx:event(req.id)
+    if not removal then
+        deny { code = "NOTFOUND", message = ("no event '%s' was removed with its orders in the last 7 days")
+            :format(req.id), hint = "an older removal needs `usher restore --until`" }
+    elseif event and not removal.restoring then
+        deny { code = "CONFLICT", message = ("event '%s' exists"):format(req.id),
+            hint = "remove it first, without --cancel-orders" }
+    end
+    ---@cast removal -nil
+    event = event or add_event(tx, removal)
+    local result = { event = event.id, restored = false, orders = 0, failed = json.list(), unpaid = json.list() }
+    repeat
+        local part = removed_events.take_part(tx, event.id)
+        if not part then
+            removed_events.delete(tx, event.id)
+            if removal.open then tx:event_set(event, { open = true }) end
+            result.restored = true
+            return result
+        end
+        if part.blocked then block_again(tx, event, part.blocked) else restore_orders(tx, event, part, result) end
+    until tx:used() >= USED_MAX
+    removal.restoring = true
+    removed_events.put(tx, removal)
+    result.next = "restore-event " .. event.id
+    return result
+end
+
+return {
+    command {
+        name = "restore-event", group = "events", kind = "transaction", access = "operator",
+        staff_role = "manager",
+        since = "0.3.0", response = "EventRestored",
+        summary = "Undo the removal of an event and its orders",
+        example = "restore-event 1",
+        description = [[Brings back an event that `remove-event --cancel-orders` removed in the last 7 days, with its
+            settings, its blocked seats and its bookings. The bookings keep their IDs and ticket codes, and refunds
+            that are still owed are withdrawn. Holds and the waiting list do not come back.
+
+            A large event is restored in parts and stays closed meanwhile. Repeat the command until `restored` is
+            true.]],
+        args = { { "id", "string", meta = "EVENT", help = "the removed event's ID" } },
+        errors = {
+            NOTFOUND = "No such event was removed with its orders in the last 7 days, or its chart was removed.",
+            CONFLICT = "Another event has this ID.",
+        },
+        run = restore_event,
+        again = function(tx, req)
+            local left = removed_events.get(tx, req.id)
+            return { event = req.id, restored = not left, next = left and "restore-event " .. req.id }
+        end,
+    },
+}

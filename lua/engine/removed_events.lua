@@ -1,0 +1,148 @@
+--- Remembers what `remove-event --cancel-orders` takes away, so that `restore-event` can bring it back.
+---
+--- A removal is a record with the event's settings, and a numbered list of parts. Each part is small enough for one
+--- value, and holds order IDs or seats but no personal data. A later removal deletes the records that have expired.
+local helpers = require "engine.order_helpers"
+local house_seats = require "engine.house_seats"
+
+local M = {}
+
+--- How long a removal can be undone. Online refunds wait as long (usher/payments/refunds.lua).
+M.WINDOW_MS = 7 * 86400000
+
+local RECORD, PART, ATTRIBUTES = "\1removed/", "\1removed-part/", "\1removed-attributes/"
+local PART_ITEMS = 100
+--- Longer attributes might not fit into the record once they are quoted, so they get a key of their own.
+local QUOTED_BYTES_MAX = 16000
+
+---@class Removal
+---@field event string
+---@field at integer When the event was removed.
+---@field chart string
+---@field attributes? string The attributes as JSON, unless they are long.
+---@field ruleset string
+---@field currency string
+---@field open boolean
+---@field parts integer The number of the last part.
+---@field restoring? boolean The event has been added again, and parts are left.
+
+---@class RemovalPart
+---@field at integer
+---@field orders? string[] Bookings that were cancelled.
+---@field order? string A booking that lost only `places`, and had the total `price`.
+---@field places? { label: string, area?: boolean, count: integer, type?: string }[]
+---@field price? integer
+---@field blocked? { seat: string, reason?: string, release_ms?: integer }[]
+
+local function part_prefix(id) return PART .. id .. "\1" end
+
+--- Returns the removal of an event if it can still be undone.
+---@param tx Tx
+---@param id string
+---@return Removal|nil
+function M.get(tx, id)
+    local removal = #id <= 128 and tx:get(RECORD .. id) or nil
+    return removal and removal.at + M.WINDOW_MS > tx.now and removal or nil
+end
+
+---@param tx Tx
+---@param removal Removal
+function M.put(tx, removal) tx:set(RECORD .. removal.event, removal) end
+
+--- Deletes a removal with the parts that are left of it.
+---@param tx Tx
+---@param id string
+function M.delete(tx, id)
+    if not (tx:get(RECORD .. id) and helpers.drop_keys(tx, part_prefix(id))) then return end
+    tx:set(RECORD .. id, nil)
+    tx:set(ATTRIBUTES .. id, nil)
+end
+
+--- Returns the attributes of a removed event as JSON, or "" if it had none.
+---@param tx Tx
+---@param removal Removal
+---@return string
+function M.attributes(tx, removal) return removal.attributes or json.encode(tx:get(ATTRIBUTES .. removal.event)) end
+
+--- Deletes the next part of a removal and returns it, or returns nil if none is left.
+---@param tx Tx
+---@param id string
+---@return RemovalPart|nil
+function M.take_part(tx, id)
+    local key = tx:key_at(part_prefix(id), 1)
+    if not key then return nil end
+    local part = tx:get(key)
+    tx:set(key, nil)
+    return part
+end
+
+local function add_part(tx, removal, part)
+    removal.parts, part.at = removal.parts + 1, tx.now
+    tx:set(("%s%08d"):format(part_prefix(removal.event), removal.parts), part)
+end
+
+local function add_list(tx, removal, name, items)
+    for first = 1, #items, PART_ITEMS do
+        add_part(tx, removal, { [name] = table.move(items, first, math.min(first + PART_ITEMS - 1, #items), 1, {}) })
+    end
+end
+
+local function blocked_seats(tx, event)
+    local blocked, house = {}, house_seats.of(tx, event)
+    for _, row in ipairs(event.counts.blocked > 0 and event:rows() or {}) do
+        for _, seat in ipairs(row) do
+            if seat.status == "blocked" then
+                blocked[#blocked + 1] = { seat = seat.label, reason = seat.reason, release_ms = house[seat.label] }
+            end
+        end
+    end
+    return blocked
+end
+
+--- Starts recording the removal of an event that has active orders. Call `note` before each order is cancelled, and
+--- `finish` afterwards. The event gets the attribute `removed_until`, so that hooks know that it may come back.
+---@param tx Tx
+---@param event Event
+---@return { note: fun(order: Order, places: Place[]), finish: fun() }
+function M.begin(tx, event)
+    for _, key in ipairs(tx:keys(RECORD)) do
+        local id = key:sub(#RECORD + 1)
+        if tx:used() < 10 and not M.get(tx, id) then M.delete(tx, id) end
+    end
+    local earlier = M.get(tx, event.id)
+    if not (earlier and earlier.restoring) then M.delete(tx, event.id) end
+    local removal = { event = event.id, at = tx.now, chart = event.chart, attributes = event.attributes_text,
+        ruleset = event.ruleset, currency = event.currency, open = event.status == "open",
+        parts = earlier and earlier.parts or 0 }
+    local text = event.attributes_text ~= "" and event.attributes_text or nil
+    if text and #text > QUOTED_BYTES_MAX then
+        removal.attributes = nil
+        tx:set(ATTRIBUTES .. event.id, json.decode(text))
+    end
+    add_list(tx, removal, "blocked", blocked_seats(tx, event))
+    tx:attempt(function() -- Attributes at their size limit must not prevent the removal.
+        local mark = ('{"removed_until":%d}'):format(tx.now + M.WINDOW_MS)
+        tx:event_set(event, { attributes = helpers.merge_text(text, mark) })
+    end)
+
+    local cancelled, recorder = {}, {}
+    function recorder.note(order, places)
+        if order.status ~= "booked" then return end
+        if #places == #order.seats then
+            cancelled[#cancelled + 1] = order.id
+            return
+        end
+        local saved = {}
+        for i, place in ipairs(places) do
+            saved[i] = { label = place.label, area = place.area and true, count = place.count, type = place.type }
+        end
+        add_part(tx, removal, { order = order.id, places = saved, price = order.price })
+    end
+    function recorder.finish()
+        add_list(tx, removal, "orders", cancelled)
+        M.put(tx, removal)
+    end
+    return recorder
+end
+
+return M
