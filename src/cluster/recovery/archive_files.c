@@ -40,14 +40,14 @@ void archive_path(const struct archive_file *f, char out[ARCHIVE_PATH_BYTES])
     (void)snprintf(out, ARCHIVE_PATH_BYTES, "%s/%s", f->folder, name);
 }
 
-struct listing {
+struct folder_listing {
     struct archive_list *list;
     const char *folder;
 };
 
 static void add_file(void *arg, const char *name)
 {
-    const struct listing *l = arg;
+    const struct folder_listing *l = arg;
     struct archive_file f;
     if (archive_name_parse(span_of(name), &f)) {
         f.folder = l->folder;
@@ -65,7 +65,7 @@ static int compare_numbers(const void *a, const void *b)
 int archive_list_folder(struct env *env, const char *folder, struct archive_list *list,
                         struct error *e)
 {
-    struct listing l = { list, folder };
+    struct folder_listing l = { list, folder };
     size_t before = list->count;
     int rc = env->ops->list_dir(env, folder, add_file, &l, e);
     if (list->count > before) {

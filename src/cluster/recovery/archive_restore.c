@@ -80,7 +80,7 @@ void archive_free(struct archive *a)
 
 /* ---- Applying the log ---- */
 
-struct replay {
+struct archive_replay {
     struct store *store;
     struct backup_head *head; /* Describes the last entry that was applied. */
     struct restore_point until;
@@ -89,7 +89,7 @@ struct replay {
 
 static int apply_entry(void *arg, const struct archive_entry *entry, struct error *e)
 {
-    struct replay *p = arg;
+    struct archive_replay *p = arg;
     struct entry_head head = { 0 };
     struct reader r;
     if (p->passed || entry->index != p->head->index + 1) {
@@ -134,7 +134,7 @@ static bool may_continue(const struct archive *a, size_t i, const struct backup_
 
 /* Applies log files until the point is reached or no file continues the state. `problem` receives
  * the error of a file that may have had the next entry. */
-static void apply_logs(const struct archive *a, struct replay *p, struct error *problem)
+static void apply_logs(const struct archive *a, struct archive_replay *p, struct error *problem)
 {
     bool *read = memset(mem_must_alloc(a->list.count), 0, a->list.count);
     while (!p->passed && p->head->index < p->until.index) {
@@ -190,7 +190,7 @@ static int roll_forward(const struct archive *a, struct restore_point until,
                         struct restore_result *result, struct store *store, struct error *e)
 {
     struct backup_head *head = &result->head;
-    struct replay p = { .store = store, .head = head, .until = until };
+    struct archive_replay p = { .store = store, .head = head, .until = until };
     struct error problem = { 0 };
     apply_logs(a, &p, &problem);
     head->time_ms = store_time_ms(store);
