@@ -54,6 +54,7 @@ export function follow(path, after, on) {
         schedule(SILENCE_MS, recover);
         apply(JSON.parse(message.data));
     }
+    /** Opens the event stream, unless the page is hidden. */
     function open() {
         stop();
         if (document.hidden) return;
@@ -64,6 +65,7 @@ export function follow(path, after, on) {
         source.onerror = recover; // EventSource itself would not reconnect after a status such as 503.
         schedule(OPEN_MS, recover);
     }
+    /** Schedules a reconnection after a failure. If the stream delivered nothing, it first polls the seats. */
     async function recover() {
         const stale = !delivered;
         stop();

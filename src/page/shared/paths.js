@@ -1,7 +1,8 @@
 /* A reverse proxy may serve the node under a sub-path such as /tickets. The rest of the code uses the node's own paths, such as
  * "/events/1", and converts them with this module. */
 
-/** The sub-path without a trailing slash, or "". This module's URL is ROOT/page/shared/paths.js. */
+/** The path prefix under which a proxy serves the node, such as "/tickets", or "" if there is none. This module's
+ * URL is ROOT/page/shared/paths.js. */
 export const ROOT = new URL("../../", import.meta.url).pathname.slice(0, -1);
 
 /** Converts a path on the node to the path that the browser must request. @param {string} path */

@@ -30,10 +30,10 @@ import { translate } from "./text.js";
  * @property {string} [name] The accessible name of the map. */
 
 const CLICK_PX = 22; // The smallest seat that a finger can hit reliably. Tapping a smaller seat zooms in instead.
-const NUMBER_PX = 19; // The smallest seat that shows its number. The digits are then 9 px high.
-const ROW_NAME_PX = 8; // The smallest seat for which a large map shows row names. Small maps always show them.
+const NUMBER_PX = 19; // Seats show their numbers if they are at least this wide. The digits are then 9 px high.
+const ROW_NAME_PX = 8; // A large map shows row names if its seats are at least this wide. Small maps always do.
 const SMALL_MAP_SEATS = 1500; // Up to this many seats, screen readers can reach every seat at any zoom level.
-const ROWS_PER_FRAME = 12; // How many rows of a large map get their numbers and cells in one animation frame.
+const ROWS_PER_FRAME = 12; // How many rows of a large map get seat numbers and clickable seats per animation frame.
 
 /** Tracks which seats are taken, selected or held by the customer, and which rows must be redrawn as a result. */
 class SeatStates {
@@ -130,7 +130,7 @@ class SeatMap {
     /** The seat that is the map's tab stop. It is undefined if the chart has only standing areas.
      * @type {PlacedSeat|undefined} */
     #current;
-    /** The x coordinate that the Up and Down keys stay close to. */
+    /** The Up and Down keys move the focus to the seat that is nearest to this x coordinate. */
     #column = 0;
     /** The visible area and the zoom level that the viewport last reported. */
     #visible = { left: 0, top: 0, right: 0, bottom: 0 };
@@ -195,7 +195,7 @@ class SeatMap {
         if (!done) this.#scheduleRender();
     }
 
-    /** Returns the seat whose cell is the target of an event. @param {EventTarget|null} target */
+    /** Returns the seat that the target element of a DOM event represents, if any. @param {EventTarget|null} target */
     #seatOfCell(target) {
         const cell = target instanceof Element ? target.closest(".cell") : null;
         if (!cell) return undefined;
@@ -234,7 +234,7 @@ class SeatMap {
         const byPointer = event.detail > 0; // A click that a screen reader generates has no meaningful position.
         if (byPointer && this.#view.dragged) return;
         const point = this.#pointOf(event), { x, y } = point, seatPx = this.#seatPx;
-        // A fast click can arrive before the row has cells, so the seat is also looked up by position.
+        // A click can arrive before the row's clickable elements exist, so the seat is also looked up by position.
         const seat = this.#seatOfCell(event.target)
             ?? (byPointer ? this.#geometry.seats.find((one) => Math.abs(one.x - x) < 0.5 && Math.abs(one.y - y) < 0.5)
                 : undefined);

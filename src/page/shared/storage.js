@@ -5,7 +5,8 @@ import { ROOT } from "./paths.js";
 /** @typedef {{ getItem(name: string): string|null, setItem(name: string, value: string): void,
  *   removeItem(name: string): void }} Store */
 
-/** Returns a store whose keys include the sub-path, because all venues under one host name share the same storage.
+/** Wraps localStorage or sessionStorage. The wrapper appends the shop's base path to each key, because all venues
+ * under one host name share the same storage. If the browser denies access, values are kept in memory.
  * @param {"localStorage"|"sessionStorage"} kind @returns {Store} */
 function storeOf(kind) {
     try {

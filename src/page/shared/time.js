@@ -5,7 +5,8 @@
  * @typedef {Date & { offset?: number }} Moment */
 /** @typedef {{ attributes?: Record<string, any>, starts_at?: number, utc_offset_ms?: number }} TimedEvent */
 
-// The date format that all browsers must support. It is needed for older nodes, which do not send `starts_at`.
+// Matches the ISO 8601 times that every browser can parse. Older nodes do not send `starts_at`, so the page must
+// parse an event's `start` attribute.
 const STANDARD_FORM = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{3})?)?(Z|[+-]\d\d:\d\d)$/;
 
 /** Returns when an event starts, or null if it has no valid start. @param {TimedEvent} event @returns {Moment|null} */
@@ -34,7 +35,8 @@ export function dateFormat(locale, options, timeZone) {
     return format;
 }
 
-/** Formats a moment at its own offset, or else in `zone`, or else in the zone of this device.
+/** Formats a point in time. If `when` has a UTC `offset`, that offset is used. Otherwise the time is shown in
+ * `zone`, which defaults to this device's time zone.
  * @param {Moment|number} when @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string} [zone] */
 export function formatTime(when, locale, options, zone) {
     const offset = typeof when === "number" ? undefined : when.offset;

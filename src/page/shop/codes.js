@@ -28,7 +28,8 @@ function dropUnapplied() {
     for (const [code, state] of codes) if (state !== "applied") codes.delete(code);
 }
 
-/** Adopts the codes in the page's URL, and removes them from the address bar. */
+/** Adds the `?code=` parameters of the page's URL to the buyer's presale and discount codes, and removes them from
+ * the address bar. */
 export function adoptLinkedCodes() {
     const url = new URL(location.href), linked = url.searchParams.getAll("code").map((code) => code.trim()).filter(Boolean);
     if (linked.length === 0) return;
@@ -42,7 +43,7 @@ export function adoptLinkedCodes() {
 /** Returns the `code` argument for a request, as an object to spread. */
 export const codeArgument = () => codes.size > 0 ? { code: [...codes.keys()] } : {};
 
-/** Returns whether the node has not evaluated one of the codes yet. */
+/** Returns whether the buyer has entered a code that the node has not evaluated yet. */
 export const hasPendingCode = () => [...codes.values()].includes("pending");
 
 /** Returns whether the buyer has a code that was applied or has not been evaluated yet. */
@@ -54,7 +55,7 @@ export function clearCodes() {
     changed();
 }
 
-/** Records which codes had an effect on a request, and returns its response.
+/** Records which of the buyer's codes the node applied or ignored, according to a response. Returns that response.
  * @template {{ codes_applied?: string[], codes_ignored?: string[] }} T @param {T} response */
 export function recordCodes(response) {
     for (const code of response.codes_applied ?? []) if (codes.has(code)) codes.set(code, "applied");

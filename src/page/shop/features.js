@@ -8,7 +8,8 @@ import { request } from "../shared/api.js";
 /** @type {Feature[]} */
 let features = [];
 
-/** Fetches the features. A node that cannot list them, such as an older one, still sells tickets without them. */
+/** Fetches what the plugins add to the shop, such as payment methods. If the request fails, as it does on an older
+ * node, the shop works without these features. */
 export async function loadFeatures() {
     features = await request("GET", "/shop/usher:shop-features").catch(() => []);
 }
@@ -16,7 +17,8 @@ export async function loadFeatures() {
 /** Returns the online payment methods. */
 export const paymentMethods = () => features.flatMap(({ plugin, payment }) => payment ? [{ plugin, ...payment }] : []);
 
-/** Returns the modules that fill a slot, in the order of the plugins' names. @param {string} name */
+/** Returns the plugin scripts that add content to a named position (slot) of the page, sorted by plugin name.
+ * @param {string} name */
 export const slotModules = (name) =>
     features.flatMap(({ plugin, slots }) => slots?.[name] ? [{ plugin, file: slots[name] }] : []);
 

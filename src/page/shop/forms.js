@@ -10,10 +10,12 @@ import { contactFields, focusInvalid, questionField } from "./fields.js";
  * without prompting the guest.
  * @typedef {{ route: string, title: Label, text?: Label, button?: Label, done?: Label, contact: boolean,
  *   values: Record<string, string>, fields: import("./fields.js").Question[] }} Form */
-/** `done` is called with the confirmation text after a command has succeeded. Without it, the form shows that text itself.
+/** The options of createForm(). `done` is called with the confirmation text after the form's command has succeeded.
+ * Without it, the form shows that text itself.
  * @typedef {{ venue: string|null, currency: string|null, done?: (text: string) => Promise<void> }} Options */
 
-/** Fetches the forms for an event's page, or for the page of the guest's order. The page works without them.
+/** Fetches the forms with which guests run the venue's custom commands, for an event's page or an order's page.
+ * Resolves to an empty list if the request fails.
  * @param {string} event @param {string} [order] @returns {Promise<Form[]>} */
 export function fetchForms(event, order) {
     return request("GET", `/shop/usher:guest-forms?${new URLSearchParams({ event, ...order && { order } })}`)

@@ -13,7 +13,8 @@ export function notifyEmbedder(type, detail = {}) {
     if (embedded) window.parent.postMessage({ usher: type, ...detail }, "*");
 }
 
-/** @param {import("./main.js").Settings} settings */
+/** Returns the shop's header, with the venue's logo or name.
+ * @param {import("./main.js").Settings} settings */
 function header(settings) {
     const name = settings.name || "Usher";
     const logo = settings.logo?.startsWith("/page/") ? publicPath(settings.logo) : settings.logo;
@@ -22,7 +23,8 @@ function header(settings) {
             logo ? h("img", { src: logo, alt: name, height: 32 }) : name));
 }
 
-/** @param {import("./main.js").Settings} settings */
+/** Returns the shop's footer, with the legal notice and the language menu.
+ * @param {import("./main.js").Settings} settings */
 function footer(settings) {
     const names = new Intl.DisplayNames(language(), { type: "language" });
     const languages = settings.languages ?? [];

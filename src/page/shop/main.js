@@ -46,6 +46,7 @@ function showError(main, error) {
             h("a", { class: "button", href: publicPath("/") }, translate("all-events")))));
 }
 
+/** Loads the shop's settings and translations, and renders the page for the current URL. */
 async function start() {
     adoptLinkedCodes();
     /** @type {Settings} */

@@ -6,7 +6,8 @@ import { errorMessage } from "./event/notice.js";
 import { featureRoute } from "./features.js";
 import { emailField } from "./fields.js";
 
-/** Returns the form, or null if no plugin offers it. Its confirmation does not reveal whether the address has tickets.
+/** Returns the form with which buyers have their tickets mailed again, or null if no plugin offers that. The form's
+ * confirmation does not reveal whether there are tickets for the address.
  * @param {string} [address] The address to fill in. */
 export function createResendForm(address) {
     const route = featureRoute("resend_route");

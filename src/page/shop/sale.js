@@ -5,15 +5,16 @@ import { money } from "../shared/money.js";
 import { translate } from "../shared/text.js";
 import { formatMoment } from "./what.js";
 
-/** `at` is when the general sale opens, and `presale_at` is when the presale does.
+/** The state of an event's ticket sale. `at` is when the general sale opens, and `presale_at` is when the presale
+ * opens.
  * @typedef {{ state: "draft"|"scheduled"|"presale"|"on_sale"|"sold_out"|"closed"|"over"|"cancelled", at?: number,
  *   presale_at?: number }} Sale */
 /** @typedef {{ currency?: string|null, price_from?: number, price_to?: number }} PriceRange */
-/** One date of the programme.
+/** One performance in the venue's programme.
  * @typedef {PriceRange & { event: string, production?: string, attributes: Record<string, any>, starts_at?: number,
  *   time_zone?: string, utc_offset_ms?: number, free: number, capacity: number, picture?: string, sale: Sale }} Performance */
 
-// Buyers see how many tickets are left if that number, or its share of the capacity, is below these limits.
+// The shop shows how many tickets are left once they are fewer than FEW_SEATS, or less than FEW_SHARE of the capacity.
 const FEW_SEATS = 20, FEW_SHARE = 0.1;
 const HALF_YEAR_MS = 183 * 86400 * 1000; // A label shows the year of a date that is further away than this.
 

@@ -5,7 +5,8 @@ import { publicPath } from "../shared/paths.js";
 import { language } from "../shared/text.js";
 import { slotModules } from "./features.js";
 
-/** Runs one plugin's module for a slot. If it fails, its element is removed, so a faulty plugin cannot break the page.
+/** Runs a plugin's script, which renders its content into `element`. If the script fails, the element is removed, so
+ * a faulty plugin cannot break the page.
  * @param {HTMLElement} element @param {string} plugin @param {string} file @param {object} data */
 async function fillPart(element, plugin, file, data) {
     try {

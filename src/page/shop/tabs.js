@@ -1,10 +1,12 @@
 /* Tells the buyer's other tabs when a held order changes, so that all of them show the same basket. */
 import { ROOT } from "../shared/paths.js";
 
-/** `order` is null if the buyer no longer has a hold at the event.
+/** A message that tells the buyer's other tabs about a changed basket. `order` is null if the buyer no longer has a
+ * hold at the event.
  * @typedef {{ event: string, order: import("./what.js").Order|null }} BasketChange */
 
-/** Returns the channel between the tabs, or null if the browser denies it, as some do in an embedded shop. */
+/** Opens the BroadcastChannel that connects the buyer's tabs. Returns null if the browser denies access, as some
+ * browsers do when the shop runs in an iframe. */
 function openChannel() {
     try {
         return new BroadcastChannel(`usher-basket${ROOT}`);

@@ -11,7 +11,8 @@ import { dateFormat, formatTime, startOf } from "../shared/time.js";
  *   starts_at?: number, utc_offset_ms?: number,
  *   counts: Record<string, number>, area_counts?: { free: number }, categories?: string[],
  *   areas?: { area: string, category: string, capacity: number, free: number }[], prices?: Prices }} ShopEvent */
-/** `all_in` is the price with all mandatory fees and taxes, of which `per_order` is charged only once per order.
+/** The price of one ticket type in one category. `all_in` includes all mandatory fees and taxes. `per_order` is the
+ * part of `all_in` that is charged only once per order.
  * @typedef {{ category: string, type: string|null, type_name?: string, price: number, all_in?: number,
  *   per_order?: number }} Price */
 /** @typedef {{ currency: string|null, prices: Price[],
@@ -46,7 +47,7 @@ const FULL_TIME = { weekday: "long", day: "numeric", month: "long", year: "numer
 /** Formats a time in the given zone, or else in the venue's. @param {number} ms @param {string} [ownZone] */
 export const formatMoment = (ms, ownZone, format = FULL_TIME) => formatTime(ms, locale(), format, ownZone ?? zone);
 
-/** Formats the days between two times, such as "5–28 March 2027".
+/** Formats a range of dates, such as "5–28 March 2027".
  * @param {number} from @param {number} to @param {string} [ownZone] */
 export function formatPeriod(from, to, ownZone) {
     return dateFormat(locale(), { day: "numeric", month: "long", year: "numeric" }, ownZone ?? zone).formatRange(from, to);
@@ -91,7 +92,8 @@ export function typeName(type) {
     return known === `type-${type}` ? typeNames.get(type) ?? categoryName(String(type)) : known;
 }
 
-/** Returns the all-in price of one ticket in minor units, or undefined if the venue has not set one.
+/** Returns the price of one ticket including fees and taxes, in minor units, or undefined if the venue has not set a
+ * price.
  * @param {Prices|undefined} prices @param {string} category @param {string|null} [type] */
 export function priceOf(prices, category, type = null) {
     const same = prices?.prices.filter((one) => one.category === category) ?? [];

@@ -30,12 +30,14 @@ export function loadCheckInSession() {
  * @param {Omit<CheckInSession, "login"|"until">|null} session */
 export function saveCheckInSession(session) {
     const until = new Date();
+    // Hour 29 is 5 a.m. on the next day.
     until.setHours(until.getHours() < 5 ? 5 : 29, 0, 0, 0);
     if (session) browserStore.setItem(CHECK_IN_KEY, JSON.stringify({ ...session, login: tabStore.getItem(LOGIN_KEY),
         until: until.getTime() }));
     else browserStore.removeItem(CHECK_IN_KEY);
 }
 
+/** Forgets this tab's login, ends the device's check-in session and returns to the start page. */
 export function logOut() {
     tabStore.removeItem(LOGIN_KEY);
     saveCheckInSession(null);

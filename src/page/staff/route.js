@@ -46,7 +46,7 @@ async function open(url, init) {
     if (type.startsWith("text/html")) {
         const html = await response.text();
         document.open();
-        // Unlike other ways to insert HTML, this one runs the page's own scripts.
+        // Unlike innerHTML, document.write() runs the scripts in the plugin's page.
         document.write(html);
         document.close();
         return window.addEventListener("submit", submit);

@@ -1,4 +1,5 @@
-/* The views of the box office and the links to them. Each names a command, and is available only to users who may run it. */
+/* The views of the box office and the links to them. Each view is available only to users who may run the command
+ * that its route names. */
 
 /** A view: the pattern of its path, its module, the command that the user needs, and the exported function that opens it, which
  * is `open` by default. The groups of the pattern become the view's `params`.

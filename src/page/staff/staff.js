@@ -66,6 +66,7 @@ function topBar(user, venue) {
         h("span", { class: "theatre" }, venue), nav, languagePicker(), logOutButton, connectionWarning);
 }
 
+/** Marks the navigation link that best matches the current path, and scrolls it into view. */
 function highlightNavLink() {
     const pathname = nodePath();
     let best = "";
@@ -153,6 +154,7 @@ function handleLinkClick(event) {
     navigate(link.pathname + link.search);
 }
 
+/** Starts the box office. It shows the login form, or the view for the current URL if the user is logged in. */
 async function start() {
     adoptLinkedKey();
     window.addEventListener("hashchange", () => adoptLinkedKey() && location.reload());
@@ -168,7 +170,7 @@ async function start() {
     await loadPermissions();
     document.body.append(topBar(user, venue), main);
     document.addEventListener("click", handleLinkClick);
-    // A link to a fragment, such as the skip link, also causes this event, but must not replace the view.
+    // A link to a fragment, such as the skip link, also fires popstate, but must not replace the view.
     window.addEventListener("popstate", (event) => event.isTrusted && isSameView() || show(user, venue, false));
     window.addEventListener("beforeunload", (event) => { if (current?.unsaved?.()) event.preventDefault(); });
     await show(user, venue, true);

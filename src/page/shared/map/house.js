@@ -118,7 +118,7 @@ function placeBlocks(blocks, top) {
         rows.forEach((row, at) => {
             const line = byName ? lines.get(row.name) ?? at : at;
             const end = (row.seats.at(-1)?.x ?? 0) + 1;
-            // Rows of the outer sections are aligned to the aisle. All other rows are centered.
+            // Rows of the leftmost and rightmost sections are aligned to their inner edge. Other rows are centered.
             const padding = widths[i] - end;
             const shift = blocks.length === 1 || (i > 0 && i < blocks.length - 1) ? padding / 2 : i === 0 ? padding : 0;
             for (const seat of row.seats) {
@@ -161,7 +161,7 @@ function rotateSeats(row) {
         const before = seats[i - 1] ?? seat, after = seats[i + 1] ?? seat;
         if (seat.table || before === after) return;
         let rotation = Math.atan2(after.y - before.y, after.x - before.x);
-        // Seat numbers may run from right to left.
+        // In a row that is numbered from right to left, the seats would be upside down, so turn them around.
         if (Math.abs(rotation) > Math.PI / 2) rotation -= Math.sign(rotation) * Math.PI;
         seat.rotation = rotation;
     });
@@ -176,7 +176,8 @@ function centerStage(seats, box) {
     return { left: x - width * 0.85, right: x + width * 0.85, top: y - height * 0.85, bottom: y + height * 0.85, flipped: false };
 }
 
-/** Positions the stage in the empty middle of the venue, or else on the same side as the first row.
+/** Returns the position of the stage. It is in the middle of the venue if there are no seats there. Otherwise it is
+ * above or below the seats, whichever is nearer to the first row.
  * @param {Seat[]} seats @param {Box} seated The bounds of the seats.
  * @param {Box} box The bounds of the seats and the standing areas. @returns {Stage} */
 function placeStage(seats, seated, box) {

@@ -10,11 +10,11 @@ const MIDDLE = /^(cent(er|re|ral|ro)|middle|mitte|milieu|face|side|seite|cote|la
 const LEVEL = /^(balcon[y]?|balkon|circle|gallery|galerie|galeria|rang|tier|level|floor|etage|piso|anfiteatro|mezzanine|deck)$/;
 const BLOCK_NUMBER = /^(\d+|[a-z]|[ivx]+)$/;
 
-const LEVEL_SEATS_MAX = 80; // No further section is added to a level that is already this many seats wide.
+const LEVEL_SEATS_MAX = 80; // Sections are placed side by side until together they are this many seats wide.
 
 /** Splits a section's name into its `side` (-1 for left, 1 for right) and its `stem`, which is the part that
- * neighboring sections have in common. "Block 2" has the stem "block", but "Balcony 2" keeps its number, which names a
- * level.
+ * neighboring sections have in common. "Block 2" has the stem "block", but "Balcony 2" keeps its number, because it
+ * lies behind "Balcony 1" and not beside it.
  * @param {string} name */
 function parseName(name) {
     const words = name.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().match(/\p{L}+|\d+/gu) ?? [];
@@ -39,7 +39,7 @@ function guessLevels(sections) {
     const levels = [];
     for (const [name, rows] of sections) {
         const section = { name, rows, ...parseName(name) }, level = levels.at(-1) ?? [];
-        // A section named just "Left" or "Right" is placed beside its neighbor in the chart, whatever that is called.
+        // A section named just "Left" or "Right" is placed beside the adjacent section, regardless of its name.
         const isRelated = level.some((one) => one.stem === section.stem) || (!section.stem && section.side > 0)
             || level.every((one) => !one.stem && one.side < 0);
         const width = level.reduce((sum, one) => sum + one.rows[0].seats.length, 0);
@@ -49,8 +49,9 @@ function guessLevels(sections) {
     return levels.map((level) => level.sort((a, b) => a.side - b.side).map((one) => one.name));
 }
 
-/** Returns the sections grouped into levels, each a list of sections that lie side by side. It uses the arrangement
- * that staff have `chosen` if that has exactly these sections, and guesses one otherwise.
+/** Returns the sections grouped into levels, each a list of sections that lie side by side. `chosen` is the
+ * arrangement that staff have saved. It is used if it lists exactly these sections. Otherwise the arrangement is
+ * guessed.
  * @param {Map<string, Rows>} sections The rows of each section, in chart order. @param {string[][]} [chosen] */
 export function levelsOf(sections, chosen = []) {
     const names = chosen.flat();

@@ -47,7 +47,7 @@ const WHEELCHAIR = "m-1.4-5.4h.01m-.01 2.6v3.5h3.6l1.6 3.2m-5.2-4.8h2.8m-4-.9a3 
  * @typedef {{ row: Row, group: SVGGElement, box: Box, paths: Map<string, SVGPathElement>, numbers: SVGGElement|null,
  *   cells: SVGGElement|null }} DrawnRow */
 
-/** The groups that hold the seat numbers and the cells of all rows.
+/** The SVG groups that hold the seat numbers and the clickable seat elements (cells) of all rows.
  * @typedef {{ numbers: SVGGElement, cells: SVGGElement }} Layers */
 /** @typedef {(row: Row, box: Box) => boolean} RowFilter */
 
@@ -62,6 +62,7 @@ function pathDataOf(row, appearance) {
         const state = appearance.stateOf(seat), selected = appearance.isSelected(seat);
         const free = state === "free" || selected;
         const name = selected ? "seat selected" : free ? `seat free c${appearance.colorOf(seat) % COLOR_COUNT}` : `seat ${state}`;
+        // Selected seats are drawn largest, and unavailable seats smallest.
         add(name, at + seatOutline(selected ? 0.46 : free ? 0.42 : 0.25, seat.rotation));
         if (selected) add("sign selected", at + CHECK_MARK);
         else if (free && seat.accessible) add("sign", at + WHEELCHAIR);
@@ -95,7 +96,8 @@ function drawNumbers(row, appearance) {
     return group;
 }
 
-/** Returns the points at which a row shows its name: beside both ends, or at the left edge of the view if both are outside it.
+/** Returns the points at which a row shows its name: beside both ends of the row. If both ends are out of view, the
+ * name is pinned to the left edge of the view.
  * @param {Row} row @param {Box} visible @param {number} fontSize In seat widths.
  * @returns {{ x: number, y: number, pinned?: boolean }[]} */
 function namePositions(row, visible, fontSize) {
@@ -120,7 +122,7 @@ function drawRowNames(layer, rows, visible, seatPx) {
             row.name))));
 }
 
-/** Sets the accessible name and state of a seat's cell.
+/** Sets the accessible name and state of `cell`, the focusable element of a seat.
  * @param {Element} cell @param {Seat} seat @param {Appearance} appearance */
 function labelCell(cell, seat, appearance) {
     cell.setAttribute("aria-label", appearance.describe(seat));
@@ -206,12 +208,14 @@ export function createPicture(geometry, appearance) {
         },
         /** @param {Parameters<typeof updateDetails>[3]} options */
         updateDetails: (options) => updateDetails(rows, layers, appearance, options),
-        /** Shows the names of the rows that `needsName` accepts.
+        /** Draws the name of each row for which `needsName` returns true. `seatPx` is a seat's width on the screen.
          * @param {RowFilter} needsName @param {Box} visible @param {number} seatPx */
         showRowNames(needsName, visible, seatPx) {
             drawRowNames(names, rows.filter((one) => needsName(one.row, one.box)).map((one) => one.row), visible, seatPx);
         },
-        /** Returns a seat's cell, and creates the cells of its row if necessary. @param {Seat} seat */
+        /** Returns a seat's cell, which is the element that receives its clicks and focus. The cells of its row are
+         * created if necessary.
+         * @param {Seat} seat */
         cellOf(seat) {
             const drawn = rows[seat.row.index];
             if (!drawn.cells) insertRow(layers.cells, drawn.cells = createCells(drawn.row, appearance));
@@ -225,7 +229,8 @@ export function createPicture(geometry, appearance) {
     };
 }
 
-/** Inserts a row of cells in chart order, because screen readers read the rows in document order.
+/** Inserts one row of clickable seat elements into the group `cells`. The rows are kept in the order of the seating
+ * chart, because screen readers read them in document order.
  * @param {SVGGElement} cells @param {SVGGElement} row */
 function insertRow(cells, row) {
     const index = Number(row.getAttribute("aria-rowindex"));

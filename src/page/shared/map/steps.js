@@ -6,9 +6,9 @@
 /** @type {Record<string, [number, number]>} */
 const DIRECTIONS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
 
-/** Returns the nearest seat in the direction of an arrow key, or `from` if there is none. Distance across that
- * direction is weighted three times. Up and Down stay close to the x coordinate `column`, because staggered rows would
- * otherwise make the focus drift sideways.
+/** Returns the nearest seat in the direction of an arrow key, or `from` if there is none. Sideways distance counts
+ * three times as much as distance in that direction. Up and Down stay close to the x coordinate `column`, because
+ * staggered rows would otherwise make the focus drift sideways.
  * @param {Geometry} geometry @param {Seat} from @param {string} key @param {number} column @returns {Seat} */
 function nextSeat(geometry, from, key, column) {
     const [right, down] = DIRECTIONS[key];

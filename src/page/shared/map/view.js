@@ -6,8 +6,8 @@ import { boundingBox } from "./house.js";
 /** @typedef {{ x: number, y: number }} Point */
 
 const SEAT_PX_MAX = 56;
-const BUTTONS_PX = 60; // The width that a wide frame keeps clear on each side for the zoom buttons.
-const DRAG_PX = 6; // A smaller movement counts as a click.
+const BUTTONS_PX = 60; // The margin on each side of a wide map that leaves room for the zoom buttons.
+const DRAG_PX = 6; // A pointer that moves less than this far has clicked, not dragged.
 const REDRAW_DELAY_MS = 140;
 const REPORT_INTERVAL_MS = 90; // How often the visible area is reported during a gesture.
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
@@ -27,7 +27,7 @@ export class Viewport {
     scale = 0;
     /** Whether the latest pointer gesture was a drag. The click event that ends a drag must be ignored. */
     dragged = false;
-    /** When a gesture last reported the visible area, by performance.now(). */
+    /** When a gesture last reported the visible area, as a performance.now() timestamp. */
     reportedAt = 0;
     /** The position of the frame in the window. It is measured only when a gesture starts, because that forces a layout. */
     origin = { x: 0, y: 0 };
@@ -131,7 +131,8 @@ export class Viewport {
         this.onChange(this.#visibleBox(), scale);
     }
 
-    /** Moves to the current position and scale, with a transition unless transitions are disabled. */
+    /** Animates the map to its new position and scale. There is no animation if the map is large or the user prefers
+     * reduced motion. */
     #animate() {
         const instant = this.large || reducedMotion.matches;
         if (!instant) this.picture.style.transition = "transform 220ms cubic-bezier(.2,.7,.2,1)";
@@ -232,6 +233,7 @@ function listenToPointers(view) {
  * @param {Viewport} view @param {WheelEvent} event */
 function handleWheel(view, event) {
     if (performance.now() - view.reportedAt > 400) view.measureOrigin();
+    // A touchpad swipe reports pixels (deltaMode 0), in steps that are small or partly horizontal.
     const isSwipe = !event.ctrlKey && event.deltaMode === 0 && (event.deltaX !== 0 || Math.abs(event.deltaY) < 40);
     const { x, y, scale } = view;
     if (isSwipe) {

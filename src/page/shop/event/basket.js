@@ -11,7 +11,8 @@ import { onBasketChange, shareBasket } from "../tabs.js";
 /** Formats a place as a command argument: "A1", "A1=child" or "FLOOR*2". @param {Place} place */
 const toArgument = ({ seat, type, count }) => seat + (count ? `*${count}` : "") + (type ? `=${type}` : "");
 
-/** Returns a string that is equal for two lists of the same places, in any order. @param {Place[]} places */
+/** Returns a key for comparing lists of seats and standing places, regardless of their order.
+ * @param {Place[]} places */
 const keyOf = (places) => places.map(toArgument).sort().join(" ");
 
 /** Parses a place in command syntax, such as "C5=child" or "FLOOR*2". @param {string} argument @returns {Place} */
@@ -40,13 +41,14 @@ export function applyCodes({ order, seats }) {
     return requestSeats("set-seats", { order, seats: seats.map((place) => `${place.event}:${toArgument(place)}`) });
 }
 
-/** Finds out whether the buyer's codes open an event's presale, and records the result. Guests have no dry run, so it requests a
- * ticket type that does not exist. The node checks the sale dates first, and only then rejects the type.
+/** Finds out whether the buyer's codes open an event's presale, and records the result. Guests cannot make dry runs,
+ * so this function tries to hold a ticket type that does not exist. The node checks the sale dates before the type,
+ * so its error shows whether the codes were accepted.
  * @param {string} event @param {Place} place An available place. */
 export async function checkPresaleCodes(event, place) {
     try {
         const { order } = await requestSeats("hold", { event, seats: [toArgument({ ...place, type: "code-check" })] });
-        await request("POST", "/shop/release", { order }); // Some policies accept any ticket type.
+        await request("POST", "/shop/release", { order }); // The policy accepted the made-up type, so undo the hold.
     } catch (error) {
         if (!(error instanceof Problem)) throw error;
     }
@@ -60,7 +62,7 @@ export async function checkPresaleCodes(event, place) {
 export class Basket {
     /** The order that the node currently holds for the buyer. @type {Order|null} */
     #order = null;
-    /** The buyer's latest selection, which may be ahead of the order. @type {Place[]} */
+    /** The buyer's latest selection, which the node may not have confirmed yet. @type {Place[]} */
     #selection = [];
     #pending = false;
     #synced = Promise.resolve();
@@ -160,7 +162,8 @@ export class Basket {
         return keyOf(this.#heldPlaces()) === expected ? this.#order : null;
     }
 
-    /** Shows an order that this tab has just changed or received, and selects its places. @param {Order|null} order */
+    /** Makes an order the basket's current order, and selects its seats and standing places.
+     * @param {Order|null} order */
     setOrder(order) {
         this.#order = order && isHeld(order) ? order : null;
         this.#selection = this.#heldPlaces();

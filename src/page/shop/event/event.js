@@ -48,7 +48,8 @@ class Availability {
         this.free = availableCount(event);
     }
 
-    /** Applies one change. Returns true if it made an available seat unavailable. @param {Change} change */
+    /** Applies a status change of a seat or a standing area. Returns true if it made an available seat unavailable.
+     * @param {Change} change */
     apply({ seat, area, status, was, count = 0 }) {
         if (area) {
             const gained = (Number(status === "free") - Number(was === "free")) * count;
@@ -215,7 +216,8 @@ class EventPage {
         else this.notice.showMessage(this.sale.isPresale() ? translate("presale-rejected") : this.sale.text());
     }
 
-    /** Shows the code field: in the note about the sale during a presale, and below the basket during the general sale. */
+    /** Shows the field for presale and discount codes. During a presale, it is part of the note that explains the
+     * presale. Otherwise it is below the basket. */
     #renderCodeField() {
         const forPresale = this.sale.isPresale();
         this.#codeSlot.hidden = !this.sale.isGeneral();
@@ -347,7 +349,8 @@ class EventPage {
         this.#scheduleRefresh();
     }
 
-    /** Shows a complete new state of the seats. @param {Parameters<Availability["replace"]>[0]} seats */
+    /** Replaces the availability of all seats, and updates the page.
+     * @param {Parameters<Availability["replace"]>[0]} seats */
     replaceSeats(seats) {
         this.availability.replace(seats);
         this.map.replace(seats.taken);

@@ -35,7 +35,8 @@ function priceLabel(prices, type) {
     return priceRangeLabel({ price_from: Math.min(...all), price_to: Math.max(...all), currency: prices?.currency });
 }
 
-/** Creates the form. `find` is called when the buyer submits it. `accessible` adds a field for wheelchair spaces.
+/** Creates the form that finds seats without the map. `find` is called when the buyer submits it. `accessible` adds
+ * a field for wheelchair spaces.
  * @param {{ prices: Prices|undefined, categories: string[], accessible: boolean,
  *   find(criteria: { count: number, types: Record<string, number>, wheelchairs: number, category: string|null }):
  *   Promise<void> }} options */

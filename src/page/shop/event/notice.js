@@ -31,8 +31,8 @@ export function errorMessage(problem, nameOf) {
     return translate("fault-here");
 }
 
-/** Creates the notice, which is hidden at first. `on.nameOf` returns a seat's display name, and `on.onAccept` is called when the
- * buyer accepts the suggested seats.
+/** Creates the notice that explains why a selection of seats was rejected. It is hidden at first. `on.nameOf`
+ * returns a seat's display name, and `on.onAccept` is called when the buyer accepts the suggested seats.
  * @param {{ nameOf(label: string): string, onAccept(places: import("./basket.js").Place[]): void }} on */
 export function createNotice(on) {
     const element = h("div", { class: "notice", hidden: true, role: "group", "aria-label": translate("refused") });

@@ -1,5 +1,5 @@
-/* The notes on an event's page about the buyer's other holds: those that are being paid, and those for another date of the same
- * production, which the buyer may have left behind by changing the date. */
+/* The notes on an event's page about the buyer's holds that are not in the basket. Such a hold either has a payment
+ * in progress, or is for another date of the same production. */
 import { request } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";

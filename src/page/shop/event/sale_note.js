@@ -1,4 +1,4 @@
-/* Follows the state of an event's sale on its page, and explains it while tickets are not on general sale. */
+/* The note on an event's page that explains why tickets are not on general sale. It updates when the sale opens. */
 import { serverTime } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
 import { hasUsableCode } from "../codes.js";
@@ -34,7 +34,7 @@ export class SaleNote {
     /** Returns whether this buyer may select seats. */
     isOpen() { return this.isGeneral() || (this.isPresale() && hasUsableCode()); }
 
-    /** Returns the explanation, or "" during the general sale. */
+    /** Returns the text that explains why tickets are not on general sale, or "" if they are. */
     text() { return saleText(this.#entry); }
 
     /** Updates the note, and schedules a check for the time when the presale or the sale opens. */
@@ -48,7 +48,7 @@ export class SaleNote {
         this.#timer = window.setTimeout(() => this.refresh(), waitMs + Math.random() * SPREAD_MS);
     }
 
-    /** Fetches the state again. */
+    /** Fetches the state of the event's sale again. */
     async refresh() {
         this.#entry = await fetchPerformance(this.event) ?? this.#entry;
         this.#show();

@@ -39,7 +39,7 @@ export function createWaiting(event, categories, offered) {
      * @param {Criteria} criteria @param {string} [address] The email address to notify when seats are offered. */
     async function join(criteria, address) {
         try {
-            // The address comes first, because joining may lead to an offer at once.
+            // Register the email address before joining, because seats may be offered immediately.
             if (address && addressRoute) await request("POST", addressRoute, { event, email: address, language: language() });
             const response = await requestSeats("wait", { event, count: criteria.count, category: criteria.category });
             saveRequest(event, response.place ? criteria : null);

@@ -1,4 +1,4 @@
-/* One held order at the checkout, with its seats, price and questions. A basket has several if it is for several events. */
+/* One held order at the checkout, with its seats, price and questions. A basket has one such order for each event. */
 import { request } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { isHeld } from "../event/basket.js";

@@ -51,8 +51,8 @@ async function orderList(ids) {
 class OrderPage {
     /** Whether an embedded shop opened this page only to redirect the buyer to the payment page. */
     isOnWayToPay = false;
-    /** Whether the payment attempt that has just ended is being refunded. That attempt may not be the order's latest
-     * one. */
+    /** Whether the payment attempt that has just ended is being refunded. This is stored because the node reports
+     * only the order's latest attempt, which may be a different one. */
     #sawReturn = false;
 
     /** @param {HTMLElement} main @param {Settings} settings @param {string} id */
@@ -102,7 +102,8 @@ class OrderPage {
         await this.#reload(hasFailed && !abandoned ? translate("payment-failed") : "");
     };
 
-    /** Renders the tickets of a single order, or links to those of a basket. @param {string[]} ids */
+    /** Shows the tickets if one order was booked, or a link to each order if several were booked together.
+     * @param {string[]} ids */
     async #showBooked(ids) {
         if (ids.length === 1) return this.#reload();
         stopCheckout();

@@ -5,7 +5,8 @@ import { publicPath } from "../../shared/paths.js";
 
 let orderPath = "", key = "";
 
-/** Sets the order that the private link points to, and fetches the guest key if necessary.
+/** Sets the order that the buyer's private link opens on another device. The first call also fetches the key that
+ * identifies the buyer in that link.
  * @param {string|null} id The order's ID, or null if the buyer no longer has an order. */
 export async function rememberOrder(id) {
     orderPath = id ? publicPath(`/orders/${encodeURIComponent(id)}`) : "";
@@ -16,9 +17,10 @@ export async function rememberOrder(id) {
  * @param {string} origin */
 export const privateLink = (origin) => origin + (orderPath && key ? `${orderPath}#${key}` : location.pathname + location.hash);
 
-/** If the page was opened through a private link, adopts its guest key and removes the key from the address bar. */
+/** If the URL's fragment holds a guest key, which identifies a buyer, makes this browser act as that buyer. The key
+ * is then removed from the address bar. */
 export async function adoptGuestKey() {
-    // The fragment is empty or an ordinary anchor.
+    // There is no key if the URL's fragment is empty or is the ID of an element.
     if (location.hash.length < 2 || document.getElementById(location.hash.slice(1))) return;
     await request("POST", "/shop/key", { key: location.hash.slice(1) });
     history.replaceState(null, "", location.pathname);

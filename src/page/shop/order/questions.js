@@ -16,12 +16,14 @@ export async function fetchQuestions(order) {
     const lists = await Promise.all(events.map((event) =>
         request("GET", `/shop/usher:questions?event=${encodeURIComponent(event)}`).catch((error) => {
             if (error.code !== "NOTFOUND") throw error;
-            return []; // During an upgrade, a proxy may send the request to a node that has no questions.
+            return []; // During an upgrade, a proxy may send the request to an older node that lacks this command.
         })));
     return new Map(events.map((event, i) => [event, lists[i]]));
 }
 
-/** Returns the valid answers of some fields. An empty field is null, which removes its earlier answer. @param {Field[]} fields */
+/** Returns the valid answers in some form fields, by question name. An empty field gives null, which tells the node
+ * to delete the earlier answer.
+ * @param {Field[]} fields */
 const answersOf = (fields) => Object.fromEntries(fields.map((field) => [field.name, field.read()]));
 
 /** Creates the fields for an order's questions. Returns null if it has none.

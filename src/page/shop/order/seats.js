@@ -1,4 +1,5 @@
-/* Names the places of orders by section, row and seat. Orders contain only labels, so the names are fetched separately. */
+/* Describes an order's seats by section, row and number. Orders contain only seat labels, so these details are
+ * fetched separately. */
 import { request } from "../../shared/api.js";
 import { seatName } from "../../shared/seat_names.js";
 
@@ -12,7 +13,8 @@ const names = new Map();
 /** @param {OrderSeat} place */
 const keyOf = ({ event, seat }) => `${event}:${seat}`;
 
-/** Fetches the names of these places. If that fails, their labels are shown instead. @param {OrderSeat[]} places */
+/** Fetches and caches the section, row and number of some seats. If that fails, the page shows their labels instead.
+ * @param {OrderSeat[]} places */
 export async function loadSeatNames(places) {
     const unknown = places.filter((place) => !place.count && !names.has(keyOf(place)));
     await Promise.all([...new Set(unknown.map((place) => place.event))].map(async (event) => {

@@ -38,7 +38,7 @@ export function redirectToDoor(scanned) {
     return atDoor;
 }
 
-/** Returns the ticket that a code identifies, or null if the door would reject the code as void. @param {string} code */
+/** Returns the ticket that a code identifies, or null if the code is not valid for admission. @param {string} code */
 function findTicket(code) {
     return request("GET", `/shop/usher:ticket?code=${encodeURIComponent(code)}`).catch((error) => {
         if (error instanceof Problem && error.code === "DENIED") return null;

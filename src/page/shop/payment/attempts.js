@@ -8,7 +8,7 @@ import { embedded } from "../frame.js";
 
 /** @typedef {import("../what.js").Order} Order */
 /** @typedef {{ holder: string, iban: string, bic?: string, reference: string, until: number }} Instructions */
-/** What a guest sees of a payment attempt.
+/** The fields of a payment attempt that a provider's plugin returns to the buyer.
  * @typedef {{ provider: string, payment: string, status: "open"|"failed"|"expired"|"paid"|"returned"|"unmatched",
  *   orders: string[], amount: number, currency: string, expires_at: number, url?: string,
  *   instructions?: Instructions }} Attempt */
@@ -42,7 +42,7 @@ export async function latestAttempt(order) {
     if (paymentMethods().length === 0) return null;
     const latest = await request("GET", `/shop/usher:latest-payment?order=${encodeURIComponent(order.order)}`).catch((error) => {
         if (error.code !== "NOPERM") throw error;
-        return {}; // The order belongs to an earlier guest of this browser.
+        return {}; // The order was made under a guest identity that this browser no longer has.
     });
     return paymentMethods().some((method) => method.plugin === latest.provider) ? latest : null;
 }
@@ -73,6 +73,6 @@ export async function pay(provider, orders, reload) {
     if (attempt.url) await goToPayment(attempt.url, orders[0].order); else await reload();
 }
 
-/** Returns the message for an error of `pay`, or of a request that precedes it. @param {Problem} problem */
+/** Returns the message that the buyer sees when a payment could not be started. @param {Problem} problem */
 export const paymentError = (problem) => problem.rule === "provider" ? translate("provider-down")
     : errorMessage(problem, (label) => label);

@@ -11,7 +11,7 @@ import { amountDue, pay, paymentError } from "./attempts.js";
 export const AT_DOOR = "";
 const STORAGE_KEY = "usher-method";
 
-/** Returns a method's name. The default names of the shipped providers are translated.
+/** Returns the display name of a payment method. The default names of the shipped providers are translated.
  * @param {import("../../shared/text.js").Label} label */
 function methodName(label) {
     const key = `method-${localized(label)}`;

@@ -24,7 +24,7 @@ function transferDetails(attempt, { holder, iban, bic, reference, until }) {
         value && h("div", null, h("dt", null, translate(`transfer-${name}`)), h("dd", null, value))))];
 }
 
-/** Polls an attempt while `element` is on the page, and calls `ended` once it is no longer open.
+/** Polls a payment attempt while `element` is on the page, and calls `ended` once the attempt has finished.
  * @param {Attempt} attempt @param {HTMLElement} element @param {(attempt: Attempt) => void} ended */
 function follow(attempt, element, ended, delayMs = FIRST_POLL_MS) {
     setTimeout(async () => {
@@ -35,7 +35,8 @@ function follow(attempt, element, ended, delayMs = FIRST_POLL_MS) {
     }, delayMs);
 }
 
-/** Creates the card for an open attempt. `ended` gets the attempt when it has an outcome, and whether the buyer abandoned it.
+/** Creates the card for a payment that is in progress. When the payment has finished, `ended` is called with the
+ * attempt and with whether the buyer abandoned it.
  * @param {Attempt} attempt @param {boolean} isBooked Whether it pays the balance of an order that is already booked.
  * @param {(attempt: Attempt, abandoned?: boolean) => Promise<void>} ended */
 export function createPending(attempt, isBooked, ended) {

@@ -8,8 +8,9 @@ import { fetchProgramme, priceRangeLabel, saleLabel } from "../sale.js";
 import { eventPath, timeOf, titleOf } from "../what.js";
 
 /** @typedef {import("../sale.js").Performance} Performance */
-/** `production` limits the list to one production, and `current` is the ID of the event on display. `heading` is the element
- * for the months' headings. With `inUrl`, the chosen month is kept in the address, so that the Back button returns to it.
+/** The options of a list of dates. `production` limits the list to one production, and `current` is the ID of the
+ * event on display. `heading` is the element for the months' headings. With `inUrl`, the chosen month is kept in the
+ * address, so that the Back button returns to it.
  * @typedef {{ production?: string, current?: string, heading: "h2"|"h3", inUrl?: boolean }} Options */
 
 const PAGE_SIZE = 24;
@@ -62,7 +63,8 @@ export class DateList {
         return this;
     }
 
-    /** Fetches a page and shows it, in place of the current dates unless `after` is given. Returns the first new item.
+    /** Fetches a page of dates, and returns its first list item. With the cursor `after`, the page is appended to
+     * the list. Otherwise it replaces the list.
      * @param {string} month A month such as "2027-03", or "" for all. @param {string} [after] */
     async #showPage(month, after) {
         const number = ++this.#requests;
@@ -77,7 +79,9 @@ export class DateList {
         return items[0];
     }
 
-    /** Returns the list for a date's month, and appends it with its heading if it is new. @param {Performance} date */
+    /** Returns the list element for the month of a performance. For a new month, it first adds a heading and an
+     * empty list to the page.
+     * @param {Performance} date */
     #listFor(date) {
         const name = startOf(date) ? timeOf(date, { month: "long", year: "numeric" }) : translate("no-date");
         const last = this.#groups.lastElementChild;
@@ -112,7 +116,7 @@ export class DateList {
         }
     }
 
-    /** Shows the dates of one month, or of all. @param {string} month */
+    /** Shows the dates of one month, or all dates if `month` is "". @param {string} month */
     #choose(month) {
         return this.#reporting(async () => {
             await this.#showPage(month);

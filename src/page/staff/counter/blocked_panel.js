@@ -41,7 +41,8 @@ export function blockedPanel(desk, { seats }) {
         can("unblock") && actionButton({ id: "unblock" }, t("unblock", { count }), errorSlot, unblock("unblock")), wholeRun);
 }
 
-/** Returns the note that reports on how many dates house seats were blocked, and which seats were skipped as taken.
+/** Returns the confirmation after seats were set aside for the venue's own guests (house seats). It shows the number
+ * of dates, and lists the seats that were skipped because they were taken.
  * @param {{ dates: number, skipped: { event: string, seats: string[] }[] }} result */
 async function keptNote({ dates, skipped }) {
     const events = await fetchEvents(skipped.map((one) => one.event));

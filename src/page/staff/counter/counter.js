@@ -84,7 +84,8 @@ function taskAfterClick(task, seat) {
     return null;
 }
 
-/** Returns the side panel for a task. @param {Desk} desk @param {Task} task */
+/** Returns the side panel for what the user is doing, such as selling seats or viewing an order.
+ * @param {Desk} desk @param {Task} task */
 function panelOf(desk, task) {
     switch (task.kind) {
         case "sale": return salePanel(desk, task);
@@ -99,7 +100,8 @@ function panelOf(desk, task) {
     }
 }
 
-/** Returns the labels of the seats that the map highlights for a task. @param {Task} task @param {string} event */
+/** Returns the labels of the seats that the map highlights for the current task, such as a sale or a move.
+ * @param {Task} task @param {string} event */
 function highlightedSeats(task, event) {
     switch (task.kind) {
         case "start": return [];
@@ -120,7 +122,9 @@ export async function openOrder(context) {
 
 /** @typedef {ReturnType<typeof createSeatMap>} SeatMap */
 
-/** Scrolls to the top of the panel. On narrow screens, it is below the map. @param {HTMLElement} panel */
+/** Scrolls the side panel to its top. On narrow screens, where the panel is below the map, it also scrolls the page
+ * to the panel.
+ * @param {HTMLElement} panel */
 function revealPanel(panel) {
     panel.scrollTop = 0;
     if (!matchMedia("(min-width: 901px)").matches) panel.scrollIntoView({ block: "start" });

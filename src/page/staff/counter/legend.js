@@ -10,7 +10,8 @@ import { capitalize } from "../data/words.js";
 /** Returns a category's name, such as "Rear stalls". @param {string} category */
 export const categoryName = (category) => capitalize(category.replaceAll("_", " "));
 
-/** Returns the full price of a category including fees, or 0. @param {Prices} prices @param {string} category */
+/** Returns the price of a regular ticket in a category, including fees, or 0 if it has no price.
+ * @param {Prices} prices @param {string} category */
 function fullPrice(prices, category) {
     const entry = prices?.prices.find((one) => one.category === category && !one.type);
     return entry?.all_in ?? entry?.price ?? 0;

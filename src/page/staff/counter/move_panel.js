@@ -77,7 +77,8 @@ function changePanel(desk, { order, command, request, override, ...options }) {
     h("div", { class: "foot stack" }, errorSlot, quote, button));
 }
 
-/** Returns the panel that moves places to other seats of this event. If `task.from` is set, they come from that other date.
+/** Returns the panel that moves an order's tickets to other seats of this event. If `task.from` is set, the tickets
+ * are currently for that other event.
  * @param {Desk} desk @param {Extract<Task, { kind: "move" }>} task */
 export function movePanel(desk, task) {
     const { order, places, to, from } = task, { event } = desk.event;

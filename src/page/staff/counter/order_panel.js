@@ -24,7 +24,8 @@ const t = useWords("counter");
 /** @param {Order} order */
 const isLive = (order) => order.status === "held" || order.status === "booked";
 
-/** @param {Order} order */
+/** Returns the top of an order's panel, with its status, customer and ID.
+ * @param {Order} order */
 function orderHeader(order) {
     const { email, phone } = contactOf(order), status = statusName(order.status);
     return h("div", { class: "order-head" }, h("p", { class: `badge ${order.status}` },
@@ -76,7 +77,8 @@ function refundOf(before, after) {
     return total(after) - total(before);
 }
 
-/** Returns a note that links to the order at its other events. @param {Order} order @param {string[]} ids */
+/** Returns a note for an order that also has seats at the events `ids`, with a link to each of them.
+ * @param {Order} order @param {string[]} ids */
 function otherEventsNote(order, ids) {
     const list = h("ul");
     void fetchEvents(ids).then((events) => fill(list, [...events.values()].map((event) => h("li", null,
@@ -99,7 +101,7 @@ async function cancel(desk, order, places) {
         refund > 0 ? t("refund-todo", { amount: money(refund, order.currency) }) : undefined);
 }
 
-/** Returns a place at an event as a command argument, such as "2:A1" or "2:FLOOR*3=child".
+/** Formats a seat or some standing places at an event as a command argument, such as "2:A1" or "2:FLOOR*3=child".
  * @param {string} event @param {{ seat: string, count?: number, type?: string }} place */
 export function placeArgument(event, { seat, count, type }) {
     return `${event}:${seat}${count ? `*${count}${type ? `=${type}` : ""}` : ""}`;
@@ -133,8 +135,8 @@ function orderActions(desk, { order, seats }, places) {
     errorSlot];
 }
 
-/** Returns the places of an order at an event that an action applies to. If all numbered seats are selected, the standing places
- * are included.
+/** Returns the selected part of an order at one event. The order's standing places are included only if all of its
+ * numbered seats are selected.
  * @param {Order} order @param {string} event @param {string[]} seats The selected labels. */
 export function chosenPlaces(order, event, seats) {
     const all = seats.length === seatsOf(order, event).length;

@@ -61,5 +61,6 @@ export function overrideButton(error, override) {
     } }, t("override"));
 }
 
-/** Returns the note that a request overrides the rules, or null without a reason. @param {string|undefined} reason */
+/** Returns the note that a request overrides the rules, or null if `reason` is empty.
+ * @param {string|undefined} reason */
 export const overrideNote = (reason) => reason ? h("p", { class: "note small" }, t("overridden", { reason })) : null;

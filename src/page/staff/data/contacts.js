@@ -11,7 +11,7 @@ const COUNTER = "counter-";
 /** Returns a new customer ID for a sale at the counter. */
 export const newCustomer = () => COUNTER + randomKey().slice(0, 10);
 
-/** Returns the contact details of an order, or of a row in a list of orders. A missing one is "".
+/** Returns the contact details of an order, or of a row in a list of orders. A missing detail is "".
  * @param {any} order @returns {{ name: string, email: string, phone: string }} */
 export function contactOf(order) {
     const detail = (/** @type {string} */ key) => String(order[key] ?? order.contact?.[key] ?? order.metadata?.[key] ?? "");

@@ -10,13 +10,13 @@ const ORDER = ["venue", "reply_to", "language", "remind", "remind_before", "labe
 /** The settings of the shipped plugins that few venues change. */
 const ADVANCED = ["resend_every", "poll", "webhooks", "api", "layout", "texts"];
 
-/** Returns the first of the keys that has a translation, translated. @param {...string} keys */
+/** Returns the translation of the first key that has one, or undefined. @param {...string} keys */
 const translated = (...keys) => keys.map((key) => t(key)).find((text, i) => text !== keys[i]);
 
-/** Returns the title of a shipped plugin, or the name of any other. @param {string} name */
+/** Returns a plugin's translated title, or its name if there is no translation. @param {string} name */
 export const pluginTitle = (name) => translated(`title-${name}`) ?? name;
 
-/** Returns what a plugin does. @param {{ name: string, summary: string }} plugin */
+/** Returns a plugin's short description, translated if possible. @param {{ name: string, summary: string }} plugin */
 export const pluginSummary = ({ name, summary }) => translated(`about-${name}`) ?? summary;
 
 /** Returns a setting's label, its help text, its position in the form, and whether it belongs to the advanced settings.
@@ -24,7 +24,7 @@ export const pluginSummary = ({ name, summary }) => translated(`about-${name}`) 
 export function describeSetting(plugin, { name, type, help = "" }) {
     const label = translated(`title-${plugin}`) && translated(`setting-${plugin}-${name}`, `setting-${name}`);
     if (!label) return { label: capitalize(name.replace(/[_-]/g, " ")), help: capitalize(help), position: 0, advanced: false };
-    const isCode = name === "texts" || name === "layout"; // Their help shows the syntax.
+    const isCode = name === "texts" || name === "layout"; // The help text of these settings explains their syntax.
     return { label, position: [...ORDER, ...ADVANCED].indexOf(name), advanced: ADVANCED.includes(name),
         help: type === "duration" ? t("help-duration") : name.endsWith("_fee") ? t("help-fee") : isCode ? capitalize(help) : "" };
 }

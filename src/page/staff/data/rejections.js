@@ -79,7 +79,8 @@ const MESSAGES = [
     ["the key '%s' already exists", "login-exists"],
 ];
 
-/** The same for the parts of a hint. @type {[string, string][]} */
+/** Maps the format strings of the server's hints to keys in words/rejections/, as MESSAGES does for its messages.
+ * @type {[string, string][]} */
 const HINTS = [
     ["free nearby: %s", "instead"],
     ["possible: %s", "instead"],
@@ -90,7 +91,9 @@ const HINTS = [
     ["take a multiple of %d seats", "multiple"],
 ];
 
-/** Returns a pattern that matches the start of a message and captures its values. @param {string} format */
+/** Converts a printf-style format string to a regular expression. The expression matches the start of a server
+ * message, and captures the value of each placeholder.
+ * @param {string} format */
 function patternOf(format) {
     const source = format.replace(/%(?:ll)?[du]|%(?:\.\*)?s|SEAT|[.*+?^$()[\]{}|\\]/g,
         (token) => token.length === 1 ? `\\${token}` : /[du]$/.test(token) ? "(-?\\d+)" : "(.*?)");

@@ -29,7 +29,8 @@ export function setZone(timeZone) { zone = timeZone ?? DEVICE_ZONE; }
 /** Returns the name of the time zone in which the box office shows times. */
 export const venueZone = () => zone;
 
-/** Returns the attributes of an event that starts at a local time of the venue. The server converts the time.
+/** Returns the event attributes `start` and `zone` for a local time at the venue. The server converts that time to
+ * UTC.
  * @param {string} text "2031-05-01T19:30", the value of a datetime-local input */
 export const localStart = (text) => ({ start: zone === "UTC" ? `${text}Z` : `${text} ${zone}`, zone });
 
@@ -78,7 +79,7 @@ export function localizeTimes(text) {
     return text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (stamp) => shortTime(Date.parse(stamp)));
 }
 
-/** Formats a place, such as "C4" or "FLOOR × 3".
+/** Formats a seat or some standing places, such as "C4" or "FLOOR × 3".
  * @param {{ seat: string, count?: number, type?: string }} place */
 export function placeName(place) {
     return place.seat + (place.count ? ` × ${place.count}` : "") + (place.type ? ` (${place.type})` : "");

@@ -1,5 +1,6 @@
-/* Loads the translations and the stylesheet of a view on demand. A module declares them at its top level, and the frame waits for
- * them before it opens the view. Top-level `await` is avoided, because Safari fails when several modules import such a module. */
+/* Loads the translations and the stylesheet of a view on demand. A module declares them at its top level, and
+ * staff.js waits for them before it opens the view. Top-level `await` is avoided, because Safari fails when several
+ * modules import such a module. */
 import { h } from "../../shared/dom.js";
 import { publicPath } from "../../shared/paths.js";
 import { loadTranslations, translate } from "../../shared/text.js";

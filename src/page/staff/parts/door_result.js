@@ -26,7 +26,7 @@ import { describeError, errorBox } from "./problem.js";
 const t = useWords("door");
 
 const SIGNS = { go: "✓", due: "!", stop: "✕" };
-/** The server's message for a ticket that has been used. It captures the seat, the time and the door. */
+/** Matches the server's error for a ticket that has already been used. It captures the seat, the time and the door. */
 const ADMITTED = /^(.+?) was admitted at (\S+Z)(?:, door (.+))?$/;
 
 /** Returns the URL that checks in a whole order without its tickets. @param {string} order */

@@ -11,8 +11,8 @@ const t = useWords("common");
 const SEARCH_DELAY_MS = 250;
 const EVENTS_PER_REQUEST_MAX = 1000;
 
-/** Creates a list of events that grows on request. `load` fetches the events that are shown, for the first time or again. `more`
- * is the button for the next page, and `search` is a field that filters by title.
+/** Creates the controls for a paginated list of events. In the result, `load` fetches the events and passes them to
+ * `draw`. `more` is the button for the next page, and `search` is a field that filters by title.
  * @param {{ limit: number, searchLabel?: string, filter: (title: string) => Record<string, any>,
  *   draw: (events: Event[], title: string) => void }} options `filter` returns the options of `agenda`. */
 export function eventPages({ limit, searchLabel, filter, draw }) {

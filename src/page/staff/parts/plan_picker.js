@@ -102,7 +102,8 @@ export class PlanPicker {
     /** Counts preview requests, so that the response to an outdated one can be ignored. */
     #latestRequest = 0;
     #arrangeLink = h("a", { hidden: true }, t("arrange"));
-    /** Called with the chosen chart's ID, if it exists already, and its categories, whenever a plan has been drawn.
+    /** Called whenever the preview has drawn a seating plan. It receives the plan's price categories, and the
+     * chart's ID if the plan is already stored.
      * @type {(plan: { chart?: string, categories: string[] }) => void} */
     onPlan = () => {};
     #chart;

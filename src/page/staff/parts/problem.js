@@ -9,8 +9,8 @@ const t = useWords("common");
 /** The error codes that have a message of their own in words/common/. */
 const TRANSLATED = ["OFFLINE", "NOQUORUM", "NOTREADY", "BUSY", "UNKNOWN", "NOSPACE", "NOAUTH", "NOPERM", "EXPIRED"];
 
-/** Returns the parts of an error's hint, without those that are meant for the command line. Those are the parts that mention
- * an option and, if the error has the field `rules`, the last part, which summarizes a dry run.
+/** Returns the parts of an error's hint, without those that are meant for the command line. It drops each part that
+ * mentions an option. If the error has the field `rules`, it also drops the last part, which summarizes a dry run.
  * @param {Problem} error */
 function hintParts(error) {
     const parts = error.hint?.split("; ") ?? [];
@@ -18,8 +18,8 @@ function hintParts(error) {
     return parts.filter((part) => !/--\w/.test(part));
 }
 
-/** Returns the message and the hint that staff see for an error. If the page has no translation, as for a venue's own rule, they
- * are the server's texts.
+/** Returns the message and the hint that staff see for an error. The server's own texts are used if the page has no
+ * translation, for example for a venue's own rule.
  * @param {unknown} error */
 export function describeError(error) {
     if (!(error instanceof Problem)) return { text: t("error-unexpected"), hint: String(error) };

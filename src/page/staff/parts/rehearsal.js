@@ -11,7 +11,8 @@ const t = useWords("admin");
 /** The report's fields that count each kind of changed outcome. Each name is also the translation key of its label. */
 const KINDS = ["refused_now", "granted_now", "other_seats", "other_price", "other_hold"];
 
-/** Returns the list item for one kind of changed outcome, with the number of requests, seats and money affected.
+/** Returns the list item for one way in which a new policy would change past requests, such as rejecting them. It
+ * shows the number of requests and seats and the amount of money affected.
  * @param {string} kind @param {Sum} sum @param {string|null} currency */
 function difference(kind, sum, currency) {
     const key = kind.endsWith("_now") ? "worth" : kind === "other_price" && (sum.money > 0 ? "more-in-total" : "less-in-total");
@@ -30,7 +31,7 @@ function example(one) {
             one.message && h("small", { class: "below" }, one.message)));
 }
 
-/** Returns the report as a section of the page.
+/** Returns the section that shows how a new policy would have handled past requests.
  * @param {any} report @param {string|null} currency The currency of all events, or null if they differ. */
 export function rehearsalReport(report, currency) {
     const differences = KINDS.filter((kind) => report[kind]?.count > 0);

@@ -13,7 +13,7 @@ export function dataTable(columns, body, caption) {
     return h("div", { class: "sheet" }, h("table", null, caption, h("thead", null, h("tr", null, heads)), body));
 }
 
-/** Returns a table row. The cell in the first column that has a heading becomes the row header.
+/** Returns a table row. The first column with a non-empty heading provides the row's header cell.
  * @param {Column[]} columns @param {(Child|Child[])[]} cells @param {string|null} [className] */
 export function tableRow(columns, cells, className) {
     const about = columns.findIndex(([name]) => name !== "");

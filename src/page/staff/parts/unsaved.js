@@ -10,8 +10,9 @@ const t = useWords("common");
 export const confirmDiscard = () => confirmDialog(t("unsaved-question"), t("unsaved-discard"),
     { text: h("p", null, t("unsaved-text")), danger: true, dismiss: t("unsaved-stay") });
 
-/** Tracks whether the user has edited any field in `container`. Use `unsaved` as the view's function of that name, and call
- * `saved` after each successful save, before navigating. Call `edited` for changes that fire no input event.
+/** Tracks whether the user has edited any field in `container`. It returns three functions. `unsaved` reports
+ * whether there are unsaved edits. Call `saved` after each successful save, before navigating. Call `edited` for
+ * changes that fire no input event.
  * @param {HTMLElement} container */
 export function trackEdits(container) {
     let dirty = false;

@@ -22,7 +22,8 @@ useStyles("prices");
  * @typedef {{ price_list?: string, definition: Definition, code_uses: Record<string, number>,
  *   productions: { title: string }[] }} PriceList */
 
-/** For each part of the definition, the entry that its Add button creates. @type {Record<Part, (all: Definition) => Entry>} */
+/** Functions that create the blank ticket type, fee, tax or code that each Add button appends to the price list.
+ * @type {Record<Part, (all: Definition) => Entry>} */
 const NEW_ENTRY = {
     types: () => ({ prices: {} }),
     fees: ({ fees }) => ({ ...fees.length === 0 && { text: t("fee-default") }, amount: "", per: "ticket" }),
@@ -111,8 +112,8 @@ class PriceForm {
         this.#render();
     }
 
-    /** Stores the list if it has changed. Returns its ID and currency, or null after showing what is wrong. An untouched empty
-     * list is not stored, so that a draft can get its prices later.
+    /** Stores the list if it has changed. Returns its ID and currency, or null after showing what is wrong. An empty
+     * list that was not edited is not stored, so that a draft production can be saved without prices.
      * @param {string} defaultId The ID for a new list. @param {string} [title] The name for a new list. */
     async save(defaultId, title) {
         const { definition, price_list: storedId } = this.#list;
@@ -174,7 +175,8 @@ class PriceForm {
         this.#renderParts();
     }
 
-    /** Shows the choice of list, the currency, and the other productions that a change would affect. */
+    /** Renders the top of the form: the menu of price lists, the currency, and the other productions that use this
+     * list. */
     #renderHead() {
         const { definition, price_list: id, productions } = this.#list;
         const stored = this.#lists.map((one) => /** @type {[string, string]} */ ([one.price_list, one.name]));

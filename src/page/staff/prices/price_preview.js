@@ -14,7 +14,8 @@ const DELAY_MS = 250;
 /** @typedef {{ category: string, type: string|null, type_name?: string, price: number, all_in: number }} TicketPrice */
 /** @typedef {{ category?: string, count?: number, text?: string, total: number, included?: number }} Line */
 
-/** Returns a ticket in the syntax of `preview-prices`. @param {TicketPrice} one @param {string} count */
+/** Formats tickets as an argument of `preview-prices`, such as "stalls*2=child".
+ * @param {TicketPrice} one @param {string} count */
 const ticketArgument = (one, count) => `${one.category}*${count}${one.type ? `=${one.type}` : ""}`;
 
 /** @param {TicketPrice} one */
@@ -32,7 +33,7 @@ function billTable(order, ticket, currency) {
         included.map((line) => row(t("includes", { name: line.text ?? "" }), line.included ?? 0, "soft"))));
 }
 
-/** Creates the preview. Call `update` after every change of the definition.
+/** Creates the preview of what a buyer pays for a sample order. Call `update` after every change to the price list.
  * @param {() => Definition} definition Returns the form's current definition.
  * @param {(prices: TicketPrice[]) => void} onPrices Receives the all-in prices, or none while the definition is invalid. */
 export function createPreview(definition, onPrices) {

@@ -29,9 +29,9 @@ function drawnLevels(layout, chosen) {
     return levelsOf(sections, chosen);
 }
 
-/** Moves a section of the seat map one step. Returns the new levels (lines of sections that lie side by side), or null
- * if the section cannot move that way. Moving forward or back puts a section that shares its level on a new level, and
- * merges a section that is alone into the adjacent level.
+/** Moves a section of the seat map one step. Returns the new levels (lines of sections that lie side by side), or
+ * null if the section cannot move that way. A section that moves forward or back gets a new level of its own. If it
+ * was already alone on its level, it joins the adjacent level instead.
  * @param {string[][]} before @param {string} name @param {Direction} direction */
 function moved(before, name, direction) {
     const levels = before.map((level) => [...level]), at = levels.findIndex((level) => level.includes(name));
@@ -46,7 +46,8 @@ function moved(before, name, direction) {
     return levels.filter((one) => one.length > 0);
 }
 
-/** The list of levels with the buttons that move sections, and the map that shows the result. */
+/** The editor for the arrangement of a chart's sections. It has buttons that move each section, and a map that
+ * previews the result. */
 class Editor {
     list = h("ol", { class: "arrange-levels" });
     preview = h("div", { class: "map-place" });
@@ -69,7 +70,8 @@ class Editor {
         } }, ARROWS[direction]);
     }
 
-    /** Shows these levels in the list and on the map. @param {string[][]} levels */
+    /** Shows an arrangement in the list and on the map. Each level is a list of sections that lie side by side.
+     * @param {string[][]} levels */
     show(levels) {
         this.levels = levels;
         fill(this.list, levels.map((level, i) => h("li", null, h("h2", null, t("level", { number: i + 1 })),

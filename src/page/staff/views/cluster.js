@@ -27,6 +27,7 @@ function duration(seconds) {
 /** @param {number} ms */
 const latency = (ms) => withUnit(ms, "millisecond", { unitDisplay: "short", minimumFractionDigits: 1, maximumFractionDigits: 1 });
 
+/** Opens the Cluster view, which shows the nodes and the health checks and refreshes periodically. */
 export async function open() {
     /** @type {import("../parts/table.js").Column[]} */
     const columns = [[t("node")], [t("role")], [t("lag"), "number wide"], [t("write-latency"), "number wide"],

@@ -26,7 +26,8 @@ const ORDERS_PER_PAGE = 50;
 /** @param {Row} order */
 const isLive = (order) => order.status === "held" || order.status === "booked";
 
-/** Returns the columns that both tables have. @returns {Column[]} */
+/** Returns the columns that describe an order, both in the search results and on a customer's page.
+ * @returns {Column[]} */
 const orderColumns = () => [[t("event")], [t("seats"), "wide"], [t("status")], [t("price"), "number wide"]];
 
 /** Returns an order's cells for orderColumns(). @param {Row} order @param {Map<string, Event>} events */
@@ -69,7 +70,7 @@ async function searchResults(text) {
         : h("div", { class: "stack" }, dataTable(columns, body), errorSlot, h("div", { class: "more" }, more));
 }
 
-/** Opens the search. @param {URLSearchParams} query */
+/** Opens the view that searches for customers and orders. @param {URLSearchParams} query */
 async function openSearch(query) {
     const field = h("input", { type: "search", id: "search", name: "q", value: history.state?.search ?? query.get("q") ?? "",
         autofocus: true, autocomplete: "off", "aria-describedby": "search-help" });
@@ -77,7 +78,7 @@ async function openSearch(query) {
     let generation = 0;
     const find = () => runAction(null, errorSlot, async () => {
         const text = field.value.trim(), started = ++generation;
-        // The text stays out of the URL, which a proxy would log when the page is reloaded.
+        // Keep the search text out of the URL, because a proxy would log it when the page is reloaded.
         history.replaceState({ search: text }, "", staffUrl("customers"));
         fill(results);
         const found = text ? await searchResults(text) : null;

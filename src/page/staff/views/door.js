@@ -37,7 +37,7 @@ async function matchList(orders, event) {
  * may match several.
  * @param {string} text @param {string} event @param {HTMLElement} results */
 async function lookUp(text, event, results) {
-    if (isTicket(text) || (isTicketCode(text) && /\d|^\S+$/.test(text))) { // A name can also have 20 letters.
+    if (isTicket(text) || (isTicketCode(text) && /\d|^\S+$/.test(text))) { // Not a 20-letter full name.
         return navigate(staffUrl("door", ticketOf(text)));
     }
     const byId = await runCommand("order", { order: text.toUpperCase() }).catch(() => null);
@@ -89,7 +89,7 @@ async function startForm() {
         filter: (title) => ({ from: startOfToday(), title: title || undefined }),
         draw(events) {
             const offered = events.filter((one) => !one.attributes.production_draft && !one.attributes.cancelled);
-            // Until five in the morning, the list starts with yesterday's events.
+            // Preselect today's first event that started less than three hours ago or has yet to start.
             const usual = offered.find((one) => isToday(one) && (one.starts_at ?? 0) > Date.now() - 3 * 3600000);
             const chosen = event.value || usual?.event;
             fill(event, offered.length === 0 && h("option", { value: "" }, t("no-events")), offered.map((one) => h("option",

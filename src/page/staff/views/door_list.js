@@ -103,6 +103,7 @@ export async function open({ params: [id] }) {
     let timer;
     let generation = 0;
 
+    /** Fills the table with the orders that match the filter, in the chosen sort order. */
     async function draw() {
         const text = filter.value.trim(), started = ++generation;
         if (!text && sort.value !== "sale") await list.loadAll();

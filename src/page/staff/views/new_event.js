@@ -60,6 +60,7 @@ function eventForm(plan, currencyCode, hasPolicy) {
     return { form, unsaved: edits.unsaved };
 }
 
+/** Opens the view that creates a single event, with a preview of its seating plan. */
 export async function open() {
     const [charts, policies, currency] = await Promise.all([fetchAll("charts"), runCommand("policies").catch(() => []),
         usualCurrency()]);

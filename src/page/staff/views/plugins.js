@@ -105,6 +105,7 @@ function pluginCard(plugin, dirtyChecks) {
             h("ul", { class: "note" }, plugin.permissions.map((text) => h("li", null, text)))));
 }
 
+/** Opens the Plugins view, with a card for each installed plugin and a list of those that can be added. */
 export async function open() {
     /** @type {{ name: string }[]} */
     const installed = await runCommand("usher:plugins");

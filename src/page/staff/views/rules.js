@@ -191,6 +191,7 @@ function toolbar(workspace) {
         workspace.actionButton(t("deploy"), { class: "primary", id: "deploy" }, () => workspace.deploy()));
 }
 
+/** Opens the Rules view, with the policy editor and the list of deployed versions. */
 export async function open() {
     const workspace = new PolicyWorkspace();
     await workspace.load();

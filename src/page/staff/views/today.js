@@ -96,6 +96,7 @@ function pastEvents(title) {
     return { element, load };
 }
 
+/** Opens the start page, which lists today's, upcoming and past events and refreshes periodically. */
 export async function open() {
     const today = eventList(true), upcoming = eventList(false), empty = h("div", { class: "card empty" });
     const todaySection = h("section", null, h("h2", null, t("today")), today.element);

@@ -26,7 +26,8 @@ async function customerArguments(name, phone) {
     return { customer: `${name} ${phone}`.trim().replace(/[\s:*=/,]+/g, "_") };
 }
 
-/** Returns the form that adds a customer. @param {string} event @param {() => Promise<void>} added */
+/** Returns the form that adds a customer to an event's waiting list.
+ * @param {string} event @param {() => Promise<void>} added */
 function joinForm(event, added) {
     const name = textField("customer", t("name"), { maxlength: 200 }, (text) => text ? "" : t("wait-name-fault"));
     const phone = textField("phone", t("phone"), { type: "tel", maxlength: 40 }, phoneFault);

@@ -29,7 +29,8 @@ export async function cancelAfterConfirmation(question, verb, command, values) {
         failed > 0 && t("failed-orders", { count: failed })].filter(Boolean).join(" ");
 }
 
-/** Returns the actions that a date allows besides moving it. Each resolves to a message if it has changed something.
+/** Returns the actions for one performance other than rescheduling, such as cancelling it. An action's `run`
+ * function resolves to a message if it has changed something.
  * @param {ProgrammeDate} date @returns {{ label: string, danger?: boolean, run: () => Promise<string|undefined> }[]} */
 function actionsFor(date) {
     const { event } = date, when = formatLocal(localStartOf(date));
@@ -48,7 +49,8 @@ function actionsFor(date) {
         : { label: t("stop-online"), run: running("close-event", t("online-stopped"), { online: true }) }, cancel];
 }
 
-/** Shows the dialog for a date. Resolves to a message about the change, or to "" if there was none.
+/** Shows the dialog that reschedules, closes or cancels one performance. Resolves to a message about the change, or
+ * to "" if there was none.
  * @param {ProgrammeDate} date @returns {Promise<string>} */
 export async function changeDate(date) {
     const start = h("input", { type: "datetime-local", required: true, value: localStartOf(date) });

@@ -102,7 +102,8 @@ export class DatesField {
         return h("li", null, h("label", { class: "choice" }, box, formatLocal(date)));
     }
 
-    /** Redraws the preview. A pattern that cannot be used makes a field invalid, which stops the form from being sent. */
+    /** Redraws the preview. If the weekly pattern of dates is unusable, a field is marked as invalid, so that the
+     * form cannot be submitted. */
     #update() {
         const dates = this.#candidates(), days = (this.#last.valueAsNumber - this.#first.valueAsNumber) / DAY_MS;
         const problem = days < 0 ? t("last-before-first")

@@ -1,4 +1,4 @@
-/* The page of one production: its state, its dates, and the actions that concern the whole run. */
+/* The page of one production: its state, its dates, and the actions that apply to all of its dates. */
 import { fill, h } from "../../../shared/dom.js";
 import { publicPath } from "../../../shared/paths.js";
 import { runCommand } from "../../data/ask.js";

@@ -37,7 +37,8 @@ async function fittingPicture(file) {
     return dataUrlOf(result);
 }
 
-/** Creates the field. Its `value` resolves to the new picture, to "" if it was removed, or to undefined if it is unchanged.
+/** Creates the upload field for a production's picture. Its `value` resolves to the new picture, to "" if it was
+ * removed, or to undefined if it is unchanged.
  * @param {string} [current] The current picture as a data: URL. */
 export function pictureField(current) {
     const input = h("input", { type: "file", accept: TYPES.join() }), fault = h("p", { class: "fault", role: "alert" });

@@ -26,6 +26,7 @@ async function readRefunds(cursor) {
         event: events.get(entry.event) })) };
 }
 
+/** Returns the report of the orders that are still owed a refund. */
 export async function openRefunds() {
     const page = await readRefunds();
     if (page.rows.length === 0 && !page.after) return emptyReport(t("no-refunds"));

@@ -22,8 +22,9 @@ export const today = () => sheetTime(Date.now()).slice(0, 10);
  * @param {string} text @param {Intl.DateTimeFormatOptions} options */
 export const formatDay = (text, options) => formatTime(Date.parse(text), staffLocale(), options, "UTC");
 
-/** Returns the name of the user who made a sale. A staff login is shown without its prefix "key:", and a plugin, such as a
- * payment provider, as an online sale. @param {string} [user] */
+/** Returns the name of the user who made a sale. A staff login is shown without its prefix "key:". A sale by a
+ * plugin, such as a payment provider, is labelled as an online sale.
+ * @param {string} [user] */
 export function userName(user) {
     if (user?.startsWith("plugin:")) return t("online-by", { plugin: pluginTitle(user.slice("plugin:".length)) });
     return user ? user.replace(/^key:/, "") : t("online");

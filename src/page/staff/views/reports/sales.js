@@ -139,7 +139,7 @@ export async function openSales(query) {
     if (production) {
         const { title } = await runCommand("usher:production", { id: production }).catch((problem) => {
             if (problem.code !== "NOTFOUND") throw problem;
-            return { title: production }; // The sales of a removed production remain.
+            return { title: production }; // A removed production still has sales, so show its ID as the title.
         });
         fields.push(choiceField("production", t("by-production"), [[production, title], ["", t("all-productions")]], production));
     }
