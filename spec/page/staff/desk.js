@@ -171,6 +171,16 @@ exports.exchanges = async (tools) => {
     await page.getByText(/^2 of 2 checked in/).waitFor();
     await press(page, "Change date");
     await page.getByRole("alert").getByText("already been checked in").waitFor();
+
+    // The open order has a seat with the same label at another event.
+    await must("sell", { event: "first", customer: "flo", seats: ["Stalls-D1", "second:Stalls-D2"], method: "card",
+        name: "Flo" });
+    await must("sell", { event: "first", customer: "gus", seats: ["Stalls-D2"], method: "card", name: "Gus" });
+    await tools.open(page, "/staff/events/first");
+    await select(page, "Stalls-D1");
+    await heading(page, "Flo");
+    await select(page, "Stalls-D2");
+    await heading(page, "Gus");
 };
 
 exports.overrides = async (tools) => {

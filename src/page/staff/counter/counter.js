@@ -61,8 +61,8 @@ const toggle = (list, one) => list.includes(one) ? list.filter((other) => other 
 
 /** Returns the side panel's next state (its task) after a click on a seat, or null if the seat's order must be fetched
  * first.
- * @param {Task} task @param {MapSeat} seat @returns {Task|null} */
-function taskAfterClick(task, seat) {
+ * @param {Task} task @param {string} event The ID of the event on the map. @param {MapSeat} seat @returns {Task|null} */
+function taskAfterClick(task, event, seat) {
     const { label, state } = seat;
     if (task.kind === "move" && state === "free") {
         const to = toggle(task.to, label);
@@ -77,7 +77,7 @@ function taskAfterClick(task, seat) {
         const seats = toggle(task.kind === "blocked" ? task.seats : [], label);
         return seats.length > 0 ? { kind: "blocked", seats } : { kind: "start" };
     }
-    if (task.kind === "order" && task.order.seats.some((place) => place.seat === label && place.event)) {
+    if (task.kind === "order" && task.order.seats.some((place) => place.seat === label && place.event === event)) {
         const seats = toggle(task.seats, label);
         return { ...task, seats: seats.length > 0 ? seats : [label] };
     }
@@ -181,7 +181,7 @@ async function selectSeat(desk, panel, seat) {
         announce(t("not-available", { seats: seat.label }));
         return;
     }
-    const next = taskAfterClick(desk.task(), seat);
+    const next = taskAfterClick(desk.task(), desk.event.event, seat);
     if (next) {
         desk.set(next);
         return;

@@ -88,6 +88,7 @@ export function methodChoice(legend, choices, chosen, changed) {
 }
 
 /** Returns the usual deadline of a reservation: in three days, but at the latest half an hour before the event starts.
+ * The customer always gets at least half an hour.
  * @param {number|undefined} startsAt */
 export function usualDeadline(startsAt) {
     const now = Date.now();
