@@ -61,8 +61,8 @@ const toggle = (list, one) => list.includes(one) ? list.filter((other) => other 
 
 /** Returns the side panel's next state (its task) after a click on a seat, or null if the seat's order must be fetched
  * first.
- * @param {Task} task @param {MapSeat} seat @returns {Task|null} */
-function taskAfterClick(task, seat) {
+ * @param {Task} task @param {string} event The ID of the event on the map. @param {MapSeat} seat @returns {Task|null} */
+function taskAfterClick(task, event, seat) {
     const { label, state } = seat;
     if (task.kind === "move" && state === "free") {
         const to = toggle(task.to, label);
@@ -77,14 +77,15 @@ function taskAfterClick(task, seat) {
         const seats = toggle(task.kind === "blocked" ? task.seats : [], label);
         return seats.length > 0 ? { kind: "blocked", seats } : { kind: "start" };
     }
-    if (task.kind === "order" && task.order.seats.some((place) => place.seat === label && place.event)) {
+    if (task.kind === "order" && task.order.seats.some((place) => place.seat === label && place.event === event)) {
         const seats = toggle(task.seats, label);
         return { ...task, seats: seats.length > 0 ? seats : [label] };
     }
     return null;
 }
 
-/** Returns the side panel for a task. @param {Desk} desk @param {Task} task */
+/** Returns the side panel for what the user is doing, such as selling seats or viewing an order.
+ * @param {Desk} desk @param {Task} task */
 function panelOf(desk, task) {
     switch (task.kind) {
         case "sale": return salePanel(desk, task);
@@ -99,7 +100,8 @@ function panelOf(desk, task) {
     }
 }
 
-/** Returns the labels of the seats that the map highlights for a task. @param {Task} task @param {string} event */
+/** Returns the labels of the seats that the map highlights for the current task, such as a sale or a move.
+ * @param {Task} task @param {string} event */
 function highlightedSeats(task, event) {
     switch (task.kind) {
         case "start": return [];
@@ -120,7 +122,9 @@ export async function openOrder(context) {
 
 /** @typedef {ReturnType<typeof createSeatMap>} SeatMap */
 
-/** Scrolls to the top of the panel. On narrow screens, it is below the map. @param {HTMLElement} panel */
+/** Scrolls the side panel to its top. On narrow screens, where the panel is below the map, it also scrolls the page
+ * to the panel.
+ * @param {HTMLElement} panel */
 function revealPanel(panel) {
     panel.scrollTop = 0;
     if (!matchMedia("(min-width: 901px)").matches) panel.scrollIntoView({ block: "start" });
@@ -177,7 +181,7 @@ async function selectSeat(desk, panel, seat) {
         announce(t("not-available", { seats: seat.label }));
         return;
     }
-    const next = taskAfterClick(desk.task(), seat);
+    const next = taskAfterClick(desk.task(), desk.event.event, seat);
     if (next) {
         desk.set(next);
         return;
