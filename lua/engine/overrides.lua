@@ -34,7 +34,7 @@ local function run_overriding(tx, req, run)
     end
     current = { user = tx.user, rules = {} }
     local response = run(tx, req)
-    local order = req.order or type(response) == "userdata" and response
+    local order = req.order or type(response) == "userdata" and response ---@type any
     if order and current.rules[1] then
         audit.record(tx, "override", "overridden", order.id,
             { reason = req.override, rules = table.concat(current.rules, ", "), event = order.seats[1].event.id })

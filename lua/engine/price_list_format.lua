@@ -197,6 +197,7 @@ local function read_code(path, entry, currency)
     spec.per_customer = read_count(path .. ".per_customer", entry.per_customer)
     local valid, problem = code_data.read(name, spec)
     if not valid then
+        ---@cast problem string
         local field = problem:match "^(%l+) must be a time" or spec.from and spec.to and "to"
         reject(field and child_path(path, field) or path, "%s", problem)
     end

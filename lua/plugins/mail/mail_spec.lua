@@ -241,7 +241,7 @@ describe("a rescheduled event", function()
         assert.same({}, new_mail(house, "5m"))
         house:grants("mail-rescheduled 2", { done = false })
         local first = #new_mail(house)
-        assert.is_true(first > 0 and first <= 200, first)
+        assert.is_true(first > 0 and first <= 200)
         house:grants "jobs resume mail/rescheduled"
         assert.equal(450 - first, #new_mail(house, "5m"))
         house:grants("mail-rescheduled 2", { done = true })
