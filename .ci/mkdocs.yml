@@ -73,6 +73,7 @@ nav:
           - guides/backup.md
           - guides/archive.md
           - guides/undo-removal.md
+          - guides/privacy.md
           - guides/recover.md
           - guides/upgrade.md
   - Concepts:

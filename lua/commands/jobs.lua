@@ -226,7 +226,7 @@ return {
             queue unless its name has the form `PLUGIN/NAME`.]],
         args = {
             { "name", "string", help = "the job's name, which selects its handler" },
-            { "data", "json", optional = true, help = "the data that the handler receives" },
+            { "data", "json", optional = true, secret = true, help = "the data that the handler receives" },
         },
         options = {
             { "at", "time", help = "do not run the job before this time" },

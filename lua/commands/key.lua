@@ -1,6 +1,7 @@
 --- The command `key`, which manages API keys for HTTP clients. Only the hash of a key is stored. It is kept in the
 --- policy's key-value store under a prefix that `set` cannot write, and net/http/guard/http_login.c reads it.
 local audit = require "engine.audit"
+local erasures = require "engine.erasures"
 local staff = require "engine.staff"
 
 local PREFIX = "\1key:"
@@ -99,6 +100,7 @@ function actions.revoke(tx, req)
     if not stored_key then deny { code = "NOTFOUND", message = ("there is no key '%s'"):format(req.name) } end
     check_manageable(tx, tx:get(stored_key))
     tx:set(stored_key, nil)
+    erasures.record(tx, { kind = "key", hash = erasures.hash(stored_key:sub(#PREFIX + 1)) })
     audit.record(tx, "key", "revoked", req.name)
     return revoked(tx, req.name)
 end

@@ -1,5 +1,6 @@
 --- The commands that read orders, and `forget`, which anonymizes a customer.
 local audit = require "engine.audit"
+local erasures = require "engine.erasures"
 local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
@@ -98,7 +99,11 @@ local DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 --- Implements `forget`, which replaces a customer's ID with a random one and removes them from waiting lists and
 --- queues.
 local function forget(tx, req)
-    local name = {}
+    if not req.customer or req.email then
+        deny { code = "BADARG", hint = "forget CUSTOMER, or forget --email ADDRESS",
+            message = req.email and "--email needs a running node" or "forget needs customer or --email" }
+    end
+    local name = {} -- A policy's copy of this command also runs on older nodes, which lack erasures.anonymous_id.
     for i = 1, 20 do
         local at = tx:random(1, #DIGITS)
         name[i] = DIGITS:sub(at, at)
@@ -108,8 +113,11 @@ local function forget(tx, req)
     local kept = tx:forget_kept(req.customer, replacement)
     if #tx:orders { customer = req.customer, limit = 1 } > 0 then
         tx:forget(req.customer, replacement)
-    elseif not (waited or queued or kept) then
-        deny { code = "NOTFOUND", message = "this customer has no orders and is not on any waiting list or queue" }
+    elseif waited or queued or kept then
+        erasures.record_customer(tx, req.customer)
+    else
+        deny { code = "NOTFOUND", message = "this customer has no orders and is not on any waiting list or queue",
+            hint = req.customer:find("@", 1, true) and "to search for an email address, use --email" or nil }
     end
     audit.record(tx, "customer", "forgotten", replacement)
     return { forgotten = true, customer = replacement }
@@ -185,14 +193,19 @@ return {
     },
     command {
         name = "forget", group = "orders", kind = "transaction", access = "operator",
-        since = "0.1.0", response = "Forgotten",
+        since = "0.1.0", response = "Forgotten|Erased",
         summary = "Anonymize a customer",
         example = "forget ann",
         description = [[Replaces the customer's ID with a random one in all orders, deletes the metadata of those
             orders, and removes the customer from all waiting lists and queues. The orders keep their seats. The
-            policy's `forget` hook anonymizes the customer in the policy's own data. This cannot be undone.]],
-        args = { { "customer", "customer", help = "the customer's ID" } },
-        errors = { NOTFOUND = "Nothing is stored about this customer." },
+            policy's `forget` hook anonymizes the customer in the policy's own data. This cannot be undone.
+
+            With `--email` instead of a customer, it runs `forget-email`, which finds all customer IDs of the person
+            and also erases their jobs and plugin data. The nodes' files keep the data until the next `purge`.]],
+        args = { { "customer", "customer", optional = true, help = "the customer's ID" } },
+        options = { helpers.FORGET_EMAIL },
+        errors = { BADARG = "Neither a customer nor `--email` is given, or both are.",
+            NOTFOUND = "Nothing is stored about this customer." },
         run = forget,
     },
 }

@@ -63,7 +63,7 @@ return {
         description = [[Stores a value under one of a plugin's own keys. Without a value, it deletes the key. A plugin
             calls it through `ctx:set`.]],
         example = "plugin-set crm cursor",
-        args = { PLUGIN, KEY, { "value", "json", optional = true, help = "the new value" } },
+        args = { PLUGIN, KEY, { "value", "json", optional = true, secret = true, help = "the new value" } },
         errors = { NOTFOUND = "The plugin is not installed." },
         run = set,
     },

@@ -175,7 +175,7 @@ local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +
 
 -- Modules that releases before 0.3.0 lack and do not need. On an old node, a copied command replaces the module with
 -- functions that only return their arguments.
-local OPTIONAL_MODULES = { audit = true, overrides = true, plugin_runner = true, staff = true }
+local OPTIONAL_MODULES = { audit = true, erasures = true, overrides = true, plugin_runner = true, staff = true }
 local OPTIONAL_REQUIRE = 'pcall(require, "engine.%s") and require "engine.%s"\n'
     .. "    or setmetatable({}, { __index = function() return function(...) return ... end end }) -- For older nodes."
 

@@ -53,6 +53,13 @@ local LAYOUTS = {
     admissions = { layout(ADMISSION_NAMES .. " balance currency") },
     admit = { layout(ADMISSION_NAMES .. " index balance currency ticket") },
     scan = { layout(ADMISSION_NAMES .. " index balance currency ticket") },
+    erasures = { layout "kind hash time" },
+    ["apply-erasures"] = { layout "orders waiting values jobs keys message" },
+    ["forget-email"] = { layout "orders waiting values jobs keys message" },
+    ["erase-step"] = { layout "orders waiting values jobs keys after purge already index" },
+    forget = { layout("customer forgotten index", "forgotten"),
+        layout("orders waiting values jobs keys message", "orders") },
+    purge = { layout "complete nodes kept message" },
     agenda = { layout "events after index" },
     ["guest-list"] = { layout("order status customer name email phone seats places admitted admitted_at price balance"
         .. " currency") },

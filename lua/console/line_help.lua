@@ -1,5 +1,6 @@
 --- Helps the user to type a console line. It provides hints, prompts for missing arguments, confirms dangerous
 --- commands, and keeps secrets out of the history. It runs in the client. Only the node decides what a line means.
+local line_masking = require "console.line_masking"
 local line_values = require "console.line_values"
 local lua_help = require "console.lua_help"
 local typed_lines = require "console.typed_lines"
@@ -353,7 +354,8 @@ end
 -- replaced by the command's first argument. If `option` is set, only that option makes the command dangerous.
 local DANGEROUS = {
     ["remove-event"] = { "cancel every order of event WHAT and remove it", option = "cancel-orders" },
-    forget = { "replace the ID of customer WHAT everywhere and delete the metadata of all their orders" },
+    forget = { "erase the personal data of customer WHAT from all their orders" },
+    ["forget-email"] = { "erase the personal data of customer WHAT from all their orders" },
     ["remove-node"] = { "remove WHAT from the cluster" },
     ["replace-node"] = { "permanently remove WHAT from the cluster" },
     drain = { "move leadership and clients away from this node" },
@@ -454,18 +456,33 @@ function M.interrupted(line)
     return definition and M.interrupted_words { definition.name, table.unpack(M.words(line), 2) }
 end
 
+--- Returns a command line with its secret arguments and contact details masked.
+local function masked(line, definition)
+    local masks, parts, at = line_masking.masks(definition, M.words(line)), {}, 1
+    for i = 1, #M.words(line) do
+        local from = line:find("%S", at) --[[@as integer]]
+        local _, stop = word_at(line, from)
+        parts[i], at = line:sub(at, from - 1) .. (masks[i] or line:sub(from, stop - 1)), stop
+    end
+    return table.concat(parts) .. line:sub(at)
+end
+
 --- Decides whether a line goes into the console's history. Returns "file" for the history file, "session" for memory
---- only, or nil if the line must not be stored.
+--- only, or nil if the line must not be stored. After "file" follows the text to store there.
 function M.keep(line)
     -- Matches `auth USER PASSWORD` and `hello 3 auth USER PASSWORD`, which redis-cli users may type.
     if line:lower():find("%f[%w]auth%f[%W]") then return nil end
     if line:find("^%s") or line:lower():find("passw", 1, true) or line:lower():find("secret", 1, true) then
         return nil
     end
+    local typed = line
     line = select(2, M.redirection(line)) or line
     if line:find("%-%-code") or line:find("codes?%s*=") or line:find("^[%w:]*scan%s") or line:find("^[%w:]+%-code%s")
     then return "session" end
-    return "file"
+    local definition = command_of((line:gsub("^usher:", "")))
+    if definition then return "file", masked(typed, definition) end
+    if line_masking.looks_personal(line) then return "session" end
+    return "file", typed
 end
 
 local FORMATS = { table = "aligned columns", json = "as clients receive it", lua = "a Lua table",

@@ -66,6 +66,10 @@ end
 --- also loads on older nodes that lack the module. The field is nil on those nodes.
 M.productions = require "engine.productions"
 
+--- The option `--email` of `forget`. It is defined here so that a policy's copy of the command lacks it on older nodes.
+M.FORGET_EMAIL = { "email", "string", meta = "ADDRESS", runs = "usher:forget-email",
+    help = "erase the person who has this email address" }
+
 --- The option --override, for a command whose function is wrapped with `wrap` of engine/overrides.lua.
 M.OVERRIDE = { "override", "string", meta = "REASON",
     help = "for a manager: skip the rules that reject the request, and record this reason" }

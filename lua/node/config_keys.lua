@@ -334,6 +334,9 @@ return {
     { "plugins", types.map(plugin, function(name) return name:find "^[%w_.-]+$" end,
         "an entry needs the name of a plugin: write crm = { ... }"),
         shared = true, show = unless_empty, help = "The secrets and the outgoing URLs of each plugin." },
+    { "keep_contacts", retention, shared = true, shown_as = "keep_contacts_ms", default_text = "no limit",
+        help = "How long after the end of an event its orders keep their contact details, metadata and answers, such "
+            .. "as `\"180d\"`. The seats and the ledger are kept." },
     { "keep_ended", retention, shared = true, shown_as = "keep_ended_ms", default_text = '`"30d"`',
         help = "How long released, expired and cancelled orders are kept after their last change, such as `\"90d\"` "
             .. "or `\"12h\"`. Their ledger entries are kept forever." },

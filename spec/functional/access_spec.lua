@@ -17,6 +17,7 @@ local LEVEL = {
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
         restore-event
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
+        forget-email erase-step
         arrange-chart arrangement
         sell collect set-contact customer guest-list event-totals keep-house-seats release-house-seats house-seats
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
@@ -27,7 +28,7 @@ local LEVEL = {
     admin = [[reload
         key add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk policy policies
         deploy-policy rollback-policy plugin plugins install-plugin change-plugin plugin-get plugin-set plugin-keys
-        finish-jobs]],
+        erasures apply-erasures purge finish-jobs]],
 }
 local ORDER = { public = 0, client = 1, operator = 2, admin = 3 }
 local USERS = { { nil, nil, "public" }, { "app", "app secret", "client" }, { "desk", "desk-secret", "operator" },

@@ -19,6 +19,7 @@ local PAGES = {
     { "guides/policy-hooks", 5, manual.CINEMA },
     { "guides/prices", 8 },
     { "guides/price-lists", 4 },
+    { "guides/privacy", 6, manual.CINEMA },
     { "guides/scripts", 2, manual.CINEMA },
     { "guides/season", 11 },
     { "guides/test-policy", 7 },

@@ -234,7 +234,8 @@ describe("following the cluster", function()
     it("truncates long arguments and argument lists in the log at character boundaries", function()
         local long = ("ä"):rep(150)
         local index = c:must(1, "set", "umlauts", "x" .. long).index
-        local metadata = c:must(1, "hold", "2", "ann", "B3", "--metadata", '{"a":"' .. long .. ' b"}').index
+        local quoted = c:must(1, "set", "spaces", long .. " b").index
+        c:must(1, "hold", "2", "ann", "B3")
         local many = { "hold", "2", "ann" }
         for i = 1, 70 do many[#many + 1] = "B3=" .. i end
         many[#many + 1] = "--request"
@@ -249,7 +250,7 @@ describe("following the cluster", function()
             return text:find("B3=1 ", 1, true) and text
         end)
         assert.truthy(what:find(("%d: set umlauts x%s...\n"):format(index, ("ä"):rep(38)), 1, true), what)
-        assert.truthy(what:find(("\n%d: hold 2 ann B3 %%-%%-metadata [^\n]*ä%%.%%.%%.\n"):format(metadata)), what)
+        assert.truthy(what:find(("\n%d: set spaces [^\n]*ä%%.%%.%%.\n"):format(quoted)), what)
         assert.truthy(what:find(" B3=62 ... -> ", 1, true), what)
         assert.truthy(c:must(1, "get-logs", "5"):find("ä...", 1, true))
     end)

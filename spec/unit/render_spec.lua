@@ -465,7 +465,14 @@ describe("line editing help", function()
             "HELLO 3 AUTH ops pw", "usher.call('AUTH', 'ops', 'pw')" } do
             assert.is_nil(assist.keep(line), line)
         end
-        assert.equal("file", assist.keep "hold 1 ann A1")
+        assert.equal("session", assist.keep "usher.sell { 1, 'A1', name = 'Ann' }")
+        for line, stored in pairs {
+            ["hold 1 ann  A1"] = "hold 1 ann  A1",
+            ["hold 1 ann@example.org A1 --name 'Ann Lee' --ttl 5m"] = "hold 1 *** A1 --name *** --ttl 5m",
+            ["forget --email=ann@example.org"] = "forget --email=***",
+        } do
+            assert.same({ "file", stored }, { assist.keep(line) })
+        end
     end)
 
     it("completes console commands as well as the node's", function()

@@ -257,3 +257,40 @@ int text_hex_digit(char c)
     c = (char)(c | 0x20);
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
+
+/* Returns true if `c` can be in the domain of an email address. */
+static bool is_domain_byte(char c)
+{
+    return (unsigned char)c >= 128 || (c >= '0' && c <= '9') ||
+           ((c | 32) >= 'a' && (c | 32) <= 'z') || c == '.' || c == '-';
+}
+
+static bool is_local_byte(char c)
+{
+    return is_domain_byte(c) || (c != 0 && strchr("_+'", c) != NULL);
+}
+
+struct span text_next_address(struct span *text)
+{
+    const char *end = text->data + text->len;
+    for (const char *at; text->len > 0 && (at = memchr(text->data, '@', text->len)) != NULL;) {
+        const char *from = at, *to = at + 1;
+        while (from > text->data && is_local_byte(from[-1])) {
+            from--;
+        }
+        while (from < at && (*from == '.' || *from == '\'')) {
+            from++;
+        }
+        while (to < end && is_domain_byte(*to)) {
+            to++;
+        }
+        *text = span_make(to, (size_t)(end - to));
+        while (to[-1] == '.') {
+            to--;
+        }
+        if (from < at && memchr(at, '.', (size_t)(to - at)) != NULL) {
+            return span_make(from, (size_t)(to - from));
+        }
+    }
+    return SPAN_EMPTY;
+}

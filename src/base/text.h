@@ -37,4 +37,8 @@ bool text_ieq(struct span a, struct span b);
 /* Returns the value of a hexadecimal digit in either case, or -1 for any other character. */
 int text_hex_digit(char c);
 
+/* Returns the first email address in `text` and advances `text` past it, or returns an empty span.
+ * Characters that usually delimit an address, such as `/` and `=`, are not taken as part of it. */
+struct span text_next_address(struct span *text);
+
 #endif

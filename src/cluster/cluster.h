@@ -91,6 +91,9 @@ struct cluster_vitals {
     /* Hashes of the users with their passwords, and of the guests' limits, or 0 if unknown. */
     uint64_t users_hash, limits_hash;
     uint64_t backup_ms; /* The result of cluster_backup_ms(). */
+    /* The log index of the last purge that the node has completed, and the number of backups and
+     * other files that it left in place. */
+    uint64_t purged_index, kept_files;
 };
 
 struct cluster_options {
@@ -279,6 +282,9 @@ bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry
 uint64_t cluster_first(const struct cluster *c);
 /* Takes a snapshot now, then calls `cb` with 0 or an error code. */
 void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg);
+/* Removes the log entries up to `index`, and all snapshots before it, from this node. Call it
+ * repeatedly: each call advances the work, and it returns true once the files are gone. */
+bool cluster_purge(struct cluster *c, uint64_t index);
 /* Returns the size of the newest snapshot. */
 uint64_t cluster_snapshot_bytes(const struct cluster *c);
 /* Returns the size limit, in bytes, of the log entries that are kept from before the newest

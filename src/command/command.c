@@ -133,6 +133,7 @@ void command_def_free(struct command_def *def)
         mem_free(a->help);
         mem_free(a->dflt);
         mem_free(a->meta);
+        mem_free(a->runs);
         free_list(a->choices);
     }
     mem_free(def->args);
@@ -395,6 +396,9 @@ static void put_arg(struct buf *out, const struct arg_def *a)
     }
     if (a->dflt != NULL) {
         json_field_string(out, "default", span_of(a->dflt));
+    }
+    if (a->secret) {
+        json_field_bool(out, "secret", true);
     }
     if (a->completes) {
         json_field_bool(out, "complete", true);

@@ -54,12 +54,16 @@ struct arg_def {
     char *name, *help, *dflt; /* `help` and `dflt` may be NULL. */
     /* The value's placeholder in the usage line, or NULL for the default. */
     char *meta;
+    /* For an option of a built-in command: the command that runs instead if the option is given,
+     * or NULL. A transaction can thus leave one option to a node command, which is not logged. */
+    char *runs;
     int type;       /* enum arg_type */
     char **choices; /* For ARG_ONE_OF, a NULL-terminated list. */
     bool many;      /* The last positional argument, or an option, may repeat. */
     bool pairs;     /* The seats are FROM TO pairs, so a seat may appear twice. */
     bool or_text;   /* For ARG_JSON, also accept text that does not look like JSON. */
     bool optional;
+    bool secret;    /* The value is masked wherever requests are shown (command_secret.h). */
     bool completes; /* The argument has its own `complete` function. */
     bool option;    /* It is written as --name. An ARG_BOOL option takes no value. */
 };
@@ -94,6 +98,7 @@ struct command_def {
     /* For each error code, a text that says when the command returns that error. */
     char *errors[ERR_COUNT_];
     bool console_only; /* The command needs a terminal, so OpenAPI omits it. */
+    bool delegates;    /* An option has `runs`. */
     char *plugin;      /* The plugin that defines the command, or NULL. */
     int kind, access, read;
     int staff_role;       /* The declared enum staff_role. Use command_staff_role() for checks. */
@@ -142,6 +147,8 @@ const char *registry_nearest(const struct registry *r, struct span name);
  * them, sorted by name. */
 size_t registry_count(const struct registry *r);
 const struct command_def *registry_at(const struct registry *r, size_t i);
+/* Compares two option names, without `--`. Hyphens and underscores are equivalent. */
+bool option_name_is(struct span given, const char *name);
 /* Returns whether `word` is `--request` or `--request=ID`. The caller must not check arguments
  * after `--`, because they are not options. */
 bool command_names_request(struct span word);

@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "command/command_secret.h"
 
 #define ARGS_MAX 64 /* The most arguments and options that one command may have. */
 
@@ -203,8 +204,9 @@ static bool read_complete(lua_State *L, int t, const char *what)
  * position of the argument's type in that table. */
 static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *arg)
 {
-    static const char *const keys[] = { "help",    "default",  "meta",    "many",     "pairs",
-                                        "or_text", "optional", "choices", "complete", NULL };
+    static const char *const keys[] = { "help",     "default", "meta",     "many",
+                                        "pairs",    "or_text", "optional", "choices",
+                                        "complete", "secret",  "runs",     NULL };
     char what[ID_BYTES_MAX + 16];
     (void)snprintf(what, sizeof what, "%s '%s': ", arg->option ? "option" : "argument", arg->name);
     check_keys(L, t, keys, type_at, what);
@@ -216,6 +218,8 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
     arg->many = flag_member(L, t, "many");
     arg->pairs = flag_member(L, t, "pairs");
     arg->or_text = flag_member(L, t, "or_text");
+    arg->secret = flag_member(L, t, "secret");
+    arg->runs = text_member(L, t, "runs");
     arg->optional = flag_member(L, t, "optional") || arg->dflt != NULL || arg->option;
 }
 
@@ -638,6 +642,10 @@ static int read_protected(lua_State *L)
         return luaL_error(L, "'options' must be a table");
     }
     shrink_args(def);
+    command_mark_secrets(def);
+    for (size_t i = 0; i < def->args_count; i++) {
+        def->delegates = def->delegates || def->args[i].runs != NULL;
+    }
     lua_settop(L, 1);
     lua_getfield(L, 1, "guest");
     if (lua_toboolean(L, 2)) {

@@ -116,7 +116,7 @@ static int take_positional(struct parse *p, struct span text)
 /* ---- Options ------------------------------------------------------------- */
 
 /* Compares two option names, treating '_' and '-' as the same character. */
-static bool name_is(struct span given, const char *name)
+bool option_name_is(struct span given, const char *name)
 {
     size_t i = 0;
     for (; i < given.len && name[i] != 0; i++) {
@@ -245,10 +245,10 @@ static int parse_min_index_option(struct parse *p, struct span inlined)
 static int parse_common_option(struct parse *p, struct span name, struct span inlined, bool *known)
 {
     const struct command_def *def = p->def;
-    bool local = name_is(name, "local"), linearizable = name_is(name, "linearizable");
-    bool dry_run = name_is(name, "dry-run"), min_index = name_is(name, "min-index");
+    bool local = option_name_is(name, "local"), linearizable = option_name_is(name, "linearizable");
+    bool dry_run = option_name_is(name, "dry-run"), min_index = option_name_is(name, "min-index");
     *known = true;
-    if (name_is(name, "request")) {
+    if (option_name_is(name, "request")) {
         return parse_request_option(p, inlined);
     }
     if (dry_run && def->kind != COMMAND_TRANSACTION) {
@@ -281,7 +281,7 @@ static int parse_common_option(struct parse *p, struct span name, struct span in
 static const struct arg_def *find_option(const struct parse *p, struct span name)
 {
     for (const struct arg_def *a = p->def->args; a != p->end; a++) {
-        if (a->option && name_is(name, a->name)) {
+        if (a->option && option_name_is(name, a->name)) {
             return a;
         }
     }
@@ -486,6 +486,27 @@ static int reserve_memory(struct parse *p, size_t bytes)
     return 0;
 }
 
+/* Returns the command that an option of the request selects with `runs`, or else `def`. */
+static const struct command_def *find_delegate(const struct registry *r,
+                                               const struct command_def *def, size_t argc,
+                                               const struct span *argv)
+{
+    struct parse p = { .def = def, .end = def->args + def->args_count };
+    for (size_t i = 1; i < argc && !span_is(argv[i], "--"); i++) {
+        const char *equals = argv[i].len > 2 ? memchr(argv[i].data, '=', argv[i].len) : NULL;
+        size_t len = equals != NULL ? (size_t)(equals - argv[i].data) : argv[i].len;
+        const struct arg_def *a = len > 2 && memcmp(argv[i].data, "--", 2) == 0
+                                      ? find_option(&p, span_make(argv[i].data + 2, len - 2))
+                                      : NULL;
+        const struct command_def *other =
+            a != NULL && a->runs != NULL ? registry_find(r, span_of(a->runs)) : NULL;
+        if (other != NULL) {
+            return other;
+        }
+    }
+    return def;
+}
+
 /* Empties a call but keeps its buffers for reuse. */
 static void call_clear(struct call *c)
 {
@@ -511,6 +532,7 @@ int call_parse(const struct registry *r, size_t argc, const struct span *argv, s
     if (def == NULL) {
         return unknown_command(r, argc > 0 ? argv[0] : (struct span){ 0 }, e);
     }
+    def = def->delegates ? find_delegate(r, def, argc, argv) : def;
     struct parse p = { .call = out, .def = def, .argv = argv, .argc = argc, .e = e };
     p.positional = def->args;
     p.end = def->args_count > 0 ? def->args + def->args_count : def->args;

@@ -1,15 +1,19 @@
-/* Identifies the secret values in a request, so that they can be masked. It does not parse the
- * request, because logs also show invalid requests and requests for commands that no longer
- * exist. */
+/* Identifies the secret values in a request, so that they can be masked. It does not validate the
+ * request, because logs also show invalid requests and requests for commands that no longer exist.
+ * An option is masked by its name alone if the command does not define it. */
 #include "command/command_secret.h"
 
 #include <strings.h>
 
+#include "base/json_find.h"
+#include "base/text.h"
 #include "base/ticket_cipher.h"
 
-#define QUALIFIER "usher:"
+#define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
-static const char *const secret_options[] = { "--code", "--password", "--presale-code" };
+/* Arguments with these names are secret in every command. */
+static const char *const secret_names[] = { "code",  "presale-code", "password", "email",
+                                            "phone", "contact",      "metadata", "answers" };
 /* These commands take a code or a search text as a positional argument, so all of their values are
  * hidden. */
 static const char *const secret_commands[] = {
@@ -21,11 +25,11 @@ static const char *const secret_commands[] = {
  * "usher:". */
 static bool is_secret_command(struct span command)
 {
-    size_t skip = sizeof QUALIFIER - 1;
-    if (command.len > skip && strncasecmp(command.data, QUALIFIER, skip) == 0) {
+    size_t skip = sizeof COMMAND_QUALIFIER - 1;
+    if (command.len > skip && strncasecmp(command.data, COMMAND_QUALIFIER, skip) == 0) {
         command = span_make(command.data + skip, command.len - skip);
     }
-    for (size_t i = 0; i < sizeof secret_commands / sizeof secret_commands[0]; i++) {
+    for (size_t i = 0; i < COUNT(secret_commands); i++) {
         if (command.len == strlen(secret_commands[i]) &&
             strncasecmp(command.data, secret_commands[i], command.len) == 0) {
             return true;
@@ -34,29 +38,94 @@ static bool is_secret_command(struct span command)
     return false;
 }
 
-static bool is_secret_option(struct span name)
+static bool is_secret_name(struct span name)
 {
-    for (size_t i = 0; i < sizeof secret_options / sizeof secret_options[0]; i++) {
-        if (span_is(name, secret_options[i])) {
+    for (size_t i = 0; i < COUNT(secret_names); i++) {
+        if (option_name_is(name, secret_names[i])) {
             return true;
         }
     }
     return false;
 }
 
-/* Returns true if the request argument `word`, which follows `previous`, holds a secret that logs
- * must mask. Sets *shown to the number of leading bytes that are safe to show. */
-bool command_hides(struct span command, struct span previous, struct span word, size_t *shown)
+void command_mark_secrets(struct command_def *def)
 {
-    bool option = word.len >= 2 && memcmp(word.data, "--", 2) == 0;
-    const char *equals = option ? memchr(word.data, '=', word.len) : NULL;
+    /* `name` is a person's name only in a command that takes other contact details too. */
+    bool personal = false;
+    for (size_t i = 0; i < def->args_count; i++) {
+        const char *name = def->args[i].name;
+        personal = personal || strcmp(name, "email") == 0 || strcmp(name, "phone") == 0;
+    }
+    for (size_t i = 0; i < def->args_count; i++) {
+        struct arg_def *a = &def->args[i];
+        a->secret = a->secret || is_secret_name(span_of(a->name)) ||
+                    (personal && strcmp(a->name, "name") == 0) ||
+                    (!a->option && def->name != NULL && is_secret_command(span_of(def->name)));
+    }
+}
+
+void masker_init(struct masker *m, const struct registry *registry, struct span command)
+{
+    *m = (struct masker){ .def = registry != NULL ? registry_find(registry, command) : NULL,
+                          .all_secret = is_secret_command(command) };
+}
+
+/* Returns what follows the option `name`: no value, an ordinary value or a secret. */
+static int value_after(const struct masker *m, struct span name)
+{
+    for (size_t i = 0; m->def != NULL && i < m->def->args_count; i++) {
+        const struct arg_def *a = &m->def->args[i];
+        if (a->option && option_name_is(name, a->name)) {
+            return a->type == ARG_BOOL ? NEXT_ANY : a->secret ? NEXT_SECRET : NEXT_VALUE;
+        }
+    }
+    if (is_secret_name(name) || span_is(name, "name")) {
+        return NEXT_SECRET;
+    }
+    return span_is(name, "request") || option_name_is(name, "min-index") ? NEXT_VALUE : NEXT_ANY;
+}
+
+/* Advances to the next positional argument, and returns whether the current one is secret. */
+static bool next_positional_is_secret(struct masker *m)
+{
+    if (m->def == NULL || m->positional == m->def->args_count ||
+        m->def->args[m->positional].option) {
+        return false;
+    }
+    const struct arg_def *a = &m->def->args[m->positional];
+    m->positional += !a->many;
+    return a->secret;
+}
+
+/* Returns true if any value would be masked: one with a ticket code or an email address, or a seat
+ * with data about the ticket's holder. */
+static bool has_secret_content(struct span word)
+{
+    struct span rest = word, raw;
+    return ticket_code_within(word) || text_next_address(&rest).len > 0 ||
+           (word.len > 0 && word.data[0] == '{' && json_find(word, "seat", &raw) &&
+            json_find(word, "data", &raw));
+}
+
+bool masker_hides(struct masker *m, struct span word, size_t *shown)
+{
+    int expected = m->next;
+    m->next = NEXT_ANY;
     *shown = 0;
-    if (is_secret_option(previous) || ticket_code_within(word)) {
-        return true;
+    if (expected != NEXT_ANY) {
+        return expected == NEXT_SECRET || m->all_secret || has_secret_content(word);
     }
-    if (equals != NULL) {
-        *shown = (size_t)(equals - word.data) + 1;
-        return is_secret_option(span_make(word.data, *shown - 1)) || is_secret_command(command);
+    if (m->options_ended || word.len < 2 || memcmp(word.data, "--", 2) != 0) {
+        return next_positional_is_secret(m) || m->all_secret || has_secret_content(word);
     }
-    return !option && is_secret_command(command);
+    const char *equals = memchr(word.data, '=', word.len);
+    size_t len = equals != NULL ? (size_t)(equals - word.data) : word.len;
+    int value = value_after(m, span_make(word.data + 2, len - 2));
+    m->options_ended = word.len == 2;
+    if (equals == NULL) {
+        m->next = value;
+        return has_secret_content(word);
+    }
+    *shown = len + 1;
+    return value == NEXT_SECRET || m->all_secret || has_secret_content(word);
 }

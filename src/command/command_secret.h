@@ -1,13 +1,26 @@
-/* Finds the secrets in a request. The commands `monitor` and `log`, and test runs of a policy, show
- * them as ***. */
+/* Finds the secrets and contact details in a request. The commands `monitor` and `log`, and
+ * rehearsals of a policy, show them as ***. */
 #ifndef USHER_COMMAND_SECRET_H
 #define USHER_COMMAND_SECRET_H
 
-#include "base/buf.h"
+#include "command/command.h"
 
-/* Returns whether `word`, an argument of `command` that follows the argument `previous`, holds a
- * secret. If so, sets *shown to the number of leading bytes that are safe to show, such as the
- * length of "--code=". */
-bool command_hides(struct span command, struct span previous, struct span word, size_t *shown);
+/* Sets `secret` for the arguments of `def` whose names show that they hold a code, a password or
+ * contact details. */
+void command_mark_secrets(struct command_def *def);
+
+/* The state of masking one request, argument by argument. */
+struct masker {
+    const struct command_def *def; /* NULL if the command is unknown. */
+    size_t positional;             /* The index in def->args of the next positional argument. */
+    bool all_secret, options_ended;
+    enum { NEXT_ANY, NEXT_VALUE, NEXT_SECRET } next; /* What the previous option expects. */
+};
+
+/* Starts masking a request for `command`. `registry` may be NULL. */
+void masker_init(struct masker *m, const struct registry *registry, struct span command);
+/* Returns whether the next argument, `word`, must be masked. If so, sets *shown to the number of
+ * leading bytes that are safe to show, such as the length of "--code=". */
+bool masker_hides(struct masker *m, struct span word, size_t *shown);
 
 #endif

@@ -186,6 +186,11 @@ int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e
     return o->o.config->webhooks_count > 0 ? webhooks_new(&wo, &o->webhooks, e) : 0;
 }
 
+bool outgoing_purge(struct outgoing *o, uint64_t index)
+{
+    return o->webhooks == NULL || webhooks_purge(o->webhooks, index);
+}
+
 void outgoing_stop(struct outgoing *o)
 {
     if (o->webhooks != NULL) {

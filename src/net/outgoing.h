@@ -28,6 +28,9 @@ struct outgoing_options {
 int outgoing_new(const struct outgoing_options *o, struct outgoing **out, struct error *e);
 /* Starts the webhooks. It blocks, so call it before the event loop runs. */
 int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e);
+/* Removes erased data from the webhook files, for the purge at log index `index`. Call it
+ * repeatedly until it returns true. */
+bool outgoing_purge(struct outgoing *o, uint64_t index);
 /* Stops the webhooks. Call it before the cluster is closed. */
 void outgoing_stop(struct outgoing *o);
 /* Cancels open requests and frees `o`, which may be NULL. Call it before the scripts are freed,

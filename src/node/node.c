@@ -32,6 +32,7 @@
 #include "net/outgoing.h"
 #include "node/machine.h"
 #include "node/profile.h"
+#include "node/purge.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "raftio/env_uv/env_uv.h"
 
@@ -54,6 +55,7 @@ struct node {
     struct tls *tls; /* NULL if the profile does not enable TLS. */
     struct listener *listener;
     struct outgoing *outgoing;
+    struct purge *purge;
     struct cluster *cluster;
     struct machine machine;
     struct buf first_policy;
@@ -98,6 +100,7 @@ static void cluster_stopped(void *arg)
 static void scripts_halted(void *arg)
 {
     struct node *n = arg;
+    purge_stop(n->purge);
     outgoing_stop(n->outgoing);
     cluster_stop(n->cluster, cluster_stopped, n);
 }
@@ -358,7 +361,9 @@ static int start_loop(struct node *n, struct error *e)
 static int start_lua(struct node *n, struct error *e)
 {
     const struct config *config = n->o->config;
-    struct policy_options po = { .lua_dir = config->lua, .venue_zone = config->web.shop.time_zone };
+    struct policy_options po = { .lua_dir = config->lua,
+                                 .venue_zone = config->web.shop.time_zone,
+                                 .keep_contacts_ms = config->keep_contacts_ms };
     n->env->ops->random(n->env, po.seed, sizeof po.seed);
     n->registry = registry_new();
     if (n->registry == NULL) {
@@ -492,6 +497,7 @@ static void fill_vitals(void *arg, struct cluster_vitals *v)
     const struct node *n = arg;
     machine_vitals(&n->machine, v);
     service_vitals(n->service, v);
+    purge_vitals(n->purge, v);
     v->policy_state |= scripts_plugin_flags(n->scripts);
     v->scripts_hash = scripts_hash(n->scripts);
     const struct config *profile = scripts_profile(n->scripts);
@@ -508,6 +514,22 @@ static void on_policy_busy(void *arg)
     if (n->cluster != NULL) {
         cluster_still_busy(n->cluster);
     }
+}
+
+static int start_purge(struct node *n, struct error *e)
+{
+    const struct purge_options po = {
+        .env = n->env,
+        .config = n->o->config,
+        .dir = n->o->dir,
+        .address = n->o->address,
+        .cluster = n->cluster,
+        .service = n->service,
+        .outgoing = n->outgoing,
+        .scripts = n->scripts,
+    };
+    n->purge = purge_new(&po);
+    return n->purge != NULL ? 0 : error_set(e, ERR_NOMEM, "out of memory");
 }
 
 /* Starts the Raft node, and connects the service, the scripts, the listener and the webhooks to
@@ -548,7 +570,8 @@ static int start_cluster(struct node *n, struct error *e)
     scripts_begin(n->scripts);
     scripts_update_plugins(n->scripts);
     listener_set_cluster(n->listener, n->cluster);
-    if (outgoing_attach(n->outgoing, n->cluster, &n->failed) != 0) {
+    if (outgoing_attach(n->outgoing, n->cluster, &n->failed) != 0 ||
+        start_purge(n, &n->failed) != 0) {
         log_error("%s", n->failed.message);
         begin_stop(n); /* The cluster is already running, so it needs an orderly shutdown. */
     }
@@ -606,6 +629,7 @@ static void node_free(struct node *n, bool clean)
         /* Leak the node, because background jobs may still use its memory. */
         return;
     }
+    purge_free(n->purge);
     outgoing_free(n->outgoing);
     if (n->service != NULL) {
         service_free(n->service);

@@ -24,6 +24,8 @@ struct policy_options {
     const char *lua_dir; /* Folder of Lua files that override compiled-in ones, or NULL. */
     /* Time zone of events that do not specify one, or NULL. The string must outlive the VM. */
     const char *venue_zone;
+    /* How long after their events orders keep their contact details, or 0 for no limit. */
+    uint64_t keep_contacts_ms;
     bool in_spec; /* Makes `print` write to standard output, and gives every error a traceback. */
 };
 

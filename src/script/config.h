@@ -139,7 +139,8 @@ struct config {
      * snapshot. */
     uint64_t snapshot_bytes;
     uint64_t replay_window_ms, replay_bytes; /* `replay_bytes` is 0 for the default. */
-    uint64_t keep_ended_ms; /* How long ended orders are kept, or 0 for the default. */
+    uint64_t keep_ended_ms;    /* How long ended orders are kept, or 0 for the default. */
+    uint64_t keep_contacts_ms; /* How long after an event contact details are kept, or 0. */
     uint64_t script_memory_bytes, script_instructions, script_file_bytes;
     struct buf json; /* The profile as JSON, with shorthand forms expanded and without secrets. */
     uint64_t alike_hash; /* A hash of the settings that must be the same on all nodes. */

@@ -106,6 +106,7 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "archive.keep", U64, archive.keep_ms) },
     { FIELD(config, "backup_key", STRINGS, backup_keys) },
     { FIELD(config, "keep_ended", U64, keep_ended_ms) },
+    { FIELD(config, "keep_contacts", U64, keep_contacts_ms) },
     { FIELD(config, "script_memory_bytes", U64, script_memory_bytes) },
     { FIELD(config, "script_instructions", U64, script_instructions) },
     { FIELD(config, "script_file_bytes", U64, script_file_bytes) },

@@ -97,6 +97,8 @@ void scripts_policy(struct scripts *s, uint32_t version);
 /* Records, for `doctor`, that a client resent a write without a request ID after losing its
  * connection. */
 void scripts_resent(struct scripts *s);
+/* Stores, for the command `purge`, a JSON list of the paths that a purge has left in place. */
+void scripts_kept_files(struct scripts *s, struct span list);
 /* Runs `reload` and then `scripts reload`, and logs the outcomes. */
 void scripts_reload(struct scripts *s);
 /* Fires any other hook, such as "member", with a JSON payload. */

@@ -25,6 +25,7 @@ struct scripts {
     uint64_t resent, resent_ms; /* Number of scripts_resent() calls, and wall time of the last. */
     struct cluster *cluster;    /* NULL until scripts_attach(). */
     char *profile, *version, *config_json, *dir;
+    char *kept_files;        /* The list from scripts_kept_files(), or NULL. */
     struct policy_user user; /* The user that node scripts run as. */
     size_t memory_max;       /* Memory limit per script, in bytes. */
     uint64_t instructions_max, started_ms;

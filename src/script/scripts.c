@@ -160,6 +160,7 @@ void scripts_free(struct scripts *s)
     files_free(s);
     queries_free(s->queries);
     mem_free(s->hooks);
+    mem_free(s->kept_files);
     mem_free(s->profile);
     mem_free(s->version);
     mem_free(s->config_json);
@@ -173,6 +174,12 @@ void scripts_attach(struct scripts *s, const struct request_sink *sink, struct c
     s->sink = *sink;
     s->cluster = cluster;
     last_backup_load(s);
+}
+
+void scripts_kept_files(struct scripts *s, struct span list)
+{
+    mem_free(s->kept_files);
+    s->kept_files = mem_strndup(list.data, list.len);
 }
 
 void scripts_resent(struct scripts *s)

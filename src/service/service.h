@@ -112,6 +112,9 @@ int service_check_current(struct service *s, struct error *e);
 /* Returns the newest log index in this node's responses to admin commands, such as `key revoke`. A
  * follower may not have applied that index yet, because it relays the leader's response first. */
 uint64_t service_admin_index(const struct service *s);
+/* Deletes the recorded rejections for the purge at log index `index`. Call it repeatedly until it
+ * returns true. The caller must then sync the data directory. */
+bool service_purge(struct service *s, uint64_t index);
 struct cluster *service_cluster(struct service *s);
 struct registry *service_registry(struct service *s);
 struct policy *service_policy(struct service *s);

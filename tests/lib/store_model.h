@@ -172,5 +172,6 @@ uint64_t model_ledger(struct model *m, const struct m_op *op);
 uint64_t model_order_fields(struct model *m, const struct m_op *op);
 uint64_t model_give(struct model *m, const struct m_op *op);
 uint64_t model_forget(struct model *m, const struct m_op *op);
+uint64_t model_forget_order(struct model *m, const struct m_op *op);
 
 #endif

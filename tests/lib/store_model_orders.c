@@ -450,3 +450,15 @@ uint64_t model_forget(struct model *m, const struct m_op *op)
     }
     return 0;
 }
+
+uint64_t model_forget_order(struct model *m, const struct m_op *op)
+{
+    struct m_order *o = &m->orders[op->order];
+    if (!o->used) {
+        return ERROR_BIT(ERR_NOTFOUND);
+    }
+    o->customer = op->customer;
+    o->metadata = o->fields[M_CONTACT] = o->fields[M_TICKET_DATA] = 0;
+    o->index = m->index;
+    return 0;
+}

@@ -46,4 +46,10 @@ return {
         from = "CURLOPT_QUICK_EXIT, 1L", to = "CURLOPT_QUICK_EXIT, 0L",
         spec = "spec/functional/http_out_spec.lua", case = "name server", seconds = 120,
     },
+    {
+        name = "purge-keeps-webhook-files", breaks = "a purge removes erased data from the webhook files",
+        file = "src/net/webhooks/backlog_purge.c",
+        from = "        if (p->changed) {", to = "        if (p->changed && p->id == 0) {",
+        spec = "spec/functional/erasure_spec.lua", case = "leaves neither name nor address", seconds = 300,
+    },
 }

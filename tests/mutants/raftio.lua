@@ -204,4 +204,10 @@ return {
         from = "rc = fdatasync(f->fd);", to = "rc = 0;",
         spec = "spec/functional/power_cut_spec.lua", case = "loses no booking", seconds = 600,
     },
+    {
+        name = "purge-keeps-snapshots", breaks = "a purge deletes the snapshots from before an erasure",
+        file = "src/raftio/journal/journal_purge.c",
+        from = "number < found->j->purge_snapshot_index", to = "number == 0",
+        spec = "spec/functional/erasure_spec.lua", case = "leaves neither name nor address", seconds = 300,
+    },
 }

@@ -1,5 +1,6 @@
 --- The command `customer`, which gathers the orders of one person. Usher has no accounts, so a person is recognized by
 --- the customer IDs and the contact details of their orders.
+local node = ...
 
 local ORDERS_MAX = 200
 local CANDIDATES_MAX = 1000
@@ -21,15 +22,6 @@ local function details_of(order)
     return details
 end
 
---- Returns whether two email addresses from the same search are equal. A part of a domain name in Punycode (xn--)
---- counts as equal to any non-ASCII part, because the search has already compared the decoded names.
-local function is_same_address(a, b)
-    local function pattern(address, label) return (address:lower():gsub("%f[^@.]" .. label .. "%f[.\0]", "*")) end
-    local ASCII_FORM, UNICODE_FORM = "xn%-%-[%w-]+", "[^@.]*[\128-\255][^@.]*"
-    return a:lower() == b:lower() or pattern(a, ASCII_FORM) == pattern(b, UNICODE_FORM)
-        or pattern(a, UNICODE_FORM) == pattern(b, ASCII_FORM)
-end
-
 --- Searches for orders with the person's email address. If the person has no email address, it searches for orders with
 --- the same phone number and name. A name alone is not enough, because different people can have the same name.
 local function matching_orders(person)
@@ -38,7 +30,7 @@ local function matching_orders(person)
     local rows, message, code = usher.call("usher:search", { text = json.list { text }, limit = CANDIDATES_MAX })
     if not rows and code ~= "BADARG" then error({ code = code, message = message }, 0) end
     for _, row in ipairs(rows or {}) do
-        if person.email and row.email and is_same_address(person.email, row.email)
+        if person.email and row.email and node.require("engine.addresses").is_same(person.email, row.email)
             or not person.email and row.phone and row.name and row.name:lower() == person.name:lower() then
             found[#found + 1] = row
         end
@@ -82,8 +74,8 @@ return command {
     example = "customer 7H2K",
     description = [[Finds the customer IDs that belong to the same person as an order, and lists up to 200 of their
         orders. Orders belong to one person if they have the same email address. If the given order has no email
-        address, orders are matched by name and phone number instead. To erase the person, run `forget` for each of the
-        customer IDs.]],
+        address, orders are matched by name and phone number instead. To erase the person, run `forget --email`, or
+        `forget` for each of the customer IDs.]],
     args = { { "order", "string", meta = "ORDER", help = "the ID of any of the person's orders" } },
     errors = { NOTFOUND = "The order does not exist." },
     run = customer,

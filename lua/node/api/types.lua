@@ -19,6 +19,7 @@ require "node.api.types.plugins"
 require "node.api.types.cluster"
 require "node.api.types.interfaces"
 require "node.api.types.jobs"
+require "node.api.types.erasures"
 require "node.api.types.plugin_data"
 require "node.api.types.guests"
 

@@ -1,5 +1,5 @@
 --- The mailbox of `usher demo`, which keeps mails instead of sending them and shows them at /x/mail/box. It exists only
---- on nodes that have the secret `mailbox`, which only the demo sets. `forget` does not erase its mails.
+--- on nodes that have the secret `mailbox`, which only the demo sets.
 local crypto = require "usher.crypto"
 local html = require "usher.html"
 

@@ -115,6 +115,9 @@
 --- `order`, `chart`, `customer`, `category`, `node`, `file` or `one_of`. A list of strings means one of those strings.
 ---@field many? boolean Whether it has several values. The last argument then takes all remaining values, and an option
 --- may be repeated.
+---@field secret? boolean Whether `log`, `monitor` and the console's history mask the value. Arguments with
+--- [certain names](../guides/privacy.md#masking) are always masked.
+---@field runs? string For an option, the name of another command that runs instead if the option is given.
 ---@field or_text? boolean Whether a `json` argument also accepts text that does not start like JSON.
 ---@field pairs? boolean Whether seats come in pairs, FROM TO FROM TO. One pair's TO may then be another pair's FROM.
 ---@field optional? boolean Whether the argument may be omitted.

@@ -459,6 +459,11 @@ function Tx:order_drop(order) end
 ---@return integer orders The number of orders that were changed.
 function Tx:forget(customer, replacement) end
 
+--- Deletes the metadata, contact details, answers and ticket data of one order in any status. It needs feature level 3.
+---@param id string The order's ID.
+---@param customer string The order's customer from now on, which may be its current one.
+function Tx:forget_order(id, customer) end
+
 --- Calls the policy's hook `forget`, so that the policy can anonymize the customer in its own data.
 ---@param customer string The customer's ID.
 ---@param replacement string The ID to use instead.

@@ -42,6 +42,11 @@ bool replay_window_wants_snapshot(const struct cluster *c);
  * else the oldest one. It considers only snapshots whose following entries are still in the log. */
 struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index);
 
+/* ---- Removing erased data from the log and the snapshots (log_purge.c) ----------------------- */
+
+/* Returns true if a purge is waiting for a snapshot, which can now be taken. */
+bool purge_wants_snapshot(const struct cluster *c);
+
 /* ---- Sending snapshots to followers that are too far behind (snapshot_send.c) ---------------- */
 
 /* Starts sending the snapshot that libraft's InstallSnapshot message `m` describes. */

@@ -84,8 +84,8 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
         uint64_t lowest = lowest_index_that_fits(c, newest);
         qsort(ids, count, sizeof *ids, compare_indexes);
         for (size_t i = 0; i < count && ids[i].index < newest; i++) {
-            if (ids[i].index < lowest || !log_follows(c, ids[i]) ||
-                (i > 0 && ids[i].index == ids[i - 1].index)) {
+            if (ids[i].index < lowest || ids[i].index < state->purge.boundary ||
+                !log_follows(c, ids[i]) || (i > 0 && ids[i].index == ids[i - 1].index)) {
                 continue;
             }
             if (precedes_window(c, ids[i].index)) {

@@ -29,6 +29,16 @@ struct snapshot_state {
     /* Monotonic time at which the last snapshot began, or the node's start time if none has. */
     uint64_t began_ms;
 
+    /* log_purge.c */
+    struct log_purge {
+        enum { PURGE_NEW_SEGMENT, PURGE_SNAPSHOT, PURGE_DONE } step;
+        uint64_t index; /* The index that was passed to cluster_purge(), or 0. */
+        /* The last entry before the new segment, or 0. A snapshot must cover this entry. */
+        uint64_t boundary;
+        uint64_t retry_ms; /* Earliest time to delete the files again after a failure. */
+        bool waiting;      /* A journal callback is pending. */
+    } purge;
+
     /* snapshot_receive.c */
     struct snapshot_receiving *receiving;
     struct raft_snapshot_metadata install_meta;

@@ -108,10 +108,11 @@ static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
         at--;
     }
     const struct snapshot_state *state = c->snapshot_state;
-    if (state->older_count > 0 && state->older[0].index < at) {
-        return state->older[0].index;
-    }
-    return at - 1;
+    uint64_t drop =
+        state->older_count > 0 && state->older[0].index < at ? state->older[0].index : at - 1;
+    /* A purge overrides both reasons to keep entries. */
+    uint64_t purged = state->purge.boundary < index ? state->purge.boundary : index - 1;
+    return drop > purged ? drop : purged;
 }
 
 /* Reports a finished snapshot to libraft, and removes the old entries that it covers. */
@@ -123,7 +124,7 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
         log_info("snapshot of entry %llu rewritten", (unsigned long long)s->index);
         return; /* libraft and the log cache already know a snapshot at this index. */
     }
-    if (s->index <= c->log.snapshot_index || log_cache_get(&c->log, s->index) == NULL ||
+    if (s->index < c->log.snapshot_index || log_cache_get(&c->log, s->index) == NULL ||
         log_cache_term(&c->log, s->index) != s->term) {
         return; /* A newer snapshot from the leader was installed in the meantime. */
     }
@@ -308,12 +309,13 @@ void snapshot_abandon(struct cluster *c)
 }
 
 /* Returns true if a snapshot can start now and would be useful, because entries have been applied
- * since the last snapshot or its file is damaged. */
+ * since the last snapshot, its file is damaged, or a purge must compact the log further. */
 static bool can_begin(const struct cluster *c)
 {
     return raft_is_running(c) && !c->installing && c->snapshot_state->taking == NULL &&
            !batch_is_open(c) && mismatch_index(c) == 0 && c->conf.len > 0 &&
-           (c->applied > c->log.snapshot_index || snapshot_is_damaged(c)) &&
+           (c->applied > c->log.snapshot_index || snapshot_is_damaged(c) ||
+            purge_wants_snapshot(c)) &&
            log_cache_term(&c->log, c->applied) != 0;
 }
 
@@ -340,7 +342,7 @@ bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const st
 }
 
 /* Starts a snapshot if a caller has requested one, the log has grown enough, the last snapshot is
- * too old, or its file is damaged. */
+ * too old or damaged, or a purge needs one. */
 void snapshot_run(struct cluster *c)
 {
     struct snapshot_state *state = c->snapshot_state;
@@ -351,7 +353,8 @@ void snapshot_run(struct cluster *c)
         trigger *= 4;
     }
     bool rewrite = snapshot_is_damaged(c) && now_ms(c) >= state->rewrite_retry_ms;
-    bool outdated = bytes_since_snapshot(c) >= trigger || replay_window_wants_snapshot(c);
+    bool outdated = bytes_since_snapshot(c) >= trigger || replay_window_wants_snapshot(c) ||
+                    purge_wants_snapshot(c);
     bool due = outdated && now_ms(c) >= state->auto_retry_ms;
     bool wanted = state->waiters != NULL || due || rewrite;
     if (!wanted || state->taking != NULL) {

@@ -333,12 +333,15 @@ static void show_response(struct render *render, const struct buf *json)
     }
 }
 
-/* Returns true if `command` is `doctor` and its response `json` has a check with an error. The
- * caller then exits with status 1, which monitoring tools can detect. */
+/* Returns true if `command` is `doctor` and its response `json` has a check with an error, or if
+ * it is `purge` and a node has not finished. The caller then exits with status 1, which monitoring
+ * tools can detect. */
 static bool found_errors(const char *command, const struct buf *json)
 {
+    struct span complete;
     if (strcmp(command, "doctor") != 0) {
-        return false;
+        return strcmp(command, "purge") == 0 && json_find(buf_span(json), "complete", &complete) &&
+               span_is(complete, "false");
     }
     struct json_scan checks;
     struct span check;

@@ -184,7 +184,7 @@ static void drop_oldest(struct backlog *b)
 }
 
 /* Chooses the backlog file for the next batch of records. Starts a new file if there is none, or if
- * the newest file is full or damaged. Also prepares a HEAD record for a new file, or to record a
+ * the newest file is full or closed. Also prepares a HEAD record for a new file, or to record a
  * gap after lost messages. */
 static void choose_file(struct backlog *b)
 {
@@ -192,7 +192,7 @@ static void choose_file(struct backlog *b)
     struct backlog_file head = { .from = w->tail_from,
                                  .unknown = w->lost ? w->kept : w->tail_from };
     memcpy(head.totals, w->tail_totals, sizeof head.totals);
-    bool needs_new_file = b->count == 0 || b->damaged || newest(b)->bytes >= BACKLOG_FILE_BYTES;
+    bool needs_new_file = b->count == 0 || b->closed || newest(b)->bytes >= BACKLOG_FILE_BYTES;
     w->head_len = 0;
     if (needs_new_file) {
         w->full_id = w->unsynced && b->count > 0 ? newest(b)->id : 0;
@@ -202,7 +202,7 @@ static void choose_file(struct backlog *b)
         }
         head.id = w->next_id++;
         b->files[b->count++] = head;
-        b->damaged = false;
+        b->closed = false;
     }
     if (needs_new_file || w->lost) {
         struct buf head_buf = { w->head, 0, sizeof w->head, false };
@@ -235,7 +235,7 @@ static void next_job(struct backlog *b, bool sync)
         w->file = *newest(b);
     }
     w->sync = sync && b->count > 0;
-    w->remove_end = b->count > 0 ? b->files[0].id : w->oldest;
+    w->remove_end = b->count > 0 && !b->purging ? b->files[0].id : w->oldest;
     if (w->remove_end > w->oldest + REMOVED_AT_ONCE) {
         w->remove_end = w->oldest + REMOVED_AT_ONCE;
     }
@@ -326,6 +326,20 @@ void backlog_tick(struct backlog *b)
         w->last_reach_index = b->reached;
     }
     next_job(b, w->unsynced);
+}
+
+bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t *end)
+{
+    struct backlog_writer *w = b->writer;
+    if (!b->purging) {
+        if (b->reached < index || (w->tail.len > 0 && w->tail_from < index)) {
+            return false;
+        }
+        b->purging = b->closed = true;
+        *end = w->next_id;
+    }
+    *first = w->oldest;
+    return !w->busy || (w->remove_end == w->oldest && w->file.id >= *end);
 }
 
 /* ---- Opening --------------------------------------------------------------------------------- */

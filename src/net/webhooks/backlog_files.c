@@ -33,6 +33,12 @@ static void end_record(struct buf *b, size_t at)
     }
 }
 
+void record_rehash(char *record, size_t len)
+{
+    struct buf view = { (uint8_t *)record, len, len, false };
+    end_record(&view, 0);
+}
+
 /* Appends the header record of a webhook backlog file. */
 void record_put_head(struct buf *b, const struct backlog_file *f)
 {

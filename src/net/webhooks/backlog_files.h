@@ -60,9 +60,17 @@ struct backlog {
     size_t count;
     uint64_t totals[MESSAGE_KINDS]; /* The number of messages ever added, by kind. */
     uint64_t reached;
-    bool damaged;                  /* The newest file is damaged and must not be extended. */
+    bool closed;  /* The newest file must not be extended, because it is damaged or being purged. */
+    bool purging; /* Files must not be deleted, because a purge could write them back. */
     struct backlog_writer *writer; /* The writer's state, which is private to backlog.c. */
 };
+
+/* Sets b->purging, and closes the files that hold the messages up to log entry `index`. Call it
+ * with the same pointers until it returns true. The writer then no longer touches the files with
+ * IDs from *first up to, but not including, *end. */
+bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t *end);
+/* Recalculates the checksum of a record whose `len` bytes were changed in place. */
+void record_rehash(char *record, size_t len);
 
 #define BACKLOG_PATH_BYTES 4400
 void backlog_path(const char *dir, uint64_t id, char out[BACKLOG_PATH_BYTES]);

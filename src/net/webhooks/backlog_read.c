@@ -145,7 +145,7 @@ static void handle_record(struct backlog_reading *r, const struct backlog_entry 
  * marks it as damaged, so that the writer starts a new one. */
 static void skip_file(struct backlog *b, struct backlog_cursor *p)
 {
-    b->damaged = b->damaged || (b->count > 0 && b->files[b->count - 1].id == p->file);
+    b->closed = b->closed || (b->count > 0 && b->files[b->count - 1].id == p->file);
     p->at = UINT64_MAX;
     p->jumped = true;
 }

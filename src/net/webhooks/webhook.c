@@ -18,6 +18,7 @@
 #include "base/queue.h"
 #include "base/text.h"
 #include "net/webhooks/backlog_read.h"
+#include "net/webhooks/message_redact.h"
 #include "net/webhooks/webhook_signature.h"
 
 /* After this many consecutive failures the receiver is considered down. */
@@ -260,6 +261,7 @@ static int call_receiver(struct webhook *w, struct webhook_post *p, struct error
 static void post(struct webhook *w, struct webhook_post *p)
 {
     struct error e;
+    (void)message_redact(cluster_store(w->o.cluster), p->index, p->body, p->len, false);
     if (call_receiver(w, p, &e) == 0) {
         p->sending = true;
         w->in_flight++;

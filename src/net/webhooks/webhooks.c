@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "net/webhooks/backlog.h"
+#include "net/webhooks/backlog_purge.h"
 #include "net/webhooks/webhook_checkpoint.h"
 
 #define TICK_MS 1000
@@ -22,6 +23,7 @@
 struct webhooks {
     struct webhooks_options o;
     struct backlog *backlog;
+    struct backlog_purge *purge; /* NULL before the first purge. */
     struct tracked_webhook *list;
     size_t count;
     unsigned kinds;
@@ -190,6 +192,12 @@ void webhooks_restored(struct webhooks *w, const struct store *store)
     backlog_skip(w->backlog, store_index(store));
 }
 
+bool webhooks_purge(struct webhooks *w, uint64_t index)
+{
+    w->purge = w->purge != NULL ? w->purge : backlog_purge_new(w->backlog);
+    return w->purge != NULL && backlog_purge_step(w->purge, store_of(w), index);
+}
+
 /* ---- Status and metrics ---------------------------------------------------------------------- */
 
 /* Appends a JSON array that describes each webhook. The member "here" is its live state on this
@@ -338,6 +346,7 @@ void webhooks_free(struct webhooks *w)
     if (w->timer != NULL) {
         w->o.env->ops->timer_free(w->timer);
     }
+    backlog_purge_free(w->purge);
     backlog_free(w->backlog);
     mem_free(w->list);
     mem_free(w);

@@ -34,6 +34,8 @@ void webhooks_free(struct webhooks *w);
 void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry);
 void webhooks_role(struct webhooks *w, int role);
 void webhooks_restored(struct webhooks *w, const struct store *store);
+/* Advances the removal of erased data from the backlog, and returns true when it is complete. */
+bool webhooks_purge(struct webhooks *w, uint64_t index);
 /* Appends a JSON array with one object for each webhook. Besides "webhook" and "url", each object
  * has the members "here" and "noted". "here" is the live delivery state if this node is sending,
  * and "noted" is the stored checkpoint. Either may be null. */

@@ -369,6 +369,7 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
     }
     struct policy *p = &engine->vm;
     p->venue_zone = o->venue_zone;
+    p->keep_contacts_ms = o->keep_contacts_ms;
     p->diagnostics.in_spec = o->in_spec;
     engine->registry = registry;
     engine->budget = o->instructions_max != 0 ? o->instructions_max : POLICY_INSTRUCTIONS;

@@ -9,10 +9,13 @@
 
 #include "policy/engine/engine.h"
 #include "policy/rules/rules.h"
+#include "policy/vm/vm_values.h"
 
 #define WAIT_PREFIX        "wait:"
 /* The prefix of the keys under which lua/engine/house_seats.lua stores its data. */
 #define HOUSE_SEATS_PREFIX POLICY_INTERNAL_PREFIX "house/"
+/* The key under which lua/engine/erasures.lua stores the time of the next automatic purge. */
+#define PURGE_DUE_KEY      POLICY_INTERNAL_PREFIX "purge-due"
 /* Maximum number of waiting lists served per call, because client requests are delayed
  * meanwhile. */
 #define SERVED_MAX         8
@@ -61,6 +64,23 @@ static int release_house_seats(lua_State *L)
 
 static int house_seats_entry(lua_State *L) { return engine_catch_errors(L, release_house_seats); }
 
+static bool has_retention_work(const struct policy *p, const struct store *s)
+{
+    return p->keep_contacts_ms > 0 || has_keys(s, PURGE_DUE_KEY);
+}
+
+/* Calls tick(tx, keep_ms) of lua/engine/retention.lua. */
+static int run_retention(lua_State *L)
+{
+    vm_push_builtin_function(L, "engine.retention", "tick");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    lua_pushinteger(L, (lua_Integer)vm_of(L)->keep_contacts_ms);
+    lua_call(L, 2, 0);
+    return 0;
+}
+
+static int retention_entry(lua_State *L) { return engine_catch_errors(L, run_retention); }
+
 /* The arguments of one policy_tick() call. */
 struct tick_args {
     struct store *store;
@@ -83,6 +103,9 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
         call_tick_hooks(p);
         if (has_keys(t->store, HOUSE_SEATS_PREFIX)) {
             engine_run_hook(p, house_seats_entry, HOOK_TICK, 0);
+        }
+        if (has_retention_work(p, t->store)) {
+            engine_run_hook(p, retention_entry, HOOK_TICK, 0);
         }
     } else {
         p->freed.event[p->freed.count++] = ev->number;
@@ -160,7 +183,8 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
     int served = 0;
     if (begin) {
         engine->tick_cursor_len = 0;
-        bool has_work = has_tick_hook(p) || has_keys(s, HOUSE_SEATS_PREFIX);
+        bool has_work =
+            has_tick_hook(p) || has_keys(s, HOUSE_SEATS_PREFIX) || has_retention_work(p, s);
         more = !has_work || run_tick_transaction(p, &t, NULL);
     }
     while (more) {
@@ -176,5 +200,6 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
 
 bool policy_wants_tick(const struct policy *p, const struct store *s)
 {
-    return has_tick_hook(p) || has_keys(s, WAIT_PREFIX) || has_keys(s, HOUSE_SEATS_PREFIX);
+    return has_tick_hook(p) || has_keys(s, WAIT_PREFIX) || has_keys(s, HOUSE_SEATS_PREFIX) ||
+           has_retention_work(p, s);
 }

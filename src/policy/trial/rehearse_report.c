@@ -43,20 +43,19 @@ static void put_command(struct span argv, struct buf *out)
     struct buf text = BUF_INIT;
     reader_init(&r, argv.data, argv.len);
     uint64_t n = reader_varint(&r);
-    struct span command = SPAN_EMPTY, previous = SPAN_EMPTY;
+    struct masker masker = { 0 };
     for (uint64_t i = 0; i < n && !r.failed && text.len < 200; i++) {
         struct span word = reader_bytes(&r);
         size_t shown = 0;
-        bool secret = i > 0 && command_hides(command, previous, word, &shown);
+        bool secret = i > 0 && masker_hides(&masker, word, &shown);
         if (i > 0) {
             buf_put_u8(&text, ' ');
         } else {
-            command = word;
+            masker_init(&masker, NULL, word);
         }
         shown = secret ? shown : word.len;
         buf_put(&text, word.data, shown < 100 ? shown : 100);
         buf_put_str(&text, secret ? "***" : "");
-        previous = word;
     }
     json_field_string(out, "command", span_make((const char *)text.data, text.len));
     buf_free(&text);

@@ -153,9 +153,30 @@ static int tx_forget(lua_State *L)
     lua_Integer n = 0;
     store_orders(s, &filter, count_one, &n);
     do_effect(L, &f);
+    /* The erasure is recorded here, so that a policy's own commands and plugins are covered too. */
+    vm_push_builtin_function(L, "engine.erasures", "record_customer");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    lua_pushvalue(L, 2);
+    lua_call(L, 2, 0);
     vm_push_span(L, f.id2);
     lua_pushinteger(L, n);
     return 2;
+}
+
+/* tx:forget_order(id, customer) erases the personal data of one order, and assigns the order to
+ * `customer`. */
+static int tx_forget_order(lua_State *L)
+{
+    object_check_tx(L);
+    const struct effect f = { .kind = EFFECT_FORGET_ORDER,
+                              .id = vm_check_span(L, 2, "the order's ID"),
+                              .customer = vm_check_span(L, 3, "customer") };
+    if (store_feature_level(vm_store(L)) < LEVEL_ORDERS_AND_PLUGINS) {
+        return vm_rejectf(L, ERR_CONFLICT,
+                          "a single order cannot be erased while a node runs an older version");
+    }
+    do_effect(L, &f);
+    return 0;
 }
 
 /* tx:forget_kept(customer, replacement) runs the `forget` hooks, in which the policy and the
@@ -220,6 +241,7 @@ const luaL_Reg tx_admin_methods[] = {
     { "order_drop", tx_order_drop },
     { "forget", tx_forget },
     { "forget_kept", tx_forget_kept },
+    { "forget_order", tx_forget_order },
     { "new_secret", tx_new_secret },
     { NULL, NULL },
 };

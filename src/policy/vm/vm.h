@@ -146,10 +146,11 @@ struct policy {
     struct random random;        /* Source of order IDs and tx:random. */
     struct loaded_policy active; /* The policy that evaluates requests. */
     struct loaded_plugins plugins;
-    struct buf scratch;     /* Temporary buffer that any function may overwrite. */
-    int tx;                 /* Registry reference to the `tx` object. */
-    int event_start;        /* Registry reference to the getter of event.start. */
-    const char *venue_zone; /* See policy_options. */
+    struct buf scratch;        /* Temporary buffer that any function may overwrite. */
+    int tx;                    /* Registry reference to the `tx` object. */
+    int event_start;           /* Registry reference to the getter of event.start. */
+    const char *venue_zone;    /* See policy_options. */
+    uint64_t keep_contacts_ms; /* See policy_options. */
     char trace; /* Only the address is used, as the registry key of the dry-run trace. */
     struct object_cache objects;
     struct rule_state rule_state;

@@ -162,6 +162,10 @@ static int write_op(struct journal *j, const struct op *op, struct error *e)
         return log_put(w, &(struct log_record){ .kind = RECORD_TRUNCATE, .index = op->index }, e);
     case OP_RESTART:
         return log_put(w, &(struct log_record){ .kind = RECORD_RESTART, .index = op->index }, e);
+    case OP_NEW_SEGMENT:
+        rc = log_new_segment(w, e);
+        j->new_segment = w->number;
+        return rc;
     case OP_VOTE: return 0;
     }
     return 0;
@@ -290,8 +294,16 @@ static bool dequeue_batch(struct journal *j, bool *direct)
     uint64_t limit = batch_limit(j), bytes = 0;
     bool votes = false;
     QUEUE(struct op) batch = { NULL, NULL };
+    if (j->waiting.first->kind == OP_NEW_SEGMENT) { /* It runs alone, because of invariant 6. */
+        j->running = j->waiting.first;
+        QUEUE_POP(&j->waiting, next);
+        j->running->next = NULL;
+        j->spare_wanted = *direct = false;
+        return true;
+    }
     for (struct op *op; (op = j->waiting.first) != NULL && bytes + op->bytes <= limit;) {
-        if (batch.first != NULL && bytes + op->bytes > BATCH_WRITE_MAX) {
+        if (batch.first != NULL &&
+            (bytes + op->bytes > BATCH_WRITE_MAX || op->kind == OP_NEW_SEGMENT)) {
             break;
         }
         bytes += op->bytes;
@@ -356,8 +368,15 @@ void journal_pump(struct journal *j)
         journal_fail_queued(j, j->failed);
         return;
     }
-    if (!j->closing && j->log.spare == NULL && j->log.offset > j->log.capacity / 4) {
+    if (!j->closing && j->log.spare == NULL &&
+        (j->spare_wanted || j->log.offset > j->log.capacity / 4)) {
         journal_request_spare(j, 0);
+    }
+    struct op *first = j->waiting.first;
+    if (first != NULL && first->kind == OP_NEW_SEGMENT && j->log.spare == NULL) {
+        QUEUE_POP(&j->waiting, next);
+        first->next = NULL;
+        complete_ops(first, ERR_BUSY);
     }
     if (j->waiting.first == NULL || !dequeue_batch(j, &direct)) {
         return;
@@ -421,6 +440,12 @@ void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg
     j->bytes_base = j->bytes_total;
     j->next_index = index + 1;
     j->compact_index = index;
+}
+
+void journal_new_segment(struct journal *j, journal_cb cb, void *arg)
+{
+    j->spare_wanted = true;
+    (void)add_op(j, OP_NEW_SEGMENT, 0, cb, arg);
 }
 
 /* Marks the entries below `index` as no longer needed, and deletes the segments that contain only
@@ -528,7 +553,7 @@ void journal_destroy(struct journal *j)
 static bool is_idle(const struct journal *j)
 {
     return j->waiting.first == NULL && !j->write.running && !j->spare.running &&
-           !j->removal.running && !j->tick.running && j->snapshots == 0;
+           !j->removal.running && !j->purge.running && !j->tick.running && j->snapshots == 0;
 }
 
 /* Performs the next step of closing the journal, if journal_close() has been called. Once no work

@@ -114,6 +114,15 @@ void journal_compact(struct journal *j, uint64_t index);
 /* Discards the whole log, which then continues at index + 1. Call it after installing a snapshot
  * from the leader. */
 void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg);
+/* Starts a new segment after all queued operations, so that the entries so far can be deleted
+ * without waiting for their segment to fill. Appends never wait for this: if the next segment does
+ * not exist yet, the call starts creating it, and cb gets ERR_BUSY. Call again later, but
+ * never before cb has run. */
+void journal_new_segment(struct journal *j, journal_cb cb, void *arg);
+/* Durably deletes the segments before the one that journal_new_segment() last started, and the
+ * snapshots below `snapshot_index`. A snapshot must cover all entries of those segments. cb gets 0
+ * only if all of those files are gone. Only one purge may run at a time. */
+void journal_purge(struct journal *j, uint64_t snapshot_index, journal_cb cb, void *arg);
 
 /* Returns false if the disk is nearly full, in which case requests that grow the state must be
  * rejected with NOSPACE. Free space is checked in the background every second and after ENOSPC, so

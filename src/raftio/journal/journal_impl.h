@@ -2,6 +2,7 @@
  *
  *   journal.c                the operation queue, group commit and closing
  *   journal_background.c     preparing the next segment, deleting old ones, the periodic tick
+ *   journal_purge.c          deleting the files that hold erased data
  *   journal_segment.c        the log writer, which appends records to segments
  *   journal_open.c           opening a data directory
  *   journal_load.c           loading its segments and finding the end of the log
@@ -27,6 +28,7 @@
 /* Returns "dir/name" as a new string that the caller frees, or NULL if out of memory. */
 char *journal_path(const char *dir, const char *name);
 char *journal_segment_path(const char *dir, uint64_t number);
+bool segment_parse_name(const char *name, uint64_t *number);
 /* Fills e with the message "PATH at offset N: ..." and a hint on how to recover. Returns
  * ERR_CORRUPT. */
 int journal_corrupt(struct error *e, const char *path, uint64_t offset, const char *fmt, ...)
@@ -80,6 +82,8 @@ uint64_t log_space_left(uint64_t capacity, uint64_t offset);
 /* Buffers a record at the end of the log. If it does not fit, seals the current segment and
  * switches to the spare. The caller must ensure that a large enough spare exists. */
 int log_put(struct log_writer *w, const struct log_record *r, struct error *e);
+/* Seals the current segment and buffers the header of the spare, which must exist. */
+int log_new_segment(struct log_writer *w, struct error *e);
 /* Writes and syncs the buffered records. */
 int log_flush(struct log_writer *w, struct error *e);
 /* Describes the write of the buffered records in *out. The caller performs that direct write
@@ -216,7 +220,7 @@ int snapshot_check(struct env *env, const char *dir, uint64_t index, uint64_t te
 
 /* ---- The journal (journal.c) ---- */
 
-enum op_kind { OP_APPEND, OP_TRUNCATE, OP_RESTART, OP_VOTE };
+enum op_kind { OP_APPEND, OP_TRUNCATE, OP_RESTART, OP_VOTE, OP_NEW_SEGMENT };
 
 struct op {
     struct op *next;
@@ -276,6 +280,13 @@ struct journal {
     struct background removal; /* The job that deletes old segments. */
     uint64_t compact_index;
     uint64_t removal_first, removal_end;
+
+    bool spare_wanted;       /* journal_new_segment() needs the next segment. */
+    uint64_t new_segment;    /* Number of the segment that journal_new_segment() last started. */
+    struct background purge; /* The job of journal_purge(). */
+    uint64_t purge_snapshot_index;
+    journal_cb purge_cb;
+    void *purge_arg;
 
     struct env_timer *timer;
     struct background tick;

@@ -253,6 +253,13 @@ static int switch_to_spare(struct log_writer *w, struct error *e)
     return 0;
 }
 
+/* Continues the log in an empty segment, and buffers that segment's header. */
+int log_new_segment(struct log_writer *w, struct error *e)
+{
+    int rc = w->offset > 0 ? switch_to_spare(w, e) : 0;
+    return rc != 0 ? rc : begin_segment(w, e);
+}
+
 /* Buffers a record at the end of the log. If the record does not fit into the current segment, the
  * writer first switches to the preallocated next one (the spare). */
 int log_put(struct log_writer *w, const struct log_record *r, struct error *e)

@@ -54,25 +54,24 @@ static void push_argument(lua_State *L, struct span argument)
 static void set_arguments(lua_State *L, struct span args)
 {
     struct reader r;
-    struct span command = SPAN_EMPTY, previous = SPAN_EMPTY;
+    struct masker masker = { 0 };
     reader_init(&r, args.data, args.len);
     uint64_t n = reader_varint(&r);
     lua_newtable(L);
     for (uint64_t i = 0; i < n && !r.failed && i <= ARGS_SHOWN; i++) {
         struct span argument = reader_bytes(&r);
         if (i == 0 || r.failed) {
-            command = argument;
+            masker_init(&masker, script_vm(L)->scripts->registry, argument);
             continue;
         }
         size_t keep;
-        if (command_hides(command, previous, argument, &keep)) {
+        if (masker_hides(&masker, argument, &keep)) {
             lua_pushlstring(L, argument.data, keep);
             lua_pushliteral(L, "***");
             lua_concat(L, 2);
         } else {
             push_argument(L, argument);
         }
-        previous = argument;
         lua_rawseti(L, -2, (lua_Integer)i);
     }
     if (n > ARGS_SHOWN + 1) {
@@ -99,7 +98,11 @@ static void push_effect(lua_State *L, const struct effect *f)
     bool names_code =
         f->id.len >= strlen(CODE_KEYS) && memcmp(f->id.data, CODE_KEYS, strlen(CODE_KEYS)) == 0;
     struct span id = text_beginning(f->id, names_code ? strlen(CODE_KEYS) : 140);
-    (void)snprintf(text + n, sizeof text - n, "%s%.*s%s", id.len > 0 ? " " : "", (int)id.len,
+    struct span rest = f->id, address = text_next_address(&rest);
+    if (address.len > 0) { /* A customer ID or a plugin's key may be an email address. */
+        id = text_beginning(id, (size_t)(address.data - id.data));
+    }
+    (void)snprintf(text + n, sizeof text - n, "%s%.*s%s", f->id.len > 0 ? " " : "", (int)id.len,
                    id.len > 0 ? id.data : "", id.len < f->id.len ? "..." : "");
     lua_pushstring(L, text);
 }
@@ -136,7 +139,8 @@ static void push_transaction(lua_State *L, const struct entry_tx *tx)
     lua_createtable(L, 0, 6);
     set_span(L, "command", tx->command);
     set_span(L, "user", tx->user);
-    set_span(L, "request", tx->request);
+    struct span rest = tx->request;
+    set_span(L, "request", text_next_address(&rest).len > 0 ? span_of("***") : tx->request);
     if (tx->code != 0) {
         lua_pushstring(L, error_wire(tx->code));
         lua_setfield(L, -2, "code");

@@ -141,6 +141,14 @@ static int node_config(lua_State *L)
     return 1;
 }
 
+/* Implements node.kept_files(): returns the paths that this node's last purge left in place. */
+static int node_kept_files(lua_State *L)
+{
+    const char *list = script_vm(L)->scripts->kept_files;
+    lua_json_decode(L, span_of(list != NULL ? list : "[]"));
+    return 1;
+}
+
 /* Implements node.commands(): returns all command definitions, sorted by name. */
 static int node_commands(lua_State *L)
 {
@@ -284,6 +292,7 @@ int script_push_node(lua_State *L)
         { "search", node_search },
         { "totals", node_totals },
         { "config", node_config },
+        { "kept_files", node_kept_files },
         { "commands", node_commands },
         { "command", node_command },
         { "may", node_may },

@@ -109,6 +109,8 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_hex(L, "second_secret_id", v->second_secret_id);
     script_set_hex(L, "scripts_hash", v->scripts_hash);
     script_set_hex(L, "build_hash", v->build_hash);
+    script_set_integer(L, "purged", v->purged_index);
+    script_set_integer(L, "kept_files", v->kept_files);
     script_set_integer(L, "files", v->files);
     script_set_integer(L, "files_max", v->files_max);
 }

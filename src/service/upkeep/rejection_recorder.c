@@ -49,6 +49,8 @@ struct recorder {
     bool ticking, due;
     uint64_t dropped;
     bool error_logged;
+    /* The index of the last purge that was requested, and of the last one that has succeeded. */
+    uint64_t purge_index, purged_index;
     /* While `busy` is true, the background job owns `bytes`, `status` and `error`. */
     struct env_job job;
     bool busy, reading;
@@ -241,6 +243,20 @@ static void run_job(struct env_job *job)
     r->status = 0;
 }
 
+/* Deletes both record files, on a background thread. */
+static void run_purge(struct env_job *job)
+{
+    static const char *const names[] = { "refused", "refused.1" };
+    struct recorder *r = job->arg;
+    char path[PATH_LEN];
+    r->status = 0;
+    for (size_t i = 0; i < 2 && r->status == 0; i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", r->dir, names[i]);
+        int rc = r->env->ops->remove(r->env, path, &r->error);
+        r->status = rc == ERR_NOTFOUND ? 0 : rc;
+    }
+}
+
 /* ---- On the event loop ----------------------------------------------------------------------- */
 
 /* Delivers the records that were read to the node that requested them. An empty address means this
@@ -316,6 +332,32 @@ static void start_job(struct recorder *r)
     r->busy = true;
     r->job = (struct env_job){ .run = run_job, .done = end_job, .arg = r };
     r->env->ops->job(r->env, &r->job);
+}
+
+static void end_purge(struct env_job *job)
+{
+    struct recorder *r = job->arg;
+    r->purged_index = r->status == 0 ? r->purge_index : 0;
+    end_job(job);
+}
+
+bool service_purge(struct service *s, uint64_t index)
+{
+    struct recorder *r = s->recorder;
+    if (r == NULL || r->purged_index == index) {
+        return true;
+    }
+    if (r->purge_index != index) {
+        buf_clear(&r->pending);
+    }
+    if (!r->busy) {
+        r->purge_index = index;
+        r->busy = true;
+        r->reading = false;
+        r->job = (struct env_job){ .run = run_purge, .done = end_purge, .arg = r };
+        r->env->ops->job(r->env, &r->job);
+    }
+    return false;
 }
 
 /* Queues a request from the node at `address` for the rejections that this node has recorded. The

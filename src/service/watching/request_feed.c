@@ -29,15 +29,17 @@ static void put_beginning(struct buf *b, struct span argument, size_t keep, cons
 
 /* Appends a request's arguments as the JSON member "words", masking secrets and truncating long
  * values. */
-static void put_arguments(struct buf *b, const struct request *r)
+static void put_arguments(struct buf *b, const struct registry *registry, const struct request *r)
 {
+    struct masker masker;
+    masker_init(&masker, registry, r->argc > 0 ? r->argv[0] : span_of(""));
     json_put_key(b, "words");
     buf_put_u8(b, '[');
     for (size_t i = 1; i < r->argc && i <= ARGS_SHOWN; i++) {
         struct span argument = r->argv[i];
         size_t keep;
         json_put_comma(b);
-        if (command_hides(r->argv[0], r->argv[i - 1], argument, &keep)) {
+        if (masker_hides(&masker, argument, &keep)) {
             put_beginning(b, argument, keep, "***");
         } else if (argument.len > ARG_BYTES_SHOWN) {
             put_beginning(b, argument, ARG_BYTES_SHOWN, "...");
@@ -63,7 +65,7 @@ void service_report_request(struct service *s, const struct request *r)
     json_field_int(&b, "client", (int64_t)r->client);
     json_field_string(&b, "user", r->user.name.data != NULL ? r->user.name : span_of(""));
     json_field_string(&b, "command", r->argc > 0 ? r->argv[0] : span_of(""));
-    put_arguments(&b, r);
+    put_arguments(&b, service_registry(s), r);
     buf_put_u8(&b, '}');
     if (!b.failed) {
         feed_notify_request(s, span_make((const char *)b.data, b.len));

@@ -42,7 +42,8 @@
     X(EFFECT_ORDER_MIGRATE, 26) /* gives an older order its typed fields (level 3) */              \
     X(EFFECT_LEDGER, 28)        /* records a sale, payment, refund or transfer (level 3) */        \
     X(EFFECT_REINSTATE, 29)     /* books an order of a removed event again (level 3) */            \
-    X(EFFECT_JOB, 32)           /* adds or changes jobs; see store/jobs.h (level 3) */
+    X(EFFECT_JOB, 32)           /* adds or changes jobs; see store/jobs.h (level 3) */             \
+    X(EFFECT_FORGET_ORDER, 33)  /* like EFFECT_FORGET, for one order (level 3) */
 
 enum effect_kind {
 #define X(name, tag) name = tag,
@@ -85,7 +86,7 @@ struct effect {
      * EFFECT_TAKE, EFFECT_RESEAT, EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE. */
     struct span fields;
     struct span ruleset, currency;
-    struct span customer; /* The customer ID, for EFFECT_TAKE and EFFECT_GIVE. */
+    struct span customer; /* The customer ID, for a take, give or forget order. */
     /* For EFFECT_RESULT, the user and the request ID. For EFFECT_POLICY_PUT, `user` is the
      * author. */
     struct span user, request;

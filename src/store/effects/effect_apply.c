@@ -35,6 +35,7 @@ static const do_function functions[] = {
     [EFFECT_RESULT_DROP] = do_result_drop,
     [EFFECT_ORDER_DROP] = do_order_drop,
     [EFFECT_FORGET] = do_forget,
+    [EFFECT_FORGET_ORDER] = do_forget_order,
     [EFFECT_POLICY_PUT] = do_policy_put,
     [EFFECT_RECORD_SET] = do_record_set,
     [EFFECT_EMIT] = do_emit,

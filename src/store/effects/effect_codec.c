@@ -100,6 +100,7 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_RESULT_DROP] = { M_TIME },
     [EFFECT_ORDER_DROP] = { M_ID },
     [EFFECT_FORGET] = { M_ID, M_ID2 },
+    [EFFECT_FORGET_ORDER] = { M_ID, M_CUSTOMER },
     [EFFECT_POLICY_PUT] = { M_VERSION, M_USER, M_SHA256, M_TEXT },
     [EFFECT_RECORD_SET] = { M_ID, M_TEXT },
     [EFFECT_EMIT] = { M_ID, M_TEXT },

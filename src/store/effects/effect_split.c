@@ -202,24 +202,17 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Forget ---- */
 
-/* Moves all orders of customer `from` to customer `to` and erases their metadata and personal
- * fields. */
-static int anonymize_orders(struct store *s, struct customer *from, struct customer *to,
-                            struct error *e)
+/* Moves the order in `slot` to customer `to` and erases its metadata and personal fields. */
+static int anonymize_order(struct store *s, uint32_t slot, struct customer *to, struct error *e)
 {
-    int rc = 0;
-    while (rc == 0 && from->first != 0) {
-        uint32_t slot = from->first;
-        const struct order *o = record_at(s, slot)->v;
-        struct order *v = order_make(s, o, order_id(o), to, o->places, o->places_count, SPAN_EMPTY);
-        v = draft_erase(s, v, ERASED_BY_FORGET);
-        if (v == NULL) {
-            return no_memory(e);
-        }
-        v->index = s->index;
-        rc = change_order(s, slot, v, e);
+    const struct order *o = record_at(s, slot)->v;
+    struct order *v = order_make(s, o, order_id(o), to, o->places, o->places_count, SPAN_EMPTY);
+    v = draft_erase(s, v, ERASED_BY_FORGET);
+    if (v == NULL) {
+        return no_memory(e);
     }
-    return rc;
+    v->index = s->index;
+    return change_order(s, slot, v, e);
 }
 
 /* Applies EFFECT_FORGET, which anonymizes a customer: their orders move to the new ID f->id2 and
@@ -242,7 +235,27 @@ int do_forget(struct store *s, const struct effect *f, struct error *e)
     if (to == NULL) {
         return no_memory(e);
     }
-    rc = anonymize_orders(s, from, to, e);
+    while (rc == 0 && from->first != 0) {
+        rc = anonymize_order(s, from->first, to, e);
+    }
+    customer_unref(s, to);
+    return rc;
+}
+
+/* Applies EFFECT_FORGET_ORDER, which erases the personal data of one order in any status. The order
+ * then belongs to f->customer, which may be its current customer. */
+int do_forget_order(struct store *s, const struct effect *f, struct error *e)
+{
+    uint32_t slot = order_find(s, f->id);
+    int rc = slot != 0 ? check_id(f->customer, "the customer's id", e) : fail_no_order(f->id, e);
+    if (rc != 0) {
+        return rc;
+    }
+    struct customer *to = customer_intern(s, f->customer);
+    if (to == NULL) {
+        return no_memory(e);
+    }
+    rc = anonymize_order(s, slot, to, e);
     customer_unref(s, to);
     return rc;
 }

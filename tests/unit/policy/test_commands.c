@@ -516,7 +516,7 @@ static void test_usages(void **state)
         "events [--after EVENT]",
         "explain ORDER",
         "extend ORDER [--ttl D] [--until T]",
-        "forget CUSTOMER",
+        "forget [CUSTOMER] [--email ADDRESS]",
         "get KEY",
         "give ORDER CUSTOMER [--code C]...",
         ("hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]... [--metadata J] [--answers J] "

@@ -137,15 +137,16 @@ static const struct {
     enum effect_kind kind;
     uint32_t weight;
 } weights[] = {
-    { EFFECT_TAKE, 250 },       { EFFECT_CONFIRM, 80 },       { EFFECT_EXTEND, 40 },
-    { EFFECT_FINISH, 230 },     { EFFECT_RESEAT, 60 },        { EFFECT_SPLIT, 50 },
-    { EFFECT_AMEND, 30 },       { EFFECT_BLOCK, 25 },         { EFFECT_UNBLOCK, 25 },
-    { EFFECT_KV_SET, 40 },      { EFFECT_RESULT, 60 },        { EFFECT_RESULT_DROP, 10 },
-    { EFFECT_ORDER_DROP, 160 }, { EFFECT_FORGET, 10 },        { EFFECT_EVENT_PUT, 20 },
-    { EFFECT_EVENT_SET, 30 },   { EFFECT_EVENT_REMOVE, 8 },   { EFFECT_CHART_PUT, 10 },
-    { EFFECT_POLICY_PUT, 4 },   { EFFECT_RECORD_SET, 10 },    { EFFECT_EMIT, 5 },
-    { EFFECT_CHART_REMOVE, 4 }, { EFFECT_EVENT_RECHART, 20 }, { EFFECT_GIVE, 30 },
-    { EFFECT_LEDGER, 40 },      { EFFECT_ORDER_FIELDS, 50 },  { EFFECT_ORDER_MIGRATE, 25 },
+    { EFFECT_TAKE, 250 },         { EFFECT_CONFIRM, 80 },       { EFFECT_EXTEND, 40 },
+    { EFFECT_FINISH, 230 },       { EFFECT_RESEAT, 60 },        { EFFECT_SPLIT, 50 },
+    { EFFECT_AMEND, 30 },         { EFFECT_BLOCK, 25 },         { EFFECT_UNBLOCK, 25 },
+    { EFFECT_KV_SET, 40 },        { EFFECT_RESULT, 60 },        { EFFECT_RESULT_DROP, 10 },
+    { EFFECT_ORDER_DROP, 160 },   { EFFECT_FORGET, 10 },        { EFFECT_EVENT_PUT, 20 },
+    { EFFECT_EVENT_SET, 30 },     { EFFECT_EVENT_REMOVE, 8 },   { EFFECT_CHART_PUT, 10 },
+    { EFFECT_POLICY_PUT, 4 },     { EFFECT_RECORD_SET, 10 },    { EFFECT_EMIT, 5 },
+    { EFFECT_CHART_REMOVE, 4 },   { EFFECT_EVENT_RECHART, 20 }, { EFFECT_GIVE, 30 },
+    { EFFECT_FORGET_ORDER, 10 },  { EFFECT_LEDGER, 40 },        { EFFECT_ORDER_FIELDS, 50 },
+    { EFFECT_ORDER_MIGRATE, 25 },
 };
 #define KINDS (sizeof weights / sizeof weights[0])
 

@@ -224,6 +224,7 @@ static void same_effect(const struct effect *a, const struct effect *b)
         break;
     case EFFECT_RESULT_DROP: assert_int_equal(a->time_ms, b->time_ms); break;
     case EFFECT_GIVE:
+    case EFFECT_FORGET_ORDER:
         CHECK_SPAN(id);
         CHECK_SPAN(customer);
         break;

@@ -93,6 +93,7 @@ object("Argument", "An argument or option of a command.", {
     { "value", "string", "Its placeholder in the usage." },
     { "choices?", "string[]", "The allowed values." },
     { "default?", "string", "The default value." },
+    { "secret?", "boolean", "True if `log`, `monitor` and the console's history mask its value." },
     { "complete?", "boolean", "True if it has its own completion function." },
     { "help?", "string", "What it means." },
 })

@@ -138,16 +138,16 @@ static void remember_statement(struct terminal *t, struct buf *statement)
     if (text.len == 0 || text.data[0] == ' ') {
         return;
     }
-    struct buf where = BUF_INIT;
-    if (call_line_help(t->c->render, "keep", &text, 1, &where, NULL)) {
+    struct buf where = BUF_INIT, masked = BUF_INIT;
+    if (call_line_help(t->c->render, "keep", &text, 1, &where, &masked)) {
         terminal_nul_terminate(statement);
         add_to_history(t, (const char *)statement->data);
         if (t->path[0] != 0 && span_is(buf_span(&where), "file")) {
-            /* `text` is stale, because appending the NUL may have moved the buffer. */
-            history_append(t->path, buf_span(statement));
+            history_append(t->path, buf_span(&masked));
         }
     }
     buf_free(&where);
+    buf_free(&masked);
 }
 
 /* Runs the line if it is `history [N]`. Returns false for any other line. */

@@ -30,7 +30,7 @@
 /* ---- Listing and locking the directory ---- */
 
 /* Returns true if `name` is "log-" followed by 16 hexadecimal digits, and stores their value. */
-static bool parse_segment_name(const char *name, uint64_t *number)
+bool segment_parse_name(const char *name, uint64_t *number)
 {
     int end = 0;
     return sscanf(name, "log-%16" SCNx64 "%n", number, &end) == 1 && end == 4 + 16 &&
@@ -74,7 +74,7 @@ static void classify_file(void *arg, const char *name)
     size_t len = strlen(name);
     if (strcmp(name, "identity") == 0) {
         o->has_identity = true;
-    } else if (parse_segment_name(name, &number)) {
+    } else if (segment_parse_name(name, &number)) {
         add_segment_number(o, number);
     } else if (snapshot_parse_name(name, &number, &term)) {
         struct journal_recovery *r = o->rec;

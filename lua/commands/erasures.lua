@@ -1,0 +1,83 @@
+--- The command `erasures`, and `erase-step`, with which the commands in node/erase.lua change the state.
+local helpers = require "engine.order_helpers"
+
+local LISTED_MAX, STEP_ERASURES_MAX = 10000, 1000
+local KINDS = { customer = true, email = true, order = true, key = true }
+
+--- Implements `erasures`.
+local function list(tx, req)
+    local rows = require("engine.erasures").list(tx, req.after, LISTED_MAX + 1)
+    local more = #rows > LISTED_MAX and table.remove(rows) ~= nil
+    return helpers.list(rows, more, more and ("erasures --after %s/%s"):format(rows[#rows].kind, rows[#rows].hash))
+end
+
+local function is_erasure(value)
+    return type(value) == "table" and KINDS[value.kind] and type(value.hash) == "string" and #value.hash == 32
+        and not value.hash:find "[^0-9a-f]" and (value.time == nil or math.type(value.time) == "integer")
+end
+
+--- Decodes the list of a step, and rejects one that is malformed or that the user may not apply.
+local function erasures_of(tx, text)
+    local erasures = json.decode(text)
+    if type(erasures) ~= "table" or not json.is_list(erasures) or #erasures > STEP_ERASURES_MAX then
+        deny { code = "BADARG", message = "the erasures must be a JSON list of at most 1,000 objects" }
+    end
+    for _, erasure in ipairs(erasures) do
+        if not is_erasure(erasure) then
+            deny { code = "BADARG", message = "an erasure needs the `kind`, `hash` and `time` that `erasures` lists" }
+        elseif (erasure.kind ~= "email" or erasure.time) and tx.user.access ~= "admin" then
+            deny { code = "NOPERM", message = "applying earlier erasures needs access `admin`" }
+        end
+    end
+    return erasures
+end
+
+--- Implements `erase-step`.
+local function step(tx, req)
+    if tx.feature_level < 3 then
+        deny { code = "CONFLICT", message = "this is not possible while a node runs an older version",
+            hint = "upgrade all nodes" }
+    end
+    local result = require("engine.erasure_scan").step(tx, erasures_of(tx, req.erasures), req.after)
+    if req.purge and not result.after then
+        require("engine.erasures").request_purge(tx)
+        result.purge = tx.index
+    end
+    return result
+end
+
+return {
+    command {
+        name = "erasures", group = "orders", kind = "transaction", access = "admin", read = "local",
+        since = "0.3.0", response = "(Erasure|More)[]",
+        summary = "List the erasures and revoked keys, to apply them after a restore",
+        example = "erasures",
+        description = [[Lists a hash of each customer ID, email address and order that was erased, and of each API key
+            that was revoked. Save the list as JSON, and pass it to `apply-erasures` after you restore an older backup.
+            A page has up to 10,000 rows.]],
+        options = { { "after", "string", meta = "CURSOR", help = "continue the list after this position" } },
+        run = list,
+    },
+    command {
+        name = "erase-step", group = "orders", kind = "transaction", access = "operator",
+        staff_role = "manager",
+        since = "0.3.0", response = "ErasureStep",
+        summary = "Run one step of an erasure",
+        example = "erase-step []",
+        description = [[`forget --email`, `apply-erasures` and `purge` send this command, so you will see it in `log`.
+            It searches a part of the data for the given erasures. If it returns `after`, repeat it with that cursor.]],
+        args = { { "erasures", "json", help = "a list of erasures, as `erasures` returns them" } },
+        options = {
+            { "after", "string", meta = "CURSOR", help = "continue the search after this position" },
+            { "purge", "bool", help = "request a purge after the last step" },
+        },
+        errors = {
+            BADARG = "An erasure is malformed.",
+            CONFLICT = "A node still runs a version before 0.3.0.",
+            NOPERM = "A user without access `admin` passes anything but new erasures of email addresses.",
+        },
+        run = step,
+        -- The stored result does not have the cursor, so the caller must repeat the step.
+        again = function() return { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0, already = true } end,
+    },
+}

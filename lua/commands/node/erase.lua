@@ -1,0 +1,147 @@
+--- The commands `forget-email`, `apply-erasures` and `purge` (docs/guides/privacy.md). They are node commands, so their
+--- arguments never enter the replicated log. Error messages must not quote an address either.
+local node = ...
+
+local ERASURES_PER_SCAN = 1000
+local COUNTS = { "orders", "waiting", "values", "jobs", "keys" }
+local POLL_SECONDS, PURGE_TIMEOUT_MS = 0.1, 60000
+
+--- Runs `erase-step` and returns its response, or raises its error.
+local function step(arguments)
+    while true do
+        local response, message, code, hint = usher.call("usher:erase-step", arguments)
+        if not response then error({ code = code, message = message, hint = hint }, 0) end
+        if not response.already then return response end
+    end
+end
+
+--- Searches all data for a list of erasures, and returns how much was removed.
+local function erase(list)
+    local totals = {}
+    for first = 1, math.max(#list, 1), ERASURES_PER_SCAN do
+        local last, after = math.min(#list, first + ERASURES_PER_SCAN - 1), nil
+        local part = json.encode(table.move(list, first, last, 1, json.list()))
+        repeat
+            local result = step { part, after = after }
+            for _, name in ipairs(COUNTS) do totals[name] = (totals[name] or 0) + result[name] end
+            after = result.after
+        until not after
+    end
+    return totals
+end
+
+--- Returns the lower-case spellings of an address. An international domain may be stored in Unicode or in Punycode.
+local function spellings_of(address)
+    local spellings = { [address:lower()] = true }
+    if address:find "@.*[\128-\255]" or address:lower():find "@.*xn%-%-" then
+        for _, row in ipairs(usher.call("usher:search", { text = json.list { address }, limit = 1000 }) or {}) do
+            if row.email and node.require("engine.addresses").is_same(address, row.email) then
+                spellings[row.email:lower()] = true
+            end
+        end
+    end
+    return spellings
+end
+
+--- Implements `forget-email`, and thereby `forget --email`.
+local function forget_email(_, req)
+    if not (req.email or ""):find "^[^%s@]+@[^%s@]+%.[^%s@]+$" then
+        return nil, "--email must be an email address such as ann@example.org", "BADARG"
+    end
+    local list = {}
+    for spelling in pairs(spellings_of(req.email)) do
+        list[#list + 1] = { kind = "email", hash = node.require("engine.erasures").hash(spelling) }
+    end
+    local totals = erase(list)
+    totals.keys = nil
+    return totals
+end
+
+--- Implements `apply-erasures`.
+local function apply_erasures(_, req)
+    local list = json.decode(req.erasures)
+    if type(list) ~= "table" or not json.is_list(list) then
+        return nil, "the erasures must be a JSON list", "BADARG", "save it with `usher erasures -w json`"
+    end
+    local last = list[#list]
+    local next_page = type(last) == "table" and last.more and table.remove(list).next or nil
+    local totals = erase(list)
+    totals.message = next_page and ("The list has more pages. Also apply the result of `%s`."):format(next_page)
+    return totals
+end
+
+--- Returns a row for each member, and whether a member that this node can reach has yet to complete the purge.
+local function progress_of(index)
+    local rows, waiting = json.list(), false
+    for i, member in ipairs(node.members()) do
+        local purged = member.vitals ~= nil and member.vitals.purged >= index
+        local reachable = member.self or member.reachable
+        rows[i] = { node = member.address, status = purged and "purged" or reachable and "working" or "unreachable",
+            kept_files = purged and member.vitals.kept_files or nil }
+        waiting = waiting or reachable and not purged
+    end
+    return rows, waiting
+end
+
+--- Implements `purge`, which requests a purge and waits for the nodes that it can reach.
+local function purge(ctx, req)
+    local index, deadline = step { "[]", purge = true }.purge, now() + (req.timeout or PURGE_TIMEOUT_MS)
+    ctx:progress("waiting for the nodes to purge their files")
+    local rows, waiting = progress_of(index)
+    while waiting and now() < deadline do
+        sleep(POLL_SECONDS)
+        rows, waiting = progress_of(index)
+    end
+    local missing = {}
+    for _, row in ipairs(rows) do
+        if row.status ~= "purged" then missing[#missing + 1] = ("%s (%s)"):format(row.node, row.status) end
+    end
+    return { complete = #missing == 0, nodes = rows, kept = node.kept_files(),
+        message = #missing > 0 and ("Not purged yet: %s. A node completes the purge automatically once it is running "
+            .. "and connected."):format(table.concat(missing, ", ")) or nil }
+end
+
+local OLDER_VERSION = "A node still runs a version before 0.3.0."
+
+return {
+    command {
+        name = "forget-email", kind = "node", group = "orders", access = "operator",
+        staff_role = "manager",
+        since = "0.3.0", response = "Erased",
+        summary = "Erase the person who has an email address",
+        example = "forget-email --email ann@example.org",
+        description = [[Does the work of `forget --email`. It searches all orders, waiting lists, jobs and the data of
+            the policy and the plugins for the address, and erases the person from them. It works in short transactions,
+            so sales continue. If it is interrupted, run it again. The log receives only a hash of the address.]],
+        options = { { "email", "string", meta = "ADDRESS", help = "the person's email address, in any case" } },
+        errors = { BADARG = "The address is missing or invalid.", CONFLICT = OLDER_VERSION },
+        run = forget_email,
+    },
+    command {
+        name = "apply-erasures", kind = "node", group = "orders", access = "admin",
+        since = "0.3.0", response = "Erased",
+        summary = "Erase people and revoke keys again after a restore",
+        example = "apply-erasures []",
+        description = [[Applies a list that `erasures` has returned, usually given as `@FILE`. Erasures that the data
+            already reflects are skipped. If the command is interrupted, run it again.]],
+        args = { { "erasures", "json", meta = "LIST|@FILE", help = "the response of `erasures`, as JSON" } },
+        errors = { BADARG = "The list is malformed.", CONFLICT = OLDER_VERSION },
+        run = apply_erasures,
+    },
+    command {
+        name = "purge", kind = "node", group = "cluster", access = "admin",
+        since = "0.3.0", response = "Purged",
+        summary = "Remove erased data from the files of every node",
+        example = "purge",
+        description = [[Makes every node delete its older log segments, snapshots and recorded requests, and remove
+            erased data from its webhook files. Afterwards, earlier requests can no longer be shown, rehearsed or
+            debugged. A purge also runs automatically 12 hours after an erasure.
+
+            The response shows which nodes have finished. A node that is unreachable purges its files when it returns.
+            Backups, archives and the files of scripts are listed, but never deleted. On the command line, the exit
+            status is 1 unless all nodes have finished.]],
+        options = { { "timeout", "duration", help = "how long to wait for the nodes; defaults to 60s" } },
+        errors = { CONFLICT = OLDER_VERSION },
+        run = purge,
+    },
+}

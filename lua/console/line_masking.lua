@@ -1,0 +1,60 @@
+--- Masks contact details and secret arguments in a console line, as src/command/command_secret.c does for `log`.
+local M = {}
+
+local MASK = "***"
+local PERSONAL_FIELDS = { "name", "email", "phone", "contact", "metadata", "answers" }
+
+local function has_address(text) return text:find "[^%s@]@[^%s@]*%.[%w\128-\255]" ~= nil end
+
+--- Returns whether a Lua statement appears to contain contact details.
+---@param statement string
+---@return boolean
+function M.looks_personal(statement)
+    for _, field in ipairs(PERSONAL_FIELDS) do
+        if statement:find("%f[%w]" .. field .. "[\"'%]]*%s*[=:]") or statement:find("--" .. field, 1, true) then
+            return true
+        end
+    end
+    return has_address(statement)
+end
+
+local function has_secret_content(word)
+    return has_address(word) or word:find '^{.*"data"%s*:' and word:find '"seat"'
+end
+
+--- Returns the words of a command line that must be masked, as a table from each word's position to its replacement.
+---@param definition table The command, as `commands` lists it.
+---@param words string[] The command's name and its arguments.
+---@return table<integer, string>
+function M.masks(definition, words)
+    local options, positionals, masks = { request = {}, ["min-index"] = {} }, {}, {}
+    for _, argument in ipairs(definition.args) do
+        if argument.option then
+            options[argument.name:gsub("_", "-")] = argument
+        else
+            positionals[#positionals + 1] = argument
+        end
+    end
+    local expecting, ended
+    for i = 2, #words do
+        local word, argument, shown = words[i], expecting, ""
+        local name, equals = word:match "^%-%-([^=]*)(=?)"
+        expecting = nil
+        if not argument and name and not ended then
+            local option = options[name:gsub("_", "-")] or M.looks_personal("--" .. name) and { secret = true } or nil
+            ended = word == "--"
+            if equals == "=" then
+                argument, shown = option, "--" .. name .. "="
+            elseif option and option.type ~= "bool" then
+                expecting = option
+            end
+        elseif not argument then
+            argument = positionals[1]
+            if argument and not argument.many then table.remove(positionals, 1) end
+        end
+        if argument and argument.secret or has_secret_content(word) then masks[i] = shown .. MASK end
+    end
+    return masks
+end
+
+return M

@@ -1,0 +1,83 @@
+--- Finds and removes email addresses in text and in JSON values. text_next_address() in src/base/text.c has the same
+--- definition of an address.
+local M = {}
+
+local REMOVED = "[erased]"
+local ADDRESS = "%f[%w\128-\255._+'-]([.']*)([%w\128-\255_+-][%w\128-\255._+'-]*@[%w\128-\255.-]+)"
+
+---@alias AddressTest fun(address: string): any Returns a true value for the addresses to remove.
+
+--- Returns `text` without the addresses that `is_erased` selects, whether it had any, and whether it has others.
+---@param text string
+---@param is_erased AddressTest
+---@return string text, boolean found, boolean others
+function M.remove_from_text(text, is_erased)
+    if not text:find("@", 1, true) then return text, false, false end
+    -- This also finds an address with characters that would delimit one in a longer text.
+    if is_erased(text) then return REMOVED, true, false end
+    local found, others = false, false
+    local rest = text:gsub(ADDRESS, function(before, word)
+        local address, after = word:match "^(.-)(%.*)$"
+        if not address:find "@.*%." then return nil end
+        if is_erased(address) then
+            found = true
+            return before .. REMOVED .. after
+        end
+        others = true
+    end)
+    return rest, found, others
+end
+
+--- Returns whether `text` contains an email address.
+---@param text string
+---@return boolean
+function M.is_in(text) return (select(3, M.remove_from_text(text, function() return false end))) end
+
+--- Closes the gaps that removed elements have left in a copy of a list. The nulls of the original stay.
+local function without_removed(copy, original)
+    local list, last, count = json.list {}, 0, 0
+    for i in pairs(original) do last = math.max(last, i) end
+    for i = 1, last do
+        if copy[i] ~= nil or original[i] == nil then count, list[count + 1] = count + 1, copy[i] end
+    end
+    return list
+end
+
+--- Removes the selected addresses from a JSON value. With `whole`, it also removes the largest parts that mention such
+--- an address and no other, because they are about that person. The result is nil if that applies to the whole value.
+---@param value any
+---@param is_erased AddressTest
+---@param whole? boolean
+---@return any value, boolean found, boolean others
+function M.remove(value, is_erased, whole)
+    local found, others, rest = false, false, value
+    if type(value) == "string" then
+        rest, found, others = M.remove_from_text(value, is_erased)
+    elseif type(value) == "table" then
+        rest = {}
+        for key, member in pairs(value) do
+            local _, in_key, other_in_key = M.remove(key, is_erased)
+            local kept, in_member, other_in_member = M.remove(member, is_erased, whole)
+            found, others = found or in_key or in_member, others or other_in_key or other_in_member
+            if not in_key then rest[key] = kept end
+        end
+        if found and json.is_list(value) then rest = without_removed(rest, value) end
+    end
+    if not found then return value, false, others end
+    if whole and not others then return nil, true, false end
+    return rest, true, others
+end
+
+--- Returns whether two email addresses from the same search are equal. A part of a domain name in Punycode (xn--)
+--- counts as equal to any non-ASCII part, because the search has already compared the decoded names.
+---@param a string
+---@param b string
+---@return boolean
+function M.is_same(a, b)
+    local function pattern(address, label) return (address:lower():gsub("%f[^@.]" .. label .. "%f[.\0]", "*")) end
+    local ASCII_FORM, UNICODE_FORM = "xn%-%-[%w-]+", "[^@.]*[\128-\255][^@.]*"
+    return a:lower() == b:lower() or pattern(a, ASCII_FORM) == pattern(b, UNICODE_FORM)
+        or pattern(a, UNICODE_FORM) == pattern(b, ASCII_FORM)
+end
+
+return M

@@ -1,0 +1,252 @@
+--- Searches the whole state for the people and API keys on a list of erasures, and removes them. The list has only
+--- hashes, so the same code serves `forget --email` without logging the address, and `apply-erasures` after a restore.
+---
+--- A scan visits the orders, the plugins' data, the policy's data, the jobs and the API keys. It takes many short
+--- transactions, each of which returns a cursor for the next. Repeating a part of a scan does no harm.
+local addresses = require "engine.addresses"
+local audit = require "engine.audit"
+local crypto = require "usher.crypto"
+local erasures = require "engine.erasures"
+local queue = require "usher.queue"
+local waiting_list = require "engine.waiting_list"
+
+local M = {}
+
+local PAGE = 100
+local USED_MAX = 10 -- The share of the transaction's budget, in percent, after which a step ends.
+local API_KEYS = "\1key:"
+
+---@class ErasureScan
+---@field tx Tx
+---@field wanted table<string, table<string, number>> For each kind, the time of the erasure by hash.
+---@field is_erased AddressTest
+---@field seen table<string, true> The customers that were found in keys during this step.
+---@field counts table
+
+local function count(scan, name, number) scan.counts[name] = scan.counts[name] + (number or 1) end
+
+--- Returns whether the list has `text`, with an erasure at or after the time `since`, if that is given.
+local function is_wanted(scan, kind, text, since)
+    local time = next(scan.wanted[kind]) and scan.wanted[kind][erasures.hash(text)]
+    return time ~= nil and time >= (since or 0)
+end
+
+local function is_wanted_customer(scan, customer, since)
+    return is_wanted(scan, "customer", customer, since)
+        or customer:find("@", 1, true) and is_wanted(scan, "email", customer:lower(), since)
+end
+
+-- ---- Customers and orders ----------------------------------------------------------------
+
+local function leave_lists(scan, customer)
+    local waited, queued = waiting_list.forget(scan.tx, customer), queue.forget(scan.tx, customer)
+    if waited or queued then count(scan, "waiting") end
+end
+
+--- Does what `forget CUSTOMER` does. It erases the orders one by one, because `tx:forget` would write the customer's ID
+--- to the log, and that may be the address.
+local function forget_customer(scan, customer)
+    local tx, ids = scan.tx, {}
+    local replacement = erasures.anonymous_id(tx)
+    leave_lists(scan, customer)
+    tx:forget_kept(customer, replacement)
+    for order in tx:each_order { customer = customer } do ids[#ids + 1] = order.id end
+    for _, id in ipairs(ids) do tx:forget_order(id, replacement) end
+    count(scan, "orders", #ids)
+    erasures.record_customer(tx, customer)
+    audit.record(tx, "customer", "forgotten", replacement)
+end
+
+local function forget_order(scan, order)
+    local id, replacement = order.id, erasures.anonymous_id(scan.tx)
+    scan.tx:forget_order(id, replacement)
+    count(scan, "orders")
+    erasures.record(scan.tx, { kind = "order", hash = erasures.hash(id) })
+    audit.record(scan.tx, "customer", "forgotten", replacement)
+end
+
+local function metadata_of(order)
+    local text = order.metadata
+    return text and (text:find("@", 1, true) or text:find("\\u0040", 1, true)) and json.decode(text) or nil
+end
+
+--- Returns the buyer's address in lower case, or nil.
+local function address_of(order, metadata)
+    local address = (order.contact or {}).email or type(metadata) == "table" and metadata.email
+    return type(address) == "string" and address:lower() or nil
+end
+
+--- Returns whether the customer ID also has orders with another buyer's address, as a shared ID of an agency does.
+local function is_shared(scan, customer)
+    for order in scan.tx:each_order { customer = customer } do
+        local address = address_of(order, metadata_of(order))
+        if address and not scan.is_erased(address) then return true end
+    end
+    return false
+end
+
+--- Removes the address from another buyer's order, for example from the answers for a friend's ticket.
+local function remove_mentions(scan, order, metadata)
+    local tx = scan.tx
+    local rest, found = addresses.remove(metadata, scan.is_erased)
+    if found then tx:amend(order, { metadata = json.encode(rest) }) end
+    for _, field in ipairs { "answers", "ticket_answers", "ticket_data" } do
+        local rows, in_field = addresses.remove(tx:order_field(order, field), scan.is_erased)
+        if in_field then tx:set_order_field(order, field, rows) end
+    end
+end
+
+local function visit_order(scan, order)
+    local tx, since, metadata = scan.tx, order.first_held_at, metadata_of(order)
+    local address = address_of(order, metadata)
+    if is_wanted_customer(scan, order.customer, since) then return forget_customer(scan, order.customer) end
+    if address and is_wanted(scan, "email", address, since) then
+        if is_shared(scan, order.customer) then return forget_order(scan, order) end
+        return forget_customer(scan, order.customer)
+    end
+    if is_wanted(scan, "order", order.id) then return forget_order(scan, order) end
+    local _, found, others = addresses.remove({ metadata or false, tx:order_field(order, "answers") or false,
+        tx:order_field(order, "ticket_answers") or false, tx:order_field(order, "ticket_data") or false },
+        function(text) return is_wanted(scan, "email", text:lower(), since) end)
+    if not found then return end
+    -- An order that has ended cannot be changed in part.
+    if (address or others) and tx:attempt(remove_mentions, scan, order, metadata) then return count(scan, "orders") end
+    forget_order(scan, order)
+end
+
+local function scan_orders(scan, after)
+    after = after and scan.tx:order(after) and after -- If that order has been deleted, start again.
+    local orders, more = scan.tx:orders { after = after, limit = PAGE }
+    local ids = {}
+    for i, order in ipairs(orders) do ids[i] = order.id end
+    for _, id in ipairs(ids) do
+        local order = scan.tx:order(id) -- Erasing an earlier order may have changed this one.
+        if order then visit_order(scan, order) end
+        if order and scan.tx:used() >= USED_MAX then return id end
+    end
+    return more and ids[#ids] or nil
+end
+
+-- ---- Key-value data ----------------------------------------------------------------------
+
+local function visit_key(scan, key)
+    local tx = scan.tx
+    local value = tx:get(key)
+    -- A customer without orders appears only as a member of a value or as a part of a key.
+    local candidates = { type(value) == "table" and type(value.customer) == "string" and value.customer or nil }
+    for word in key:gmatch "[^/: ]+" do candidates[#candidates + 1] = word end
+    for _, customer in ipairs(candidates) do
+        if not scan.seen[customer] and is_wanted_customer(scan, customer) then
+            scan.seen[customer] = true
+            forget_customer(scan, customer)
+            value = tx:get(key)
+        end
+    end
+    local _, in_key = addresses.remove_from_text(key, scan.is_erased)
+    local rest, in_value = addresses.remove(value, scan.is_erased, true)
+    if value == nil or not (in_key or in_value) then return end
+    if in_key then rest = nil end
+    tx:set(key, rest)
+    count(scan, "values")
+    -- A plugin keeps the address of a guest who waits for seats under that guest's ID.
+    local guest = rest == nil and key:match("guest%-" .. ("%x"):rep(32))
+    if guest then leave_lists(scan, guest) end
+end
+
+--- Returns a function that visits one page of the keys with a prefix. Its cursor is a key in hexadecimal.
+local function key_scanner(prefix, visit)
+    return function(scan, after)
+        local keys = scan.tx:keys(prefix, after and crypto.from_hex(after), PAGE)
+        for i, key in ipairs(keys) do
+            visit(scan, key)
+            if i == PAGE or scan.tx:used() >= USED_MAX then return crypto.hex(key) end
+        end
+    end
+end
+
+local function visit_api_key(scan, key)
+    if not is_wanted(scan, "key", key:sub(#API_KEYS + 1)) then return end
+    audit.record(scan.tx, "key", "revoked", scan.tx:get(key).name)
+    scan.tx:set(key, nil)
+    count(scan, "keys")
+end
+
+-- ---- Jobs --------------------------------------------------------------------------------
+
+--- Deletes a job that is about the person. A job for several people is replaced by one without the person, and a job
+--- that has the address only in its error message is kept.
+local function visit_job(scan, job)
+    local tx = scan.tx
+    local _, in_key = addresses.remove(job.key, scan.is_erased)
+    local data, in_data = addresses.remove(job.data, scan.is_erased, true)
+    local message, in_message = addresses.remove(job.error, scan.is_erased)
+    if in_key or in_data then
+        tx:job_change(job.queue, "drop", job.id)
+        if data ~= nil and not in_key and job.state ~= "dead" then
+            tx:job_add(job.queue, data, { at = job.due_at, key = job.key, attempts = job.attempts })
+        end
+    elseif in_message then
+        if job.state == "dead" then tx:job_change(job.queue, "retry", job.id) end
+        tx:job_fail(job.queue, job.id, message, job.state == "dead")
+    end
+    if in_key or in_data or in_message then count(scan, "jobs") end
+end
+
+--- Visits one page of jobs. Its cursor is "QUEUE STATE ID". The states are in the order in which jobs pass them.
+local function scan_jobs(scan, after)
+    local lists = {}
+    for _, one in ipairs(scan.tx:job_queues()) do
+        for i, state in ipairs { "waiting", "failing", "dead" } do
+            if one[state] > 0 then lists[#lists + 1] = { ("%s %d "):format(one.queue, i), one.queue, state } end
+        end
+    end
+    table.sort(lists, function(a, b) return a[1] < b[1] end)
+    local after_list, after_id = (after or ""):match "^(.* )(%w+)$"
+    for _, list in ipairs(lists) do
+        local name, queue_name, state = table.unpack(list)
+        local jobs = name >= (after_list or "")
+            and scan.tx:job_list(queue_name, state, name == after_list and after_id or "", PAGE) or {}
+        for i, job in ipairs(jobs) do
+            visit_job(scan, scan.tx:job(queue_name, job.id, true))
+            if i == #jobs or scan.tx:used() >= USED_MAX then return name .. job.id end
+        end
+    end
+end
+
+-- ---- Steps -------------------------------------------------------------------------------
+
+--- Each phase visits one page after a cursor, and returns the next cursor or nil.
+local PHASES = { scan_orders, key_scanner("\1plugin-data/", visit_key), key_scanner("", visit_key), scan_jobs,
+    key_scanner(API_KEYS, visit_api_key) }
+
+--- Runs one step of a scan, and returns what it has removed. Unless the scan is complete, the result also has `after`,
+--- the cursor for the next step. The last step adds the erasures to this cluster's own list.
+---@param tx Tx
+---@param list Erasure[]
+---@param cursor? string
+---@return table result
+function M.step(tx, list, cursor)
+    local scan = { tx = tx, wanted = { customer = {}, email = {}, order = {}, key = {} }, seen = {},
+        counts = { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0 } }
+    function scan.is_erased(address) return is_wanted(scan, "email", address:lower()) end
+    local pending = {}
+    for _, erasure in ipairs(list) do
+        if not erasures.is_applied(tx, erasure) then
+            pending[#pending + 1], scan.wanted[erasure.kind][erasure.hash] = erasure, erasure.time or math.huge
+        end
+    end
+    local phase, after = (cursor or ""):match "^([1-5]):(.*)$"
+    phase, after = tonumber(phase) or 1, after ~= "" and after or nil
+    while #pending > 0 and PHASES[phase] do
+        after = PHASES[phase](scan, after)
+        phase = after and phase or phase + 1
+        if PHASES[phase] and tx:used() >= USED_MAX then
+            scan.counts.after = phase .. ":" .. (after or "")
+            return scan.counts
+        end
+    end
+    for _, erasure in ipairs(pending) do erasures.record(tx, erasure) end
+    return scan.counts
+end
+
+return M

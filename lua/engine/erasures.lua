@@ -1,0 +1,99 @@
+--- Keeps the list of erasures and revoked keys, and schedules purges. The list lets the operator apply them again after
+--- a restore, and lets webhooks redact the messages that were waiting (src/net/webhooks/message_redact.c).
+---
+---   \1erased/KIND/HASH   { time, index } of the latest erasure of a customer ID, email address, order or API key
+---   \1purge              the log index of the latest request for a purge, which src/node/purge.c carries out
+---   \1purge-due          the time of the next automatic purge, while one is needed
+local crypto = require "usher.crypto"
+
+local M = {}
+
+local PREFIX, PURGE, PURGE_DUE = "\1erased/", "\1purge", "\1purge-due"
+-- A purge ends the replay window, so the erasures of half a day share one.
+local PURGE_DELAY_MS = 12 * 3600 * 1000
+local DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
+
+---@class Erasure
+---@field kind "customer"|"email"|"order"|"key"
+---@field hash string
+---@field time? integer When the erasure was first made, or nil for a new one.
+
+--- Returns the hash under which the list names a customer ID, a lower-case address, an order's ID or a key's hash.
+---@param text string
+---@return string
+function M.hash(text) return crypto.hex(crypto.sha256(text):sub(1, 16)) end
+
+local function key_of(erasure) return PREFIX .. erasure.kind .. "/" .. erasure.hash end
+
+--- Schedules an automatic purge, unless one is scheduled already.
+---@param tx Tx
+function M.schedule_purge(tx)
+    if not tx:get(PURGE_DUE) then tx:set(PURGE_DUE, tx.now + PURGE_DELAY_MS) end
+end
+
+--- Makes every node purge its files up to the current log entry.
+---@param tx Tx
+function M.request_purge(tx)
+    tx:set(PURGE, tx.index)
+    if tx:get(PURGE_DUE) then tx:set(PURGE_DUE, nil) end
+end
+
+--- Requests the automatic purge if its time has come.
+---@param tx Tx
+function M.purge_if_due(tx)
+    if (tx:get(PURGE_DUE) or math.huge) <= tx.now then M.request_purge(tx) end
+end
+
+--- Adds an erasure to the list.
+---@param tx Tx
+---@param erasure Erasure
+function M.record(tx, erasure)
+    local known = tx:get(key_of(erasure))
+    tx:set(key_of(erasure), { time = math.max(erasure.time or tx.now, known and known.time or 0), index = tx.index })
+    if erasure.kind ~= "key" then M.schedule_purge(tx) end
+end
+
+--- Adds the erasure of a customer to the list. `tx:forget` calls this.
+---@param tx Tx
+---@param customer string
+function M.record_customer(tx, customer) M.record(tx, { kind = "customer", hash = M.hash(customer) }) end
+
+--- Returns whether this cluster's data already reflects an earlier erasure.
+---@param tx Tx
+---@param erasure Erasure
+---@return boolean
+function M.is_applied(tx, erasure)
+    local known = erasure.time and tx:get(key_of(erasure))
+    return known ~= nil and known.time >= erasure.time
+end
+
+--- Returns up to `limit` erasures, starting after the cursor KIND/HASH.
+---@param tx Tx
+---@param after? string
+---@param limit integer
+---@return Erasure[]
+function M.list(tx, after, limit)
+    local list, keys = {}, { after and PREFIX .. after }
+    repeat
+        keys = tx:keys(PREFIX, keys[#keys], math.min(1000, limit - #list))
+        for _, key in ipairs(keys) do
+            local kind, hash = key:match("(%l+)/(%x+)$")
+            list[#list + 1] = { kind = kind, hash = hash, time = tx:get(key).time }
+        end
+    until #keys == 0 or #list == limit
+    return list
+end
+
+--- Returns a random customer ID for anonymized orders.
+---@param tx Tx
+---@return string
+function M.anonymous_id(tx)
+    local name = {}
+    for i = 1, 20 do
+        local at = tx:random(1, #DIGITS)
+        name[i] = DIGITS:sub(at, at)
+    end
+    return "forgotten-" .. table.concat(name)
+end
+
+return M

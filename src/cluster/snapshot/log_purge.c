@@ -1,0 +1,66 @@
+/* Removes all entries up to an index from this node's log, and the snapshots before that index.
+ *
+ * Segments can only be deleted whole, so a purge has three steps. It starts a new segment, waits
+ * for a snapshot that covers all earlier segments, and deletes those segments and the older
+ * snapshots. Requests continue throughout. Every step can be repeated, so a purge that a crash has
+ * interrupted simply starts again. */
+#include "cluster/snapshot/cluster_snapshot.h"
+#include "cluster/snapshot/snapshot_state.h"
+
+#define RETRY_MS 10000
+
+static void on_new_segment(void *arg, int status)
+{
+    struct cluster *c = arg;
+    struct log_purge *p = &c->snapshot_state->purge;
+    p->waiting = false;
+    p->step = status == 0 ? PURGE_SNAPSHOT : PURGE_NEW_SEGMENT;
+}
+
+static void on_deleted(void *arg, int status)
+{
+    struct cluster *c = arg;
+    struct log_purge *p = &c->snapshot_state->purge;
+    p->waiting = false;
+    p->step = status == 0 ? PURGE_DONE : PURGE_SNAPSHOT;
+    p->retry_ms = status == 0 ? 0 : now_ms(c) + RETRY_MS;
+}
+
+/* Returns true if a snapshot covers the old segments, and their entries have left the in-memory
+ * log. The last of them may remain there, because libraft needs one entry. */
+static bool is_compacted(const struct cluster *c)
+{
+    uint64_t boundary = c->snapshot_state->purge.boundary;
+    return c->log.snapshot_index >= boundary && c->log.first >= boundary;
+}
+
+bool purge_wants_snapshot(const struct cluster *c)
+{
+    const struct log_purge *p = &c->snapshot_state->purge;
+    return p->step == PURGE_SNAPSHOT && c->applied >= p->boundary && !is_compacted(c);
+}
+
+bool cluster_purge(struct cluster *c, uint64_t index)
+{
+    struct log_purge *p = &c->snapshot_state->purge;
+    if (p->waiting || !raft_is_running(c) || c->installing || c->applied < index) {
+        return false;
+    }
+    /* If the log was truncated below the boundary, an idle cluster might never reach it again. */
+    if (index != p->index || log_cache_last(&c->log) < p->boundary) {
+        *p = (struct log_purge){ .step = PURGE_NEW_SEGMENT, .index = index };
+    }
+    if (p->step == PURGE_NEW_SEGMENT) {
+        p->boundary = log_cache_last(&c->log);
+        p->waiting = true;
+        journal_new_segment(c->journal, on_new_segment, c);
+    } else if (p->step == PURGE_SNAPSHOT && !is_compacted(c)) {
+        cluster_schedule(c);
+    } else if (p->step == PURGE_SNAPSHOT && now_ms(c) >= p->retry_ms) {
+        c->snapshot_state->older_count = 0;
+        p->waiting = true;
+        journal_compact(c->journal, p->boundary + 1);
+        journal_purge(c->journal, index, on_deleted, c);
+    }
+    return p->step == PURGE_DONE;
+}

@@ -1,0 +1,117 @@
+/* Redacts webhook messages in place. Removed text becomes white space, so that offsets in the
+ * backlog files stay valid. lua/engine/erasures.lua defines the list of erasures, and
+ * lua/engine/addresses.lua has the same definition of an email address. */
+#include "net/webhooks/message_redact.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/json_find.h"
+#include "base/limits.h"
+#include "base/text.h"
+#include "policy/policy.h"
+#include "store/order_fields.h"
+
+#define ERASED_PREFIX      POLICY_INTERNAL_PREFIX "erased/"
+#define FORGOTTEN_PREFIX   "forgotten-"
+#define ADDRESS_BYTES      254
+#define ERASED_HASH_DIGITS 32
+
+/* Returns true if the list of erasures has `text` under `kind`, with an erasure at or after the log
+ * entry `index`. */
+static bool is_erased(const struct store *s, const char *kind, struct span text, uint64_t index)
+{
+    char hash[SHA256_HEX_BYTES], key[64];
+    struct span record;
+    hash_sha256_hex(text.data, text.len, hash);
+    (void)snprintf(key, sizeof key, ERASED_PREFIX "%s/%.*s", kind, ERASED_HASH_DIGITS, hash);
+    return store_kv(s, span_of(key), &record) &&
+           (uint64_t)json_find_int(record, "index", 0) >= index;
+}
+
+/* Returns true if `text` contains an email address that was erased at or after `index`. */
+static bool has_erased_address(const struct store *s, struct span text, uint64_t index)
+{
+    char lower[ADDRESS_BYTES];
+    for (struct span address; (address = text_next_address(&text)).len > 0;) {
+        size_t len = address.len < sizeof lower ? address.len : sizeof lower;
+        for (size_t i = 0; i < len; i++) {
+            lower[i] = (char)tolower((unsigned char)address.data[i]);
+        }
+        if (is_erased(s, "email", span_make(lower, len), index)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Replaces the value of the member `name` with `text`, if that fits. `data` must point into `body`.
+ * Returns whether that changed the value. */
+static bool replace_value(char *body, struct span data, const char *name, struct span text)
+{
+    struct span raw;
+    if (!json_find(data, name, &raw) || raw.len < text.len || span_eq(raw, text)) {
+        return false;
+    }
+    char *at = body + (raw.data - body);
+    memset(at, ' ', raw.len);
+    memcpy(at, text.data, text.len);
+    return true;
+}
+
+/* Removes the member `name`, which Usher has written as ,"name":VALUE. Returns whether it
+ * existed. */
+static bool remove_member(char *body, struct span data, const char *name)
+{
+    struct span raw;
+    size_t before = strlen(name) + sizeof ",\"\":" - 1;
+    if (!json_find(data, name, &raw) || (size_t)(raw.data - data.data) < before) {
+        return false;
+    }
+    memset(body + (raw.data - body) - before, ' ', before + raw.len);
+    return true;
+}
+
+static bool has_personal_data(const struct store *s, const struct order *o)
+{
+    return order_metadata(o).len > 0 || store_order_field(s, o, ORDER_CONTACT).len > 0 ||
+           store_order_field(s, o, ORDER_ANSWERS).len > 0 ||
+           store_order_field(s, o, ORDER_TICKET_ANSWERS).len > 0;
+}
+
+static bool is_anonymous(struct span customer)
+{
+    size_t len = sizeof FORGOTTEN_PREFIX - 1;
+    return customer.len > len && memcmp(customer.data, FORGOTTEN_PREFIX, len) == 0;
+}
+
+bool message_redact(const struct store *s, uint64_t index, char *body, size_t len, bool purging)
+{
+    char id[ID_BYTES_MAX + 1], customer[ID_BYTES_MAX + 1];
+    struct span data;
+    if ((!purging && store_key_at(s, span_of(ERASED_PREFIX), 0).len == 0) ||
+        !json_find(span_make(body, len), "data", &data) ||
+        !json_find_string(data, "order", id, sizeof id) ||
+        !json_find_string(data, "customer", customer, sizeof customer)) {
+        return false;
+    }
+    const struct order *o = store_order(s, span_of(id));
+    bool anonymous = is_erased(s, "customer", span_of(customer), index) ||
+                     is_erased(s, "order", span_of(id), index) ||
+                     has_erased_address(s, span_of(customer), index) ||
+                     (purging && o != NULL && is_anonymous(order_customer(o)));
+    if (!anonymous && !has_erased_address(s, data, index) &&
+        !(purging && (o == NULL || !has_personal_data(s, o)))) {
+        return false;
+    }
+    unsigned changes = replace_value(body, data, "metadata", span_of("null"));
+    changes += remove_member(body, data, "contact");
+    changes += remove_member(body, data, "answers");
+    changes += remove_member(body, data, "ticket_answers");
+    if (anonymous && !is_anonymous(span_of(customer))) {
+        changes += replace_value(body, data, "customer", span_of("\"*\""));
+    }
+    return changes > 0;
+}

@@ -1,0 +1,211 @@
+/* A purge is requested by writing the log index of the request to a key of the replicated state
+ * (lua/engine/erasures.lua). Each node compares that index with the one in its file `purged`. If
+ * the request is newer, the node purges the log, the recorded rejections and the webhook backlog,
+ * and only then updates the file. A node that was down or crashed midway therefore catches up
+ * without a message from another node. Failures are logged and retried. */
+#define LOG_MODULE "purge"
+#include "node/purge.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/text.h"
+
+#define REQUEST_KEY POLICY_INTERNAL_PREFIX "purge"
+#define IDLE_MS     500
+#define STEP_MS     10
+#define RETRY_MS    10000
+#define PATH_BYTES  4400
+#define LISTED_MAX  1000
+
+struct purge {
+    struct purge_options o;
+    struct env_timer *timer;
+    bool stopped;
+    uint64_t purged, kept_files; /* The outcome of the last complete purge. */
+    /* While the job runs, it owns the following members. */
+    struct env_job job;
+    uint64_t index;     /* The purge in progress. */
+    const char *folder; /* The folder that is being listed. */
+    uint64_t found;
+    struct buf listing; /* A JSON list of the paths that the purge leaves in place. */
+    int code;
+    struct error error;
+};
+
+/* ---- On a worker thread ---------------------------------------------------------------------- */
+
+static void add_to_listing(void *arg, const char *name)
+{
+    struct purge *p = arg;
+    char path[2 * PATH_BYTES];
+    if (p->found++ < LISTED_MAX) {
+        (void)snprintf(path, sizeof path, "%s/%s", p->folder, name);
+        json_put_comma(&p->listing);
+        json_put_string(&p->listing, span_of(path));
+    }
+}
+
+static void remove_from_folder(void *arg, const char *name)
+{
+    struct purge *p = arg;
+    char path[2 * PATH_BYTES];
+    (void)snprintf(path, sizeof path, "%s/%s", p->folder, name);
+    p->code = p->code != 0 ? p->code : p->o.env->ops->remove(p->o.env, path, &p->error);
+}
+
+/* Calls `visit` for each file in the folder `name` of `parent`. A missing folder is no error. */
+static void visit_folder(struct purge *p, const char *parent, const char *name, env_names_cb visit)
+{
+    struct env *env = p->o.env;
+    char folder[PATH_BYTES];
+    (void)snprintf(folder, sizeof folder, "%s/%s", parent, name);
+    p->folder = folder;
+    int code = p->code == 0 ? env->ops->list_dir(env, folder, visit, p, &p->error) : p->code;
+    if (code == 0 && p->code == 0 && visit == remove_from_folder) {
+        code = env->ops->sync_dir(env, folder, &p->error);
+    }
+    p->code = p->code != 0 || code == ERR_NOTFOUND ? p->code : code;
+    p->folder = NULL;
+}
+
+/* Writes the file `purged`. It needs no sync, because losing it only repeats the purge. */
+static int write_outcome(struct purge *p)
+{
+    const struct env_ops *ops = p->o.env->ops;
+    char path[PATH_BYTES], text[48];
+    struct env_file *f;
+    (void)snprintf(path, sizeof path, "%s/purged", p->o.dir);
+    int len = snprintf(text, sizeof text, "%" PRIu64 " %" PRIu64 "\n", p->index, p->found);
+    int code = ops->file_open(p->o.env, path, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, &f, &p->error);
+    if (code == 0) {
+        code = ops->file_write(f, 0, text, (size_t)len, &p->error);
+        ops->file_close(f);
+    }
+    return code;
+}
+
+/* Lists the files that the operator must handle, and records that the purge is complete. */
+static void run_finish(struct env_job *job)
+{
+    struct purge *p = job->arg;
+    p->code = 0;
+    p->found = 0;
+    if (p->o.config->outgoing.webhooks_count == 0) { /* An earlier profile may have had webhooks. */
+        visit_folder(p, p->o.dir, "webhooks", remove_from_folder);
+    }
+    buf_clear(&p->listing);
+    buf_put_u8(&p->listing, '[');
+    visit_folder(p, p->o.dir, "backups", add_to_listing);
+    visit_folder(p, p->o.dir, "files", add_to_listing);
+    if (p->o.config->archive.dir != NULL) {
+        visit_folder(p, p->o.config->archive.dir, p->o.address, add_to_listing);
+    }
+    buf_put_u8(&p->listing, ']');
+    p->code = p->code != 0 ? p->code : p->o.env->ops->sync_dir(p->o.env, p->o.dir, &p->error);
+    p->code = p->code != 0 ? p->code : write_outcome(p);
+}
+
+/* ---- On the event loop ----------------------------------------------------------------------- */
+
+static void on_finished(struct env_job *job)
+{
+    struct purge *p = job->arg;
+    if (p->code == 0) {
+        p->purged = p->index;
+        p->kept_files = p->found;
+        scripts_kept_files(p->o.scripts, buf_span(&p->listing));
+        log_info("purged the data up to entry %" PRIu64 "; %" PRIu64
+                 " backups, archive files and files of scripts remain",
+                 p->purged, p->found);
+    } else {
+        log_warn("cannot complete the purge: %s", p->error.message);
+    }
+    if (!p->stopped) {
+        p->o.env->ops->timer_start(p->timer, p->code == 0 ? IDLE_MS : RETRY_MS);
+    }
+}
+
+/* Returns the log index of the newest request for a purge, or 0. On the leader, that entry may be
+ * uncommitted, in which case cluster_purge() waits for it. */
+static uint64_t requested_index(const struct purge *p)
+{
+    struct span value;
+    int64_t index;
+    bool found = store_kv(cluster_store(p->o.cluster), span_of(REQUEST_KEY), &value);
+    return found && text_int64(value, &index) && index > 0 ? (uint64_t)index : 0;
+}
+
+/* Advances the requested purge, if this node has not completed it yet. */
+static void on_timer(void *arg)
+{
+    struct purge *p = arg;
+    uint64_t index = requested_index(p);
+    if (index <= p->purged) {
+        p->o.env->ops->timer_start(p->timer, IDLE_MS);
+    } else if (cluster_purge(p->o.cluster, index) && service_purge(p->o.service, index) &&
+               outgoing_purge(p->o.outgoing, index)) {
+        p->index = index;
+        p->job = (struct env_job){ .run = run_finish, .done = on_finished, .arg = p };
+        p->o.env->ops->job(p->o.env, &p->job);
+    } else {
+        p->o.env->ops->timer_start(p->timer, STEP_MS);
+    }
+}
+
+/* Reads the file `purged`. If it is missing or incomplete, the last purge is repeated. */
+static void read_outcome(struct purge *p)
+{
+    const struct env_ops *ops = p->o.env->ops;
+    char path[PATH_BYTES], text[48] = "";
+    struct env_file *f;
+    size_t got = 0;
+    (void)snprintf(path, sizeof path, "%s/purged", p->o.dir);
+    if (ops->file_open(p->o.env, path, ENV_READ, &f, NULL) == 0) {
+        (void)ops->file_read(f, 0, text, sizeof text - 1, &got, NULL);
+        ops->file_close(f);
+    }
+    if (sscanf(text, "%" SCNu64 " %" SCNu64, &p->purged, &p->kept_files) != 2) {
+        p->purged = 0;
+    }
+}
+
+struct purge *purge_new(const struct purge_options *o)
+{
+    struct purge *p = mem_zalloc(sizeof *p);
+    if (p == NULL || (p->timer = o->env->ops->timer_new(o->env, on_timer, p)) == NULL) {
+        mem_free(p);
+        return NULL;
+    }
+    p->o = *o;
+    read_outcome(p);
+    o->env->ops->timer_start(p->timer, IDLE_MS);
+    return p;
+}
+
+void purge_stop(struct purge *p)
+{
+    if (p != NULL) {
+        p->stopped = true;
+        p->o.env->ops->timer_stop(p->timer);
+    }
+}
+
+void purge_free(struct purge *p)
+{
+    if (p != NULL) {
+        p->o.env->ops->timer_free(p->timer);
+        buf_free(&p->listing);
+        mem_free(p);
+    }
+}
+
+void purge_vitals(const struct purge *p, struct cluster_vitals *v)
+{
+    v->purged_index = p != NULL ? p->purged : 0;
+    v->kept_files = p != NULL ? p->kept_files : 0;
+}
