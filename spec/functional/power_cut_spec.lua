@@ -7,6 +7,7 @@ local power = require "spec.support.power"
 local process = require "spec.support.process"
 local receiver = require "spec.support.receiver"
 local sales = require "spec.support.sales"
+local shops = require "spec.support.shop"
 local json = require "cjson"
 local uv = require "luv"
 
@@ -37,7 +38,7 @@ on_job("notify", function(job)
     assert(assert(http { url = %q, body = { id = job.id, order = job.data.order } }).status == 204)
 end)
 ]]
-local PROFILE = "policy = %q, scripts = { %q }, outgoing = { %q }, archive = %q, snapshot_bytes = 8 << 20"
+local PROFILE = "policy = %q, scripts = { %q }, outgoing = { %q }, archive = %q, snapshot_bytes = 8 << 20, %s"
 local SMALL, LARGE = { window = 8 }, { window = 1, customer = "large" }
 
 describe("a disk of the power-cut test", function()
@@ -68,7 +69,7 @@ describe("a disk of the power-cut test", function()
 end)
 
 describe("a power cut of all nodes", function()
-    local c, load, server, dir, archive
+    local c, load, server, shop, dir, archive
     local disks = {}
     local function accept() return 204 end
     local function data(i) return disks[i].dir .. "/data" end
@@ -79,22 +80,24 @@ describe("a power cut of all nodes", function()
     end
 
     setup(function()
-        server, dir = receiver.start(accept), cluster.directory()
+        server, shop, dir = receiver.start(accept), shops.start(), cluster.directory()
+        shop.status = 503 -- Messages stay in the webhook files, which a purge must then rewrite.
         files.write(dir .. "/policy.lua", POLICY)
         files.write(dir .. "/jobs.lua", SCRIPT:format(server.url .. "/"))
         archive = dir .. "/disk-4/archive"
         c = cluster.new { start = false, profile = PROFILE:format(dir .. "/policy.lua", dir .. "/jobs.lua", server.url,
-            archive) }
+            archive, shops.profile(shop.port, 'events = { "held" }')) }
         load = sales.new(c)
         for i = 1, c.n + 1 do disks[i] = assert(power.disk(("%s/disk-%d"):format(dir, i))) end
         start()
         load:call(1, "jobs", "resume") -- This fails until the new cluster has reached its feature level.
-        load:call(1, "add-event", "1", json.encode { { row = "A", seats = sales.SEATS } }, "--request", "event")
+        load:call(1, "add-event", "1", json.encode { { row = "A", seats = sales.SEATS } }, "--request", "event-1")
+        load:call(1, "add-event", "2", '[{"row":"A","seats":2}]', "--request", "event-2")
     end)
     before_each(function() server.answer = accept end)
     teardown(function()
         -- Every step runs, even if an earlier one fails.
-        local steps, problems = { server.close, function() load:close() c:close() end }, {}
+        local steps, problems = { server.close, shop.close, function() load:close() c:close() end }, {}
         for _, disk in ipairs(disks) do steps[#steps + 1] = function() disk:close() end end
         for _, step in ipairs(steps) do problems[#problems + 1] = select(2, pcall(step)) end
         os.execute(("rm -r '%s'"):format(dir))
@@ -240,14 +243,84 @@ describe("a power cut of all nodes", function()
         assert(runs[json.decode(interrupted.body).id] > 1, "the interrupted job did not run again")
     end)
 
+    --- Returns the name of the newest log segment to which node 1 has written, ignoring one that is only allocated.
+    local function current_segment()
+        local newest = ""
+        for name in uv.fs_scandir_next, assert(uv.fs_scandir(data(1))) do
+            local file <close> = name:find "^log%-" and io.open(data(1) .. "/" .. name, "rb")
+            if file and name > newest and file:read(7) == "USHRLOG" then newest = name end
+        end
+        return newest
+    end
+
+    --- Returns the paths of node i's files that contain `text`, or nil if a file disappeared during the search.
+    local function files_with(i, text)
+        local status, out = process.run({ "grep", "-rlaF", text, data(i) }, { seconds = 120 })
+        return status < 2 and out or nil
+    end
+
+    --- Holds a seat for a person, waits until all nodes have the address in their files, and erases the person.
+    --- Returns the order's ID.
+    local function hold_and_forget(seat, address)
+        local order = load:call(1, "hold", "2", "person-" .. seat, seat, "--metadata", json.encode { email = address },
+            "--request", address).order
+        for i = 1, c.n do
+            process.wait_for("the address is in a webhook file", 60, function()
+                return (files_with(i, address) or ""):find "/webhooks/"
+            end)
+        end
+        load:call(1, "forget", "--email", address)
+        return order
+    end
+
+    it("interrupts a purge, which the nodes complete after the restart", function()
+        hold_and_forget("A1", "ann@example.org")
+        local operator, segment = assert(c:connect(1)), current_segment()
+        finally(function() operator:close() end)
+        -- A purge starts a new segment before it deletes anything. A request can be lost in an election.
+        local repeat_at = 0
+        load:run(SMALL, function()
+            if current_segment() ~= segment then return true end
+            if process.now() > repeat_at then
+                assert(operator:send("purge", "--timeout", "1s"))
+                repeat_at = process.now() + 10
+            end
+            uv.sleep(10) -- Do not use up the seats while the node allocates the segment.
+        end)
+        cut()
+        recover()
+        for i = 1, c.n do
+            process.wait_for("the address is gone", 120, function()
+                local found = files_with(i, "ann@example.org")
+                return found == "", found
+            end)
+        end
+    end)
+
+    it("does not bring back purged data, and keeps the webhook messages that a purge rewrote", function()
+        local order = hold_and_forget("A2", "bob@example.org")
+        process.wait_for("all nodes have purged", 240, function()
+            return under_load(1, "purge", "--timeout", "50s").complete
+        end)
+        cut()
+        for i = 1, c.n do
+            assert.equal("", files_with(i, "bob@example.org"))
+            assert.matches("/webhooks/", files_with(i, order))
+        end
+        shop.status = 204
+        recover()
+        process.wait_for("the message about the hold arrives", 120, function()
+            for _, message in ipairs(shops.taken(shop)) do
+                if message.data.order == order then return true end
+            end
+        end)
+        assert.falsy(json.encode(shops.taken(shop)):find "@example")
+    end)
+
     -- This case is the last, because a long log makes every later start slower.
     it("loses nothing when the log has just moved to a new segment", function()
-        --- Returns true once node 1 has written the header of its second segment.
-        local function has_moved()
-            local file <close> = io.open(data(1) .. "/log-0000000000000002", "rb")
-            return file and file:read(7) == "USHRLOG"
-        end
-        load:run(LARGE, has_moved)
+        local segment = current_segment()
+        load:run(LARGE, function() return current_segment() ~= segment end)
         cut()
         recover()
     end)
