@@ -97,6 +97,25 @@ describe("a report", function()
         assert.same({ "4150 1000 3150" }, totals())
     end)
 
+    it("moves an order's charges with it to another event", function()
+        add_event("mon", "EUR")
+        add_event("tue", "EUR")
+        local function totals()
+            local function of(event)
+                return lines("tickets charges", "sales", "--event", event, "--from", "yesterday", "--by", "event")[1]
+            end
+            return { of "mon" or "0 0", of "tue" or "0 0" }
+        end
+        local order = c:must(1, "book", "mon", "eve", "B1", "--method", "cash").order
+        c:must(1, "move", order, "mon:B1", "tue:B1")
+        assert.same({ "0 0", "1 150" }, totals())
+        c:must(1, "move", order, "tue:B1", "mon:A1")
+        assert.same({ "1 150", "0 0" }, totals())
+        c:must(1, "move", order, "mon:A1", "tue:B2")
+        c:must(1, "cancel", order)
+        assert.same({ "0 0", "0 0" }, totals())
+    end)
+
     it("is a spreadsheet file over HTTP and on the command line", function()
         local file = "\u{FEFF}category,currency,tickets,ticket_prices,charges,total,zone\r\n"
             .. ",EUR,0,0.00,3.00,3.00,Europe/Berlin\r\n,JPY,0,0,150,150,Europe/Berlin\r\n"

@@ -56,6 +56,7 @@ local function random_command(model)
         "reserve " .. buyer .. " " .. some_seats() .. " --until " .. model.house.now + 7200000,
         "confirm " .. order .. maybe(other) .. some_code() .. some_payment(), "extend " .. order,
         "release " .. order .. maybe(seat), "cancel " .. order, "cancel " .. order .. " " .. seat,
+        ("move %s %s %s:%s"):format(order, seat, pick { "1", "2" }, some_seat()),
         "split " .. order .. " " .. seat, "move " .. order .. " " .. seat .. " " .. some_seat() .. some_code(),
         "set-seats " .. order .. " " .. some_seats(), ("swap %s %s %s %s"):format(order, seat, other, other_seat),
         "give " .. order .. " " .. pick { "ann", "di" }, "reissue " .. order, "admit " .. order,
@@ -77,6 +78,11 @@ local function read_ledger(model)
         local sign = ({ payment = 1, refund = -1 })[entry.kind] or 0
         model.entries, model.sold = entry.entry, model.sold + entry.sold
         model.held_by_venue = model.held_by_venue + sign * entry.amount
+        local charges, by_event = entry.sold, model.charges[entry.order] or {}
+        for _, line in ipairs(entry.lines or {}) do charges = charges - line.amount end
+        charges = charges + (by_event[entry.event] or 0)
+        model.charges[entry.order], by_event[entry.event] = by_event, charges ~= 0 and charges or nil
+        assert(not next(by_event, (next(by_event))), "an order has charges at two events")
         if entry.kind == "payment" then
             model.unrefunded[entry.entry] = entry.amount
             model.received[entry.method] = (model.received[entry.method] or 0) + entry.amount
@@ -188,7 +194,8 @@ end
 local function run(policy, seed, succeeded)
     math.randomseed(seed)
     local model = { orders = {}, live = {}, attempts = {}, entries = 0, sold = 0, held_by_venue = 0, settled = 0,
-        card_spent = 0, received = {}, unrefunded = {}, valid = {}, void = {}, codes_of = {}, succeeded = succeeded }
+        card_spent = 0, received = {}, unrefunded = {}, valid = {}, void = {}, codes_of = {}, succeeded = succeeded,
+        charges = {} }
     model.house = test.house { rows = { "A: ............", "B gold: ............" }, areas = { FLOOR = 12 },
         events = { ["1"] = { currency = "EUR" }, ["2"] = { currency = "EUR" } }, seed = seed,
         user = { name = "desk", access = "admin" }, policy = ("return policy { %s, %s }"):format(policy, CODES) }

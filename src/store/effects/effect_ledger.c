@@ -2,7 +2,11 @@
  *
  * The effect specifies only the money. The store derives the sale itself, as the difference between
  * the order's current tickets and those that its earlier entries record. The sale lines of an order
- * therefore always add up to its tickets. */
+ * therefore always add up to its tickets.
+ *
+ * The part of a sale that is not in its lines is the charges, which belong to the entry's event.
+ * When an order moves to another event, one entry reverses its charges at the old event, and the
+ * next one records them at the new event. */
 #include "store/effects/effects_impl.h"
 
 /* ---- Deriving the sale ---- */
@@ -52,15 +56,30 @@ static void add_booked_places(struct store *s, const struct order *o)
     }
 }
 
+/* Sets entry->sold and entry->lines to the reversal of the order's charges at `event`, and returns
+ * false, because the sale itself needs another entry. A payment stays at the order's current event,
+ * so it leaves the reversal to the next entry. */
+static bool reverse_charges(struct ledger_entry *entry, struct span event, int64_t charges)
+{
+    bool is_payment = entry->kind == LEDGER_PAYMENT;
+    entry->event = is_payment ? entry->event : event;
+    entry->sold = is_payment ? 0 : -charges;
+    entry->lines = SPAN_EMPTY;
+    return false;
+}
+
 /* Sets entry->sold and entry->lines to the difference between the order's current tickets and the
  * sales in its earlier ledger entries. `o` is NULL if the order has been dropped. Returns false if
- * the lines do not fit into one entry, in which case the caller must write another entry for the
+ * the sale does not fit into one entry, in which case the caller must write another entry for the
  * rest. */
 static bool derive_sale(struct store *s, const struct order *o, struct ledger_entry *entry)
 {
     struct ledger *l = &s->ledger;
     struct ledger_entry earlier;
     struct ledger_line line;
+    /* The recorded charges are all at one event, that of the newest entry which changed them. */
+    int64_t charges = 0;
+    struct span charged_event = SPAN_EMPTY;
     buf_clear(&l->totals);
     buf_clear(&l->lines);
     entry->sold = entry->account.kept;
@@ -71,11 +90,20 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
     for (uint32_t serial = entry->previous; serial != 0; serial = earlier.previous) {
         ledger_read(s, serial, &earlier);
         entry->sold -= earlier.sold;
+        int64_t change = earlier.sold;
         while (ledger_next_line(&earlier, &line)) {
+            change -= line.amount;
             line.count = -line.count;
             line.amount = -line.amount;
             add_to_totals(l, &line);
         }
+        if (change != 0 && charged_event.len == 0) {
+            charged_event = earlier.event;
+        }
+        charges += change;
+    }
+    if (charges != 0 && charged_event.len > 0 && !span_eq(charged_event, entry->event)) {
+        return reverse_charges(entry, charged_event, charges);
     }
     size_t lines = 0;
     for (size_t i = 0; i < totals_count(l); i++) {

@@ -72,7 +72,9 @@ struct ledger_entry {
     int64_t sold;
     struct ledger_account account; /* The order's totals after this entry. */
     struct span order, other_order;
-    struct span event;    /* The ID of the order's first event. */
+    /* The ID of the order's first event. In the entry that reverses the charges of an order that
+     * has moved, it is the old event. */
+    struct span event;
     struct span currency; /* Empty if the event has none. */
     struct span method;   /* Empty for LEDGER_SALE. */
     struct span reference;

@@ -13,7 +13,8 @@ object("LedgerEntry", "An entry of the ledger. It never changes and contains no 
     { "at", "time", "When it happened. For an imported booking, this is the original booking time." },
     { "recorded_at", "time", "When the entry was written." },
     { "order", "string", "The order's ID." },
-    { "event?", "string", "The ID of the order's first event." },
+    { "event?", "string", "The ID of the order's first event. When that changes, one `sale` entry reverses the "
+        .. "order's charges at the old event." },
     { "amount", "money", "The amount paid, refunded or transferred. It is 0 for a `sale`." },
     { "currency?", "string", "The ISO 4217 code." },
     { "method?", "string", "The payment method. It is `elsewhere` if the client gave no payment details." },
