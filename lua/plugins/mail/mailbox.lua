@@ -18,8 +18,17 @@ local PAGE = [[<!doctype html>
   main { max-width: 44rem; margin: 2rem auto; padding: 0 1rem }
   details { margin: .5rem 0; padding: .75rem 1rem; background: #fff; border: 1px solid #dfdad1; border-radius: 12px }
   summary { cursor: pointer }
+  details[open] summary { margin-bottom: .75rem }
   small { color: #5d5966 }
   pre { white-space: pre-wrap; font: inherit }
+  /* A mail has its own white background, so it keeps its dark text. */
+  details > div { color: #1d1b18; color-scheme: light }
+  @media (prefers-color-scheme: dark) {
+    :root { color-scheme: dark }
+    body { background: #131217; color: #f1eff5 }
+    details { background: #1d1b22; border-color: #35323d }
+    small { color: #aca6b6 }
+  }
 </style>
 <main><h1>Demo mailbox</h1>
 <p>The demo sends no mail. These are the latest mails that buyers would have received. <a href="box">Reload</a></p>
