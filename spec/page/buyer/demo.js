@@ -49,10 +49,14 @@ exports.tour = async (/** @type {any} */ { buyer, open, shown, command }) => {
     }
     const codes = await newest.locator("img").evaluateAll((images) => images.map((one) => one.naturalWidth > 0));
     assert.deepEqual(codes, [true, true]);
+    await page.emulateMedia({ colorScheme: "dark" });
+    assert.equal(await page.evaluate(() => getComputedStyle(document.body).backgroundColor), "rgb(19, 18, 23)");
     await inspect(page, "mailbox");
 
     await open(page, `/staff${tonight}`);
-    await page.getByRole("gridcell").first().waitFor();
+    for (const seat of [8, 9]) await page.getByRole("gridcell", { name: new RegExp(`^E${seat},`) }).click();
+    await page.getByRole("button", { name: "Sell 2 for €99.00" }).waitFor();
+    await page.mouse.move(0, 0);
     await picture(page, "counter");
 
     // The cinema has no currency, so its buyers cannot use the test provider.
