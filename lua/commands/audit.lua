@@ -1,6 +1,7 @@
 --- The command `audit`, which reads the audit trail.
 local audit = require "engine.audit"
 local helpers = require "engine.order_helpers"
+local productions = require "engine.productions"
 
 local LIMIT_MAX = 200
 
@@ -13,6 +14,23 @@ local function next_command(req, cursor)
     return table.concat(words, " ") .. " --after " .. cursor
 end
 
+--- Returns a copy of an entry about a production or a date with the subject's current title, and a date's start. Other
+--- entries are returned unchanged.
+local function with_title(tx, entry)
+    if entry.kind ~= "production" and entry.kind ~= "date" then return entry end
+    local copy, details = {}, entry.details or {}
+    for name, value in pairs(entry) do copy[name] = value end
+    local title
+    if entry.kind == "production" or details.count then -- `add-dates` records its dates under their production.
+        title = (productions.get(tx, entry.subject) or details).title
+    else
+        local event = tx:event(entry.subject)
+        if event then title, copy.starts_at = event.attributes.title, event.starts_at end
+    end
+    copy.title = type(title) == "string" and title or nil
+    return copy
+end
+
 --- Implements `audit`, which returns one page of the audit trail.
 local function list(tx, req)
     if req.limit < 1 or req.limit > LIMIT_MAX then
@@ -21,6 +39,7 @@ local function list(tx, req)
         deny { code = "BADARG", message = "--after must be the cursor from the previous page" }
     end
     local entries, cursor = audit.page(tx, req)
+    for i, entry in ipairs(entries) do entries[i] = with_title(tx, entry) end
     return helpers.list(entries, cursor ~= nil, cursor and next_command(req, cursor))
 end
 

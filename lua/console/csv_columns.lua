@@ -83,7 +83,7 @@ local LAYOUTS = {
         layout "action changed next already index" },
     enqueue = { layout("id queue already index", "queue") },
     whoami = { layout "name access roles staff_role" },
-    audit = { layout "number time user kind action subject details" },
+    audit = { layout "number time user kind action subject details title starts_at" },
     commands = { layout("name access aliases args example group kind read summary usage description response errors"
         .. " since console_only guest staff_role") },
     ["get-showtimes"] = { layout "id free movie reserved theater time" },

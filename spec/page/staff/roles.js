@@ -131,7 +131,7 @@ exports.sales = async (tools) => {
 exports.changes = async (tools) => {
     await tools.command("set-production", { id: "lear", title: "King <u>Leer" });
     const page = await visit(tools, await newKey(tools, "Kim", "manager"), "/staff/reports/changes");
-    assert.match((await rowsOf(page))[1], /\|setup \(key\)\|Production lear changed\|Title: King Lear → King <u>Leer$/);
+    assert.match((await rowsOf(page))[1], /\|setup \(key\)\|Production King <u>Leer changed\|Title: King Lear → King <u>Leer$/);
     await inspect(page, "changes");
     for (let i = 0; i < 60; i++) await tools.command("set-event", { event: "markup-2", merge: { title: `Take ${i}` } });
     await page.getByLabel("Kind of change").selectOption("date");

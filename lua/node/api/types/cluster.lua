@@ -181,6 +181,8 @@ object("AuditEntry", "One change in the audit trail.", {
         "What kind of thing was changed." },
     { "action", "string", "What was done, such as `created`, `changed` or `removed`." },
     { "subject", "string", "The ID or name of what was changed. Of a code, it is only the last characters." },
+    { "title?", "string", "The current title of the production or date, if it is known." },
+    { "starts_at?", "time", "When the date starts, unless it has been removed." },
     { "details?", "any", "Values by name. A changed value is an object with `from` and `to`." },
 })
 

@@ -9,7 +9,7 @@ import { dataTable, tableRow } from "../../parts/table.js";
 import { choiceField, emptyReport, filteredReport, moreButton, readPage, sheetTime } from "./report.js";
 
 /** @typedef {{ time: number, user: string, kind: string, action: string, subject: string,
- *   details?: Record<string, any> }} AuditEntry */
+ *   title?: string, starts_at?: number, details?: Record<string, any> }} AuditEntry */
 
 const t = useWords("reports");
 
@@ -26,6 +26,10 @@ function wordFor(prefix, word) {
  * as a user in the profile.
  * @param {AuditEntry} entry */
 const authorOf = ({ user }) => user.startsWith("key:") ? t("with-key", { name: user.slice(4) }) : user || t("local-admin");
+
+/** Returns the name of what was changed: the title of a production or date, and otherwise the subject's ID.
+ * @param {AuditEntry} entry */
+const subjectOf = ({ subject, title, starts_at: start }) => (title || subject) + (start ? `, ${dateAndTime(start)}` : "");
 
 /** Formats the value of the field `name` in an audit entry's details.
  * @param {any} value @param {string} name @param {AuditEntry} entry @returns {string} */
@@ -61,7 +65,7 @@ async function load({ kind }) {
     const columns = [[t("when")], [t("who")], [t("what")], [t("details"), "details"]];
     /** @param {AuditEntry} entry */
     const render = (entry) => tableRow(columns, [dateAndTime(entry.time), h("bdi", null, authorOf(entry)),
-        [h("strong", null, wordFor("kind", entry.kind), " ", h("bdi", null, entry.subject)), " ",
+        [h("strong", null, wordFor("kind", entry.kind), " ", h("bdi", null, subjectOf(entry))), " ",
             h("span", { class: "badge" }, wordFor("action", entry.action))],
         h("ul", null, detailLines(entry).map((line) => h("li", null, h("bdi", null, line))))]);
     const body = h("tbody", null, page.rows.map(render));
@@ -75,7 +79,7 @@ async function exportCsv({ kind }) {
     const entries = await fetchAll("usher:audit", { kind: kind || undefined, limit: 200 }, Infinity);
     download(`${t("file-changes")}.csv`, csv([["when", "who", "kind", "name", "action", "details"].map((key) => t(key)),
         ...entries.map((entry) => [sheetTime(entry.time), authorOf(entry), wordFor("kind", entry.kind),
-            entry.subject, wordFor("action", entry.action), detailLines(entry).join("; ")])]));
+            subjectOf(entry), wordFor("action", entry.action), detailLines(entry).join("; ")])]));
 }
 
 /** Returns the audit trail report, with a filter for the kind of change. @param {URLSearchParams} query */
