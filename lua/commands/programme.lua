@@ -90,10 +90,27 @@ local function months_of(tx, iterate, ends_after, can_seek)
     return months
 end
 
+--- Rejects --code where it would make guessing cheaper than `hold` does: for many events at once, or for anonymous
+--- callers outside the shop, whose attempts are not counted.
+local function check_code_option(tx, req)
+    if not req.event then deny { code = "BADARG", message = "--code needs --event" } end
+    if tx.user.access == "public" and not tx.user.guest then
+        deny { code = "NOPERM", message = "--code needs access `client`" }
+    end
+end
+
 --- Implements `programme`, which returns one page of dates and the months that have dates.
 local function list_dates(tx, req)
     local describe = programme.date_describer(tx)
-    if req.event then return { dates = json.list { describe(req.event) }, months = json.list {} } end
+    local has_codes = req.code and req.code[1]
+    if has_codes then check_code_option(tx, req) end
+    if req.event then
+        local date = describe(req.event)
+        if has_codes and date.sale.state == "presale" then
+            date.sale.code_accepted = sale_dates.accepts_codes(tx, req.event, req.code)
+        end
+        return { dates = json.list { date }, months = json.list {} }
+    end
     check_limit(req)
     if req.past and not sale_dates.is_box_office(tx.user) then
         deny { code = "NOPERM", message = "--past needs access `operator`" }
@@ -169,16 +186,18 @@ return {
             { "day", "string", meta = "YYYY-MM-DD", help = "only dates on this day" },
             { "production", "string", meta = "ID", help = "only the dates of this production" },
             { "event", "event", meta = "EVENT", help = "only this event, even if it is over or closed" },
+            { "code", "string", many = true, meta = "C", help = "with --event: check whether this opens its presale" },
             { "past", "bool", help = "include events that are over; needs operator access" },
             { "after", "event", meta = "EVENT", help = "the `after` of the previous page" },
             { "limit", "int", default = 50, help = "the number of dates on a page, up to 200" },
         },
         errors = {
-            BADARG = "The month, the day or the limit is invalid.",
+            BADARG = "The month, the day or the limit is invalid, or `--code` is given without `--event`.",
             NOTFOUND = "The production or the event does not exist.",
-            NOPERM = "A user below the operator level gave `--past`.",
+            NOPERM = "A user below the operator level gave `--past`, or a public user outside the shop gave `--code`.",
         },
-        guest = { args = { "month", "day", "production", "event", "after", "limit", "min-index" }, access = "public" },
+        guest = { args = { "month", "day", "production", "event", "code", "after", "limit", "min-index" },
+            access = "public" },
         run = list_dates,
     },
     command {

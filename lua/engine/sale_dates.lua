@@ -15,11 +15,13 @@ local RULE_NAME = "sale_dates"
 ---@field opens_at? integer When the general sale starts. It is math.maxinteger if only a presale is planned.
 ---@field presale_at? integer When the sale starts for buyers who have a code.
 ---@field closes_at? integer When the sale ends.
+---@field accepts? fun(ask: { codes: table }, now: integer): boolean Whether one of the codes opens the presale.
 
 ---@class Sale
 ---@field state "draft"|"scheduled"|"presale"|"on_sale"|"sold_out"|"closed"|"over"|"cancelled"
 ---@field at? integer When the general sale starts, if it has not yet.
 ---@field presale_at? integer When the presale starts, if it has not yet.
+---@field code_accepted? boolean Whether the given codes open the presale.
 
 --- Maps the `check` function of a rule to a function that returns the rule's SalePeriod for an event. M.state takes the
 --- rules in this table, such as `rules.window`, into account.
@@ -44,7 +46,8 @@ end
 ---@return SalePeriod
 local function period_of(production, event)
     return { opens_at = production.on_sale_at, presale_at = production.presale_at,
-        closes_at = event.starts_at and event.starts_at - (production.online_until or 0) * 60000 }
+        closes_at = event.starts_at and event.starts_at - (production.online_until or 0) * 60000,
+        accepts = function(ask) return code_data.has(ask, production.presale_code) end }
 end
 
 --- Returns the sale state ("scheduled", "presale" or "closed") that a sale period gives at the time `now`. Returns nil
@@ -113,6 +116,23 @@ function M.state(tx, event, production)
         end
     end
     return sale or { state = M.availability(event) > 0 and "on_sale" or "sold_out" }
+end
+
+--- Returns whether the codes open every presale of an event, whose sale state must be "presale". The production and
+--- each `window` rule can require a code of their own.
+---@param tx Tx
+---@param event Event
+---@param codes string[]
+---@return boolean
+function M.accepts_codes(tx, event, codes)
+    local ask, production = { codes = {} }, productions.of_event(tx, event)
+    for _, code in ipairs(codes) do ask.codes[code] = true end
+    local function is_open(period) return not restriction_in(period, tx.now) or period.accepts(ask, tx.now) end
+    for _, rule in ipairs(tx:settings(event).rules) do
+        local period_for = M.periods[rule.check or false]
+        if period_for and not is_open(period_for(event)) then return false end
+    end
+    return not production or is_open(period_of(production, event))
 end
 
 local MESSAGES = {

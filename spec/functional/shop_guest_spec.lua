@@ -294,7 +294,13 @@ describe("a guest", function()
                 return guest().post("hold", { event = "1", seats = { seat }, code = code })
             end
             assert.equal(200, (hold("A1", "LUCKY")))
-            for i = 1, 39 do assert.equal(422, (hold("A2", "GUESS" .. i)), i) end
+            local function check(code)
+                local status, answer = guest().get("programme?event=1&code=" .. code)
+                return { status, answer.dates and answer.dates[1].sale.code_accepted }
+            end
+            for i = 1, 20 do assert.equal(422, (hold("A2", "GUESS" .. i)), i) end
+            for i = 21, 39 do assert.same({ 200, false }, check("GUESS" .. i), i) end
+            assert.same({ { 429 }, { 200, true } }, { check "GUESS40", check "LUCKY" })
             local status, answer, headers = hold("A2", "GUESS40")
             assert.same({ 429, "BUSY" }, { status, answer.code })
             assert.truthy(tonumber(headers["retry-after"]) > 300)

@@ -16,5 +16,6 @@ describe("the programme", function()
 
     it("lists productions and upcoming dates by month and by page", function() play(c, "buyer/programme", "browse") end)
     it("changes the date on the map and moves the seats", function() play(c, "buyer/programme", "changeDate") end)
-    it("shows when a sale opens, and accepts a presale code", function() play(c, "buyer/programme", "presale") end)
+    it("accepts a presale code", function() play(c, "buyer/programme", "presale") end)
+    it("shows when a sale opens, and opens it on time", function() play(c, "buyer/programme", "scheduled") end)
 end)

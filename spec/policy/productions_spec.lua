@@ -218,6 +218,28 @@ describe("a production", function()
     end)
 end)
 
+describe("the audit trail of a production", function()
+    it("shows the current title of a production or date, and the last title of a removed production", function()
+        local h = published()
+        h:grants "close-event hamlet-2"
+        h:grants "set-production hamlet --title Macbeth"
+        local dates = h:grants "audit --kind date"
+        assert.same({ "Macbeth", "Macbeth" }, column(dates, "title"))
+        assert.same({ berlin "2026-03-06 19:30" }, column(dates, "starts_at"))
+        assert.same({ "Macbeth", "Macbeth", "Macbeth" }, column(h:grants "audit --kind production", "title"))
+        assert.same({}, column(h:grants "audit --kind prices", "title"))
+        h:grants "remove-production hamlet"
+        assert.equal("Macbeth", h:grants "audit --kind production"[1].title)
+    end)
+
+    it("has titles on a full page of different dates", function()
+        local h = published()
+        local added = h:grants "add-dates hamlet --from 2026-04-01 --to 2026-07-09 --times 15:00,19:30"
+        for _, date in ipairs(added.dates) do h:grants { "close-event", date.event } end
+        assert.equal(200, #column(h:grants "audit --limit 200", "title"))
+    end)
+end)
+
 describe("a picture", function()
     local function png(width, padding)
         return "\137PNG\r\n\26\n\0\0\0\rIHDR" .. (">I4I4"):pack(width, 1) .. ("\0"):rep(9 + (padding or 0))
@@ -304,6 +326,26 @@ describe("the online sale", function()
         h:as { access = "operator" }:grants "book hamlet-1 dan A4"
         h:at(berlin "2026-03-05 22:30")
         assert.same({ state = "over" }, sale_of(guest, "hamlet-1"))
+    end)
+
+    it("reports whether codes open a presale, but only to users who could try them with a hold", function()
+        local h = published("--presale '2026-01-10 10:00' --presale-code Friends --on-sale '2026-01-20 10:00'",
+            { events = { "other" }, policy = [[return policy { rules = { require("usher.rules").window {
+                to = "2026-01-15 10:00", codes = { CLUB = "2026-01-01 00:00", LATE = "2026-01-14 00:00" } } } }]] })
+        local function accepts(event, codes)
+            return h:as(GUEST):grants(("programme --event %s %s"):format(event, codes)).dates[1].sale.code_accepted
+        end
+        assert.is_nil(accepts("hamlet-1", "--code friends --code club"))
+        h:at "2026-01-12 10:00"
+        assert.is_nil(accepts("other", ""))
+        assert.same({ true, false }, { accepts("other", "--code club"), accepts("other", "--code late") })
+        assert.same({ false, false, true }, { accepts("hamlet-1", "--code friends"), accepts("hamlet-1", "--code club"),
+            accepts("hamlet-1", "--code friends --code club") })
+        h:at "2026-01-16 10:00"
+        assert.same({ true, false }, { accepts("hamlet-1", "--code friends"), accepts("hamlet-1", "--code foes") })
+        h:as(CLIENT):grants "programme --event hamlet-1 --code friends"
+        h:as(PUBLIC):refuses("programme --event hamlet-1 --code friends", { code = "NOPERM" })
+        h:as(GUEST):refuses("programme --code friends", { code = "BADARG" })
     end)
 
     it("offers no seats from the waiting list while it is closed", function()

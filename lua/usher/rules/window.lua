@@ -35,6 +35,14 @@ local function parse_codes(codes)
     return out
 end
 
+--- Returns whether the request `ask` has one of the parsed `codes` that is valid for the event at the time `now`.
+local function has_code(codes, ask, event, now)
+    for code, from in pairs(codes) do
+        if code_data.has(ask, code) and (from == true or now >= from(event)) then return true end
+    end
+    return false
+end
+
 --- Returns when the general sale and the presale of a `window` rule start and end for an event. `given` and `codes` are
 --- the rule's parsed parameters.
 ---@return SalePeriod
@@ -45,7 +53,8 @@ local function period_of(given, codes, event)
     for _, valid_from in pairs(codes) do
         first_code = math.min(first_code, valid_from == true and 0 or valid_from(event))
     end
-    return { opens_at = to or math.maxinteger, presale_at = math.max(from or 0, first_code) }
+    return { opens_at = to or math.maxinteger, presale_at = math.max(from or 0, first_code),
+        accepts = function(ask, now) return has_code(codes, ask, event, now) end }
 end
 
 --- The parameters of `rules.window`. At least one of `from`, `to` and `codes` is required.
@@ -70,13 +79,6 @@ function M.window(spec)
     local a, b = common.time(copy.from), common.time(copy.to)
     if a and b and b <= a then common.misuse(2, "window: it ends before it begins") end
 
-    local function has_code(tx, ask)
-        for code, from in pairs(codes or {}) do
-            if code_data.has(ask, code) and (from == true or tx.now >= from(ask.event)) then return true end
-        end
-        return false
-    end
-
     local window = rule {
         name = "window", exempt = given.exempt,
         check = function(tx, ask)
@@ -89,7 +91,7 @@ function M.window(spec)
                 if to and tx.now >= to then return nil, { message = "the sale has ended" } end
                 return true
             end
-            if (to and tx.now >= to) or has_code(tx, ask) then return true end
+            if (to and tx.now >= to) or has_code(codes, ask, ask.event, tx.now) then return true end
             return nil, { message = "this is a presale, which requires a code",
                 hint = "enter it with --code" }
         end,

@@ -116,7 +116,7 @@ exports.presale = async (/** @type {any} */ { buyer, open, command }) => {
     await page.getByText("“WRONG” is not a valid presale code.").waitFor();
     await seat.and(page.locator("[aria-disabled=true]")).waitFor();
     await page.getByRole("textbox", { name: "Presale code" }).fill("friends");
-    await Promise.all([page.waitForResponse("**/shop/hold"), page.keyboard.press("Enter")]);
+    await Promise.all([page.waitForResponse(/programme\?.*code=friends/), page.keyboard.press("Enter")]);
     assert.deepEqual(await command("orders", { event: "cabaret-1" }), [], "checking a code creates no order");
     await seat.click();
     await page.getByText("The code “friends” has been applied.").waitFor();
@@ -127,7 +127,11 @@ exports.presale = async (/** @type {any} */ { buyer, open, command }) => {
     assert.equal(await page.getByText("has no effect").count(), 0);
     await page.getByRole("button", { name: "Continue" }).click();
     await checkOut(page, "Ann");
+};
 
+exports.scheduled = async (/** @type {any} */ { buyer, open, command }) => {
+    /** @type {Page} */
+    const page = await buyer();
     await open(page, "/events/later-1");
     await page.getByText(/Tickets go on sale on Saturday,? 1 December 2029 at 10:00/).waitFor();
     await inspect(page, "scheduled");

@@ -64,14 +64,17 @@ export function recordCodes(response) {
     return response;
 }
 
+/** Marks all of the buyer's codes as having no effect, because the sale is closed despite them. */
+export function ignoreCodes() {
+    for (const code of codes.keys()) codes.set(code, "ignored");
+    changed();
+}
+
 /** Updates the state of the buyer's codes after the node has rejected a request that included them. Codes that may have
  * caused the rejection are removed.
  * @param {import("../shared/api.js").Problem} problem */
 export function recordRejection(problem) {
-    if (problem.rule === "window" || problem.rule === "sale_dates") { // The sale is closed despite the buyer's codes.
-        for (const code of codes.keys()) codes.set(code, "ignored");
-        changed();
-    }
+    if (problem.rule === "window" || problem.rule === "sale_dates") ignoreCodes();
     if (problem.rule !== "codes" && !(problem.code === "BUSY" && hasPendingCode())) return;
     // Remove the rejected code, because it would make every further request fail.
     if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();

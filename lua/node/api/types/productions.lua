@@ -16,6 +16,7 @@ object("Sale", "The state of an online sale.", {
         "Buyers can get seats while it is `on_sale`, and with a code while it is `presale`." },
     { "at?", "time", "When the general sale starts, if it has not yet." },
     { "presale_at?", "time", "When the presale starts, if it has not yet." },
+    { "code_accepted?", "boolean", "With `programme --code` during a presale, whether the codes open it." },
 })
 
 object("ProgrammeDate", "An event as the programme shows it.", {

@@ -41,19 +41,6 @@ export function applyCodes({ order, seats }) {
     return requestSeats("set-seats", { order, seats: seats.map((place) => `${place.event}:${toArgument(place)}`) });
 }
 
-/** Finds out whether the buyer's codes open an event's presale, and records the result. Guests cannot make dry runs,
- * so this function tries to hold a ticket type that does not exist. The node checks the sale dates before the type,
- * so its error shows whether the codes were accepted.
- * @param {string} event @param {Place} place An available place. */
-export async function checkPresaleCodes(event, place) {
-    try {
-        const { order } = await requestSeats("hold", { event, seats: [toArgument({ ...place, type: "code-check" })] });
-        await request("POST", "/shop/release", { order }); // The policy accepted the made-up type, so undo the hold.
-    } catch (error) {
-        if (!(error instanceof Problem)) throw error;
-    }
-}
-
 /** @typedef {object} Callbacks
  * @property {() => void} changed Called when the selection, the order or isPending() changes.
  * @property {(problem: Problem) => void} rejected Called when the node rejects a selection.

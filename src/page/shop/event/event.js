@@ -13,7 +13,7 @@ import { rememberOrder } from "../order/own_link.js";
 import { isBeingPaid, orderPath } from "../payment/attempts.js";
 import { fetchPerformance } from "../sale.js";
 import { describeSeat, availableCount, placeName, priceOf, rememberTypeNames, titleOf, typesOf } from "../what.js";
-import { Basket, checkPresaleCodes, isHeld } from "./basket.js";
+import { Basket, isHeld } from "./basket.js";
 import { createFinder, stepper } from "./finder.js";
 import { heading, legend } from "./heading.js";
 import { createNotice } from "./notice.js";
@@ -234,10 +234,7 @@ class EventPage {
     /** Applies the buyer's codes to the basket. During a presale, it checks them even if the basket is empty. */
     async applyCodes() {
         if (!this.sale.isPresale() || this.basket.selection().length > 0) return this.basket.applyCodes();
-        const seat = [...this.map.seats.keys()].findLast((label) => !this.availability.taken.has(label));
-        const area = [...this.availability.freeByArea].find(([, free]) => free > 0)?.[0];
-        const place = seat ? { seat } : area && { seat: area, count: 1 };
-        if (place) await checkPresaleCodes(this.id, place);
+        await this.sale.checkCodes();
         return this.#render();
     }
 

@@ -1,7 +1,7 @@
 /* The note on an event's page that explains why tickets are not on general sale. It updates when the sale opens. */
-import { serverTime } from "../../shared/api.js";
+import { Problem, request, serverTime } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
-import { hasUsableCode } from "../codes.js";
+import { codeArgument, hasUsableCode, ignoreCodes, recordRejection } from "../codes.js";
 import { fetchPerformance, saleText } from "../sale.js";
 import { isOver } from "../what.js";
 
@@ -46,6 +46,19 @@ export class SaleNote {
         if (!opensAt || (state !== "scheduled" && state !== "presale")) return;
         const waitMs = Math.min(Math.max(opensAt - serverTime(), SPREAD_MS / 2), TIMER_MAX_MS);
         this.#timer = window.setTimeout(() => this.refresh(), waitMs + Math.random() * SPREAD_MS);
+    }
+
+    /** Asks the node whether the buyer's codes open the presale, and marks them as ignored if they do not. */
+    async checkCodes() {
+        const query = new URLSearchParams({ event: this.event });
+        for (const code of codeArgument().code ?? []) query.append("code", code);
+        try {
+            const { dates } = await request("GET", `/shop/usher:programme?${query}`);
+            if (dates[0].sale.code_accepted === false) ignoreCodes();
+        } catch (error) {
+            if (!(error instanceof Problem)) throw error;
+            recordRejection(error);
+        }
     }
 
     /** Fetches the state of the event's sale again. */
