@@ -48,7 +48,7 @@ struct cluster_member_change {
 #define DISK_HANGS 2u /* An append has been pending for several election timeouts. */
 
 /* Flags for the status of the active policy on a node. Older versions set none of them. */
-#define POLICY_KNOWN        1u /* The node reports these flags. */
+#define POLICY_KNOWN        1u /* Set if the node reports these flags at all. */
 #define POLICY_REFUSED      2u /* The active policy fails to load on the node. */
 /* The active policy fails to load and the node has no earlier one to fall back on, so it cannot
  * sell tickets. */
@@ -86,13 +86,15 @@ struct cluster_vitals {
      * bits, or 0 if unknown. */
     uint64_t tzdata;
     uint64_t scripts_hash; /* A hash of the running node scripts, or 0 if unknown. */
-    /* Fingerprints of the node's first and second secret. Older versions report neither. */
+    /* Fingerprints of the cluster secret that the node uses, and of the second one that it accepts
+     * during a rotation. Older versions report neither. */
     uint64_t secret_id, second_secret_id;
-    /* Hashes of the users with their passwords, and of the guests' limits, or 0 if unknown. */
+    /* A hash of the profile's users and passwords, and a hash of its limits for guests. Each is 0
+     * if unknown. */
     uint64_t users_hash, limits_hash;
-    uint64_t backup_ms; /* The result of cluster_backup_ms(). */
-    /* The log index of the last purge that the node has completed, and the number of backups and
-     * other files that it left in place. */
+    uint64_t backup_ms; /* Wall clock time of the newest backup that the node knows of, or 0. */
+    /* The log index of the node's last completed `purge`, which deletes erased personal data from
+     * disk, and the number of backups and other files that this purge did not delete. */
     uint64_t purged_index, kept_files;
 };
 
@@ -116,8 +118,8 @@ struct cluster_options {
     /* Size limit of the log that is kept for replays. 0 selects the default (see
      * cluster_replay_bytes()). */
     uint64_t replay_bytes;
-    /* The directory to which the log is archived, or NULL, and for how long it must allow a
-     * restore. */
+    /* archive_dir is the directory to which the log is archived, or NULL. archive_keep_ms is how
+     * far back in time the archive must allow a restore. */
     const char *archive_dir;
     uint64_t archive_keep_ms;
     /* The keys for backups and the archive (see recovery/frame_file.h), or NULL. They are not
@@ -258,7 +260,7 @@ struct cluster_status {
     /* Text that says what a bootstrapping node is waiting for, or why the node is quarantined. It
      * is "" in any other role. */
     const char *waiting;
-    size_t waiting_cause_len; /* Length of the cause at the start of the text `waiting`. */
+    size_t waiting_cause_len; /* Length of the first part of `waiting`, which states the cause. */
     /* The last part of `waiting`, which advises the operator. May be "". */
     const char *waiting_hint;
     const struct cluster_member *members; /* Valid until the next call of cluster_status(). */
@@ -295,8 +297,9 @@ uint64_t cluster_replay_bytes(const struct cluster *c);
 uint64_t cluster_backup_ms(const struct cluster *c);
 /* Records that a backup was completed at `wall_ms`, unless a newer one is known. */
 void cluster_note_backup(struct cluster *c, uint64_t wall_ms);
-/* Replaces the node's secrets without interrupting its connections. `second` may be empty. Returns
- * ERR_CONFLICT and changes nothing if a connected member could not reconnect afterwards. */
+/* Replaces the node's cluster secrets without interrupting its connections. The node uses `first`,
+ * and also accepts `second` unless that is empty. Returns ERR_CONFLICT and changes nothing if a
+ * connected member could not reconnect afterwards. */
 int cluster_set_secrets(struct cluster *c, struct span first, struct span second, struct error *e);
 
 /* ---- Membership (member_*.c) ---------------------------------------------- */

@@ -44,6 +44,7 @@ static int binary_too_old(uint32_t needed, uint32_t own, const char *what, struc
     return ERR_CONFLICT;
 }
 
+/* Returns ERR_CONFLICT if the store's data format (feature level) needs a newer binary. */
 int feature_check_store(const struct cluster *c, const struct store *s, struct error *e)
 {
     uint32_t level = feature_of_store(s);

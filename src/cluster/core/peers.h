@@ -18,8 +18,8 @@ struct cluster_peer {
 
     /* pacing.c */
     struct {
-        /* The log entries whose sending to this peer is delayed so that they can be batched. There
-         * are none if n_entries is 0. */
+        /* The log entries that are held back so that they can be sent to this peer as one message.
+         * There are none if n_entries is 0. */
         struct raft_append_entries held;
         size_t held_bytes;
         /* sent_ms is when entries were last sent to this peer. Until clients_until_ms, new entries

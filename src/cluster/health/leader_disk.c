@@ -46,8 +46,8 @@ uint64_t disk_state(const struct cluster *c)
     return (journal_has_space(c->journal) ? 0 : DISK_FULL) | (disk_hangs(c) ? DISK_HANGS : 0);
 }
 
-/* Returns true if the peer is a connected voter with a healthy disk that has stored the log up to
- * `up_to`. */
+/* Returns true if the peer is a connected voter, has a healthy disk, and has stored the log up to
+ * entry `up_to`. */
 static bool peer_has_stored(const struct cluster *c, const struct cluster_peer *p, uint64_t up_to)
 {
     raft_index match = 0;

@@ -11,16 +11,19 @@
 
 #define STEPS_HINT "finish each step of docs/guides/rotate.md on all nodes before the next one"
 
+/* Returns the fingerprint of the node's second cluster secret, or 0 if it has only one. */
 static uint64_t second_id(struct span second)
 {
     return second.len > 0 ? transport_secret_id(second) : 0;
 }
 
+/* Stores the fingerprints of this node's cluster secrets for its status reports. */
 void secrets_remember(struct cluster *c, struct span first, struct span second)
 {
     c->health_state->secret_id = transport_secret_id(first);
     c->health_state->second_secret_id = second_id(second);
-    c->health_state->vitals_sent_ms = 0; /* The other members need them for their own checks. */
+    /* Send a report soon, because members check their own changes of secret against it. */
+    c->health_state->vitals_sent_ms = 0;
 }
 
 /* Returns 0 if the member `p` could connect to a node with these secrets, in both directions. */
@@ -55,6 +58,7 @@ static int check_member(const struct cluster *c, const struct cluster_peer *p, u
     return ERR_CONFLICT;
 }
 
+/* Replaces this node's cluster secrets, unless a connected member could then not reconnect. */
 int cluster_set_secrets(struct cluster *c, struct span first, struct span second, struct error *e)
 {
     uint64_t id = transport_secret_id(first), other_id = second_id(second);

@@ -30,20 +30,23 @@
 #define CUT_OFF_MS        2000
 #define CUT_OFF_ELECTIONS 3
 
-/* A backup time that is further in the future comes from a wrong clock. It is ignored, because it
- * would hide missing backups until that time. */
+/* A backup's time is ignored if it is more than this far in the future. It must come from a wrong
+ * clock, and would hide missing backups until that time. */
 #define BACKUP_AHEAD_MS_MAX 60000
 
+/* Returns true unless the backup time `wall_ms` is too far in the future to be correct. */
 static bool is_plausible(const struct cluster *c, uint64_t wall_ms)
 {
     return wall_ms <= c->env->ops->wall_ms(c->env) + BACKUP_AHEAD_MS_MAX;
 }
 
+/* Returns the wall clock time of the cluster's newest known backup, or 0 if there is none. */
 uint64_t cluster_backup_ms(const struct cluster *c)
 {
     return is_plausible(c, c->health_state->backup_ms) ? c->health_state->backup_ms : 0;
 }
 
+/* Records `wall_ms` as the time of the newest backup, unless a newer backup is known. */
 void cluster_note_backup(struct cluster *c, uint64_t wall_ms)
 {
     if (wall_ms > cluster_backup_ms(c) && is_plausible(c, wall_ms)) {

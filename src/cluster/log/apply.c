@@ -53,6 +53,7 @@ static void notify_committed(struct cluster *c, uint64_t index, const struct log
     }
 }
 
+/* Stores a copy of an encoded Raft configuration as the newest applied one. */
 void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t len)
 {
     buf_clear(&c->conf);

@@ -103,11 +103,12 @@ void digest_on_response(struct cluster *c, struct cluster_peer *p, uint64_t inde
 
 /* ---- Write probes for the `health` command (write_probe.c) ----------------------------------- */
 
-/* Starts the write probe `id` on the leader or reports its progress. The requester polls until the
- * stage is STAGE_DONE. */
+/* Starts the write probe (a test commit) `id` on the leader, or reports its progress. The requester
+ * polls until the stage is STAGE_DONE. */
 void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_state *st);
 void write_probe_applied(struct cluster *c, uint64_t index);
-/* Discards all write probes, because their entries may be lost after a change of leader. */
+/* Discards all write probes (test commits), because their entries may be lost after a change of
+ * leader. */
 void write_probe_reset(struct cluster *c);
 
 #endif

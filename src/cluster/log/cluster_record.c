@@ -63,6 +63,7 @@ int records_save(struct cluster *c, const struct kv *records, size_t count, uint
     return rv;
 }
 
+/* Proposes a log entry that sets one cluster record, which is a small named value in the store. */
 int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t *index,
                 struct error *e)
 {

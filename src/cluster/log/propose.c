@@ -185,7 +185,7 @@ static int check_can_open(struct cluster *c, struct error *e)
         return ERR_NOSPACE;
     }
     if (!majority_has_space(c)) {
-        /* The leader could append the entry, but no majority could store it. */
+        /* This leader's own disk has space, but a majority could not store the entry. */
         error_set(e, ERR_NOSPACE, "the disks of too many nodes are full");
         error_hint(
             e, "reads still work; free some space on those disks, and writes resume automatically");

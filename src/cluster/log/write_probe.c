@@ -27,6 +27,7 @@ static bool submit_barrier(struct cluster *c, uint64_t *index)
     return driver_submit_barrier(c) == 0;
 }
 
+/* Returns the write probe (a test commit) with this ID, or NULL if there is none. */
 static struct write_probe *find_probe(struct cluster *c, uint64_t id)
 {
     for (unsigned i = 0; i < PROBES_KEPT; i++) {
@@ -119,6 +120,7 @@ void write_probe_applied(struct cluster *c, uint64_t index)
     }
 }
 
+/* Discards all write probes, which are test commits for the `health` command. */
 void write_probe_reset(struct cluster *c)
 {
     memset(c->log_state->probes, 0, sizeof c->log_state->probes);

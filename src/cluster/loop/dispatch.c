@@ -55,8 +55,8 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     }
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
-        /* Reject a node without a cluster that uses a member's address. If it has this cluster's
-         * ID, it is admitted despite its different node ID, because it has replaced that member in
+        /* Reject a peer that has a member's address, a different node ID and no cluster. Such a
+         * peer is admitted if it has this cluster's ID, because it has then replaced the member in
          * a configuration that this node has not received yet. */
         if (strcmp(s->address, peer->address) == 0 && s->id != peer->node_id &&
             peer->cluster_id == 0) {
@@ -140,8 +140,9 @@ static unsigned count_strangers(const struct cluster *c)
     return n;
 }
 
-/* Returns the peer that sent a frame, or NULL if the frame must be dropped. Sets *other to true if
- * the sender's node ID differs from the one that the local configuration has for its address. */
+/* Returns the peer that sent a frame, or NULL if the frame must be dropped. Sets *id_differs to
+ * true if the sender's node ID differs from the one that the local configuration has for its
+ * address. */
 static struct cluster_peer *find_sender(struct cluster *c, const struct transport_peer *from,
                                         bool *id_differs)
 {
@@ -220,7 +221,8 @@ int dispatch_open(struct cluster *c, struct error *e)
                                    .link = on_link,
                                    .arg = c };
     secrets_remember(c, t.secret, t.second_secret);
-    c->o.secret = c->o.second_secret = SPAN_EMPTY; /* They belong to cluster_start()'s caller. */
+    /* The caller of cluster_start() owns the secrets, so do not keep pointers to them. */
+    c->o.secret = c->o.second_secret = SPAN_EMPTY;
     return transport_new(c->env, &t, &c->transport, e);
 }
 

@@ -104,6 +104,7 @@ void member_load(const struct cluster *c, struct member_op *op)
     }
 }
 
+/* Returns the recorded result of the membership change `id`, or NULL if it is not a recent one. */
 const struct member_result *member_result_of(const struct member_op *op, uint64_t id)
 {
     for (unsigned i = 0; i < MEMBER_RESULTS_KEPT; i++) {

@@ -83,9 +83,9 @@ static struct change_request *find_or_create_request(struct cluster *c,
     return request;
 }
 
-/* Stores `by` as the address of the old leader if `stage` shows that it has started a leadership
- * transfer. The address is saved now because that node stops reporting itself as the leader during
- * the transfer. */
+/* If `stage` shows that a leadership transfer has started, stores the address `by` as that of the
+ * old leader. The address is saved now because that node stops reporting itself as the leader
+ * during the transfer. */
 static void remember_old_leader(struct change_request *request, int stage, const char *by)
 {
     if (stage == STAGE_HANDING && request->old_leader[0] == '\0') {

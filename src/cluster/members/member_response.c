@@ -26,6 +26,7 @@
 
 #define COMMAND_BYTES (2 * ADDRESS_BYTES_MAX + 32)
 
+/* Ends the membership change in `st` with an error code, a hint and a printf-style message. */
 void change_fail(struct cluster_change_state *st, int code, const char *hint, const char *fmt, ...)
 {
     struct error e;

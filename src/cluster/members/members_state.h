@@ -46,7 +46,7 @@ struct members_state {
     uint64_t timed_id, timed_deadline_ms;
     /* Monotonic time at which the running membership change times out at the latest. */
     uint64_t timeout_at_ms;
-    /* ID of the membership change whose new node's progress round_goal and round_began_ms track. */
+    /* ID of the membership change that round_goal and round_began_ms belong to. */
     uint64_t round_change_id;
     /* The log index that the new node must reach next while it catches up, and the time at which
      * that goal was set. */

@@ -70,9 +70,9 @@ void appends_invalidate(struct cluster *c);
 /* Under continuous load, a follower that is not needed for commits receives its entries in one
  * message at this interval. */
 #define PACE_MS      10
-/* Entries that are being held back for a follower are sent once no new entry has arrived for this
- * many milliseconds. If the fastest follower fails, a commit therefore waits this long for the next
- * one, or up to PACE_MS under continuous load. */
+/* Entries that are held back for a follower are sent once no new entry has arrived for this many
+ * milliseconds. If the fastest follower fails, a commit that needs a slower follower is therefore
+ * delayed by this long, or by up to PACE_MS under continuous load. */
 #define PACE_LULL_MS 3
 
 int pacing_open(struct cluster *c); /* Returns 0 or ERR_NOMEM. */

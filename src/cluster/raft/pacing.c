@@ -26,8 +26,8 @@
  * they are then worth a message and a disk write of their own. */
 #define HELD_BYTES_MAX   ((size_t)128 * 1024)
 #define HELD_ENTRIES_MAX 64
-/* After a follower forwards a request, its entries are sent without delay for this long, because
- * more requests are likely to follow. */
+/* After a follower forwards a request, the leader sends it new entries without delay for this long,
+ * because more requests are likely to follow. */
 #define CLIENTS_MS       1000
 
 /* Returns the last log index that a follower is known to have stored, or 0 if this node is not the

@@ -106,6 +106,7 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
     }
 }
 
+/* Returns how long the oldest pending log write has been waiting for the disk, or 0 if none is. */
 uint64_t appends_age_ms(const struct cluster *c)
 {
     const struct append *oldest = c->driver_state->appends.first;

@@ -31,8 +31,8 @@
 #include "cluster/raft/raft_state.h"
 #include "cluster/wire/raft_message.h"
 
-/* A message is dropped if its term is more than this above the node's own term. Each election adds
- * only one to the term, so a jump of four billion indicates corruption. */
+/* A message is dropped if its term exceeds this node's term by more than this amount. Each election
+ * adds only one to the term, so a jump of four billion indicates corruption. */
 #define TERM_JUMP_MAX   (UINT64_C(1) << 32)
 /* Limits how often invalid messages are logged, because a faulty peer tends to send many. */
 #define REJECTED_LOG_MS 10000

@@ -130,6 +130,7 @@ int driver_step(struct cluster *c, struct raft_event *event)
     return rv;
 }
 
+/* Stops the node with a fatal error if `rv`, libraft's result for the event `what`, is not 0. */
 void driver_check(struct cluster *c, int rv, const char *what)
 {
     if (rv != 0) {
@@ -138,6 +139,7 @@ void driver_check(struct cluster *c, int rv, const char *what)
     }
 }
 
+/* Passes an event to libraft, and stops the node if libraft rejects it. */
 void driver_must_step(struct cluster *c, struct raft_event *event, const char *what)
 {
     driver_check(c, driver_step(c, event), what);

@@ -146,7 +146,7 @@ void reads_run(struct cluster *c)
     }
     if (!state->round_open && state->reads.first != NULL && !state->reads.last->confirmed) {
         open_round(c);
-        if (round_has_majority(c)) { /* The only voter needs no responses from other nodes. */
+        if (round_has_majority(c)) { /* A node that is the only voter has a majority at once. */
             c->run_again = true;
         }
     }

@@ -35,8 +35,8 @@ struct index_request {
     cluster_index_cb cb;
     void *arg;
     uint64_t serial, index, deadline_ms, retry_ms;
-    /* The request is waiting for a leadership check or for an entry to be applied. That callback
-     * points to the request, so it must not be freed. */
+    /* The request is waiting for a leadership check or for an entry to be applied. The callback of
+     * that wait points to the request, so the request must not be freed. */
     bool waiting;
     int status;
 };

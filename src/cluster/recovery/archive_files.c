@@ -23,7 +23,8 @@ bool archive_name_parse(struct span name, struct archive_file *out)
     if (name.len >= ARCHIVE_NAME_BYTES) {
         return false;
     }
-    memcpy(text, name.data, name.len); /* The spare zeros let each step skip a separator. */
+    /* `text` has 4 extra zero bytes, so `at + 1` below stays in bounds even for a short name. */
+    memcpy(text, name.data, name.len);
     *out = (struct archive_file){ .number = strtoull(at, &at, 10) };
     out->cluster_id = strtoull(at + 1, &at, 16);
     out->index = strtoull(at + 1, &at, 10);
@@ -45,6 +46,7 @@ struct folder_listing {
     const char *folder;
 };
 
+/* Adds the directory entry `name` to the listing `arg` if it is an archive file. */
 static void add_file(void *arg, const char *name)
 {
     const struct folder_listing *l = arg;
@@ -116,6 +118,7 @@ static bool has_no_header(const struct buf *bytes)
            (bytes->len == sizeof zeros && memcmp(bytes->data, zeros, sizeof zeros) == 0);
 }
 
+/* Passes each entry of an archive's log file, whose contents are `bytes`, to `cb`. */
 int archive_parse_log(const struct archive_file *f, struct buf *bytes, const char *const *keys,
                       archive_entry_cb cb, void *arg, struct error *e)
 {

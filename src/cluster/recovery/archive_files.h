@@ -12,9 +12,9 @@
 #define ARCHIVE_PATH_BYTES 4096
 
 struct archive_file {
-    uint64_t number; /* The position in the folder's sequence. */
+    uint64_t number; /* The file's sequence number in its folder. */
     uint64_t cluster_id;
-    uint64_t index;   /* The last entry that a base includes, or the first entry of a log file. */
+    uint64_t index;   /* The last entry of a full backup, or the first entry of a log file. */
     uint64_t time_ms; /* The node's wall clock when the file was started. */
     bool base;
     const char *folder;
@@ -30,8 +30,8 @@ void archive_name(const struct archive_file *f, char out[ARCHIVE_NAME_BYTES]);
 /* Parses a name that archive_name() wrote. Returns false for any other name. */
 bool archive_name_parse(struct span name, struct archive_file *out);
 void archive_path(const struct archive_file *f, char out[ARCHIVE_PATH_BYTES]);
-/* Appends the archive files in `folder` to `list`, in the order of their numbers. They point to
- * `folder`, which must outlive them. */
+/* Appends the archive files in `folder` to `list`, sorted by sequence number. Each keeps a pointer
+ * to the string `folder`, which must therefore outlive the list. */
 int archive_list_folder(struct env *env, const char *folder, struct archive_list *list,
                         struct error *e);
 
@@ -40,8 +40,8 @@ struct archive_entry {
     struct span data; /* Empty if the entry does not change the store. */
 };
 
-/* Build the payload of a log file's frame: call archive_frame_begin() once, and then
- * archive_frame_add() for each entry from index `first` on. */
+/* These functions build the payload of one frame of a log file. Call archive_frame_begin() once,
+ * and then archive_frame_add() for each entry from index `first` on. */
 void archive_frame_begin(struct buf *out, uint64_t cluster_id, uint64_t first);
 void archive_frame_add(struct buf *out, uint64_t term, struct span data);
 

@@ -18,7 +18,7 @@
 struct archive {
     struct env *env;
     const char *const *keys;
-    char **folders; /* The archive's directory, and then everything in it. */
+    char **folders; /* The path of the archive's directory, followed by those of its subfolders. */
     size_t folders_count;
     struct archive_list list;
 };
@@ -32,6 +32,7 @@ static void add_folder(struct archive *a, const char *path)
     a->folders[a->folders_count++] = memcpy(mem_must_alloc(bytes), path, bytes);
 }
 
+/* Adds the directory entry `name` to the folders to search, unless it is an archive file. */
 static void add_subfolder(void *arg, const char *name)
 {
     struct archive *a = arg;
@@ -52,7 +53,8 @@ int archive_open(struct env *env, const char *dir, const char *const *keys, stru
     add_folder(a, dir);
     int rc = env->ops->list_dir(env, dir, add_subfolder, a, e);
     for (size_t i = 0; rc == 0 && i < a->folders_count; i++) {
-        /* Other files are expected here, but a folder that is closed to this user is not. */
+        /* Listing fails for an entry that is not a folder, which is harmless. Only a missing
+         * permission is reported, because that folder may hold archive files. */
         if (archive_list_folder(env, a->folders[i], &a->list, &skipped) == ERR_NOPERM &&
             strstr(a->folders[i], "/lost+found") == NULL) {
             *e = skipped;
@@ -87,6 +89,8 @@ struct archive_replay {
     bool passed; /* An entry beyond `until` was found. */
 };
 
+/* Applies an archived log entry to the store that is being restored. The entry is skipped if it is
+ * not the next one, or if it is after the restore point. */
 static int apply_entry(void *arg, const struct archive_entry *entry, struct error *e)
 {
     struct archive_replay *p = arg;
@@ -116,8 +120,10 @@ static int apply_entry(void *arg, const struct archive_entry *entry, struct erro
     return 0;
 }
 
-/* Returns whether the log file at position `i` can contain the entry after `head`. It cannot if a
- * later base in its folder ends before that entry (AR3 in archiver.c). */
+/* Returns true if file `i` of the archive is a log file that may contain the entry after
+ * head->index. That is impossible if the file is followed in its folder by a full backup of
+ * head->index or an earlier entry, because a backup includes all earlier files (invariant AR3 in
+ * archiver.c). */
 static bool may_continue(const struct archive *a, size_t i, const struct backup_head *head)
 {
     const struct archive_file *f = &a->list.files[i], *end = a->list.files + a->list.count;
@@ -132,8 +138,8 @@ static bool may_continue(const struct archive *a, size_t i, const struct backup_
     return true;
 }
 
-/* Applies log files until the point is reached or no file continues the state. `problem` receives
- * the error of a file that may have had the next entry. */
+/* Applies the archive's log files to p->store until p->until is reached or no file has the next
+ * entry. If a file that may have had that entry is unreadable, `problem` receives its error. */
 static void apply_logs(const struct archive *a, struct archive_replay *p, struct error *problem)
 {
     bool *read = memset(mem_must_alloc(a->list.count), 0, a->list.count);
@@ -159,7 +165,8 @@ static void apply_logs(const struct archive *a, struct archive_replay *p, struct
     mem_free(read);
 }
 
-/* Returns the index of the cluster's first base after `head`, or 0 if there is none. */
+/* Returns the log index of the first full backup (base) that is newer than `head` and from the same
+ * cluster, or 0 if there is none. */
 static uint64_t resumes_at(const struct archive *a, const struct backup_head *head)
 {
     uint64_t lowest = 0;
@@ -173,7 +180,8 @@ static uint64_t resumes_at(const struct archive *a, const struct backup_head *he
     return lowest;
 }
 
-/* Returns whether a log file of this cluster starts after a gap that follows `head`. */
+/* Returns true if a log file of the same cluster as `head` starts later than the entry that
+ * directly follows `head`. */
 static bool has_later_log(const struct archive *a, const struct backup_head *head)
 {
     for (size_t i = 0; i < a->list.count; i++) {
@@ -222,8 +230,8 @@ static int roll_forward(const struct archive *a, struct restore_point until,
 
 /* ---- Choosing a base ---- */
 
-/* Returns the newest base that is not after `until` and is not marked in `tried`, or NULL. A
- * `cluster_id` of 0 accepts any cluster. */
+/* Returns the archive's newest full backup (base) that is neither later than `until` nor marked in
+ * `tried`, or NULL if there is none. A `cluster_id` of 0 accepts any cluster. */
 static const struct archive_file *newest_base(const struct archive *a, uint64_t cluster_id,
                                               struct restore_point until, const bool *tried)
 {
@@ -242,13 +250,14 @@ static const struct archive_file *newest_base(const struct archive *a, uint64_t 
     return best;
 }
 
+/* Returns true if the backup with the header `head` is newer than the restore point `until`. */
 static bool is_after(const struct backup_head *head, struct restore_point until)
 {
     return head->index > until.index || head->time_ms > until.time_ms;
 }
 
-/* Loads the newest readable base that is not after `until`. All candidates belong to the cluster of
- * the first one. If none is readable, it returns the error of the newest. */
+/* Loads the newest readable full backup (base) that is not later than `until`. If a backup is
+ * unreadable, older ones of the same cluster are tried. If all fail, it returns the first error. */
 static int load_base(const struct archive *a, uint64_t cluster_id, struct restore_point until,
                      struct restore_result *result, struct store **store, struct error *e)
 {
@@ -277,6 +286,8 @@ static int load_base(const struct archive *a, uint64_t cluster_id, struct restor
     return e->code;
 }
 
+/* Loads the state as of `until`, by loading a backup and applying the archived entries after it.
+ * The backup is `file`, or one from the archive if `file` is NULL. */
 int archive_load(struct archive *a, const char *file, struct restore_point until,
                  struct restore_result *result, struct store **store, struct error *e)
 {
@@ -305,13 +316,16 @@ int archive_load(struct archive *a, const char *file, struct restore_point until
     return rc != 0 ? rc : store_check(*store, e);
 }
 
+/* Loads the newest state that the archive has for the cluster in `restored`. It starts from the
+ * backup `file`, if given, when the archive has no usable backup that is as new as `restored`. */
 int archive_load_newest(struct archive *a, const char *file, const struct backup_head *restored,
                         struct restore_result *result, struct store **store, struct error *e)
 {
     const struct restore_point end = { UINT64_MAX, UINT64_MAX };
     int rc = load_base(a, restored->cluster_id, end, result, store, e);
     if (file != NULL && (rc != 0 || result->head.index < restored->index)) {
-        store_free(*store); /* The archive may have a gap between its base and `file`. */
+        /* Start from `file` instead, because the archive may lack entries from before it. */
+        store_free(*store);
         *store = NULL;
         rc = restore_load(a->env, file, a->keys, result, store, e);
     }

@@ -6,8 +6,8 @@
 
 #include "cluster/recovery/restore.h"
 
-/* The last entry to include is the newest one with at most this index and at most this time. A
- * limit that does not apply is UINT64_MAX. */
+/* The point to restore to. The restore includes the log entries that exceed neither `index` nor
+ * `time_ms`. An unused limit is UINT64_MAX. */
 struct restore_point {
     uint64_t index, time_ms;
 };
@@ -19,13 +19,14 @@ int archive_open(struct env *env, const char *dir, const char *const *keys, stru
                  struct error *e);
 void archive_free(struct archive *a); /* `a` may be NULL. */
 
-/* Loads the state at `until`. It starts from the backup `file` or, if that is NULL, from a base in
- * the archive. result->head then describes that state. It fails if the archive lacks an entry up to
- * that point. The caller must free *store, even after an error. */
+/* Loads the state as of `until` into *store, and describes it in result->head. It starts from the
+ * backup `file`, or from a backup in the archive if `file` is NULL. It fails if the archive lacks
+ * an entry that it needs. The caller must free *store, even after an error. */
 int archive_load(struct archive *a, const char *file, struct restore_point until,
                  struct restore_result *result, struct store **store, struct error *e);
-/* Loads the newest state that the archive has of the cluster that `file` or archive_load() has
- * restored as `restored`. If it fails, *store is NULL or the newest state that it could reach. */
+/* Loads the newest state that the archive has for the cluster in `restored`. `restored` describes
+ * the result of archive_load(), and `file` is the backup that was passed to it, or NULL. After an
+ * error, *store is NULL or holds the newest state that could be reached. */
 int archive_load_newest(struct archive *a, const char *file, const struct backup_head *restored,
                         struct restore_result *result, struct store **store, struct error *e);
 

@@ -27,14 +27,17 @@
 #include "cluster/recovery/backup_stream.h"
 
 #define WRITE_INTERVAL_MS 500
-/* The pause after a failure doubles from the first value to the second. */
+/* After a failure, the archiver waits RETRY_MS_MIN before it tries again. The wait doubles with
+ * each further failure, up to RETRY_MS_MAX. */
 #define RETRY_MS_MIN      1000
 #define RETRY_MS_MAX      60000
 #define BASE_RETRY_MS     (UINT64_C(10) * 60 * 1000)
 #define BASE_INTERVAL_MS  (UINT64_C(24) * 60 * 60 * 1000)
-/* A log file is read into memory as a whole, so a new one is started at this size. */
+/* The archiver starts a new log file once the current one has this size, because a reader loads a
+ * whole file into memory. */
 #define FILE_BYTES_MAX    (UINT64_C(32) << 20)
-/* The limit on the collected entries. Later ones wait in the log until these are being written. */
+/* Size limit of the queue of entries to archive. While the queue is full, newer entries stay in the
+ * Raft log. */
 #define QUEUE_BYTES_MAX   (UINT64_C(32) << 20)
 
 /* Consecutive entries, each with a reference to its payload. */
@@ -44,7 +47,8 @@ struct entry_queue {
     uint64_t first, bytes;
 };
 
-/* What a scan found about this node's cluster. All members but `number` are 0 without a base. */
+/* The result of scanning this node's archive folder. Every field but `number` is 0 if the folder
+ * has no base (full backup), or if its newest base is from another cluster. */
 struct scan_result {
     uint64_t number;              /* The highest number of any file in the folder. */
     uint64_t base_index, base_ms; /* The newest base. */
@@ -54,20 +58,20 @@ struct scan_result {
 struct archiver {
     struct cluster *c;
     char folder[ARCHIVE_PATH_BYTES - 2 * ARCHIVE_NAME_BYTES];
-    bool busy;              /* An activity is running. */
-    bool scanned;           /* `found` describes the folder. */
-    bool has_gap;           /* The log lacks entry `collected` + 1, so a base is needed. */
+    bool busy;              /* A scan, a backup or a log write is running. */
+    bool scanned;           /* `found` holds an up-to-date scan of the folder. */
+    bool has_gap;           /* Entry `collected` + 1 is gone, so a full backup is needed. */
     uint64_t archived;      /* The last entry that is durable in the archive, or 0 if unknown. */
     uint64_t collected;     /* The last entry that is archived or queued, or 0 if not collecting. */
-    uint64_t due_ms;        /* The monotonic time before which no activity starts. */
-    uint64_t retry_ms;      /* The pause after the last failure. */
-    uint64_t base_retry_ms; /* Until this time, only a gap starts a base. */
+    uint64_t due_ms;        /* No scan, backup or write starts before this monotonic time. */
+    uint64_t retry_ms;      /* How long to wait before retrying after the last failure. */
+    uint64_t base_retry_ms; /* After a failed backup, periodic backups wait until this time. */
     uint64_t current_ms;    /* When the archive last had every entry that was applied. */
     struct entry_queue queue;
-    struct error failure; /* The reason of the last failure, until an activity has succeeded. */
-    struct error base_failure; /* Why the last base failed, if it did. */
+    struct error failure;      /* The last error. It is cleared once archiving works again. */
+    struct error base_failure; /* Why the last full backup failed, if it did. */
 
-    /* The members below belong to the running activity. */
+    /* The fields below belong to the scan, backup or log write that is running. */
     struct env_job job;
     uint64_t cluster_id, began_wall_ms, began_ms;
     struct scan_result found;
@@ -91,6 +95,7 @@ static void queue_release(struct entry_queue *q)
 
 /* ---- On the worker thread: scanning ---------------------------------------------------------- */
 
+/* Raises the uint64_t that `arg` points to, so that it holds the highest entry index seen. */
 static int note_last(void *arg, const struct archive_entry *entry, struct error *e)
 {
     (void)e;
@@ -99,8 +104,9 @@ static int note_last(void *arg, const struct archive_entry *entry, struct error 
     return 0;
 }
 
-/* Advances found.last to the end of the log file `f`. The process that wrote the file may have died
- * before it synced it. A damaged file is left alone, and its entries are archived again. */
+/* Syncs the log file `f`, whose writer may have crashed before doing so, and advances a->found.last
+ * to the file's last entry. Damage is only logged, and the unreadable entries are archived
+ * again. */
 static int scan_log(struct archiver *a, const struct archive_file *f)
 {
     struct env *env = a->c->env;
@@ -122,7 +128,9 @@ static int scan_log(struct archiver *a, const struct archive_file *f)
     return rc;
 }
 
-/* Deletes the files before the newest base that is older than the retention period (AR3). */
+/* Deletes the archive files that the retention period no longer needs. Of the full backups (bases)
+ * that are older than that period, the newest is kept, and all files before it are deleted
+ * (invariant AR3). */
 static int remove_expired(struct archiver *a, const struct archive_list *list)
 {
     char path[ARCHIVE_PATH_BYTES];
@@ -142,7 +150,7 @@ static int remove_expired(struct archiver *a, const struct archive_list *list)
     return rc;
 }
 
-/* Deletes the file `name` if it is a base that a crash left unfinished. */
+/* Deletes the file `name` if it is a full backup that a crash left unfinished. */
 static void remove_partial(void *arg, const char *name)
 {
     struct archiver *a = arg;
@@ -156,7 +164,8 @@ static void remove_partial(void *arg, const char *name)
     }
 }
 
-/* Fills in a->found from the newest base and the log files after it. */
+/* Finds the newest full backup (base) in `list` and the last archived entry, and stores them in
+ * a->found. */
 static int find_end(struct archiver *a, const struct archive_list *list)
 {
     size_t after = list->count;
@@ -178,6 +187,8 @@ static int find_end(struct archiver *a, const struct archive_list *list)
     return rc;
 }
 
+/* Scans this node's archive folder on a worker thread: deletes unfinished and expired files, and
+ * finds the last archived entry. */
 static void run_scan(struct env_job *job)
 {
     struct archiver *a = job->arg;
@@ -216,6 +227,7 @@ static int append_durably(struct archiver *a, const struct buf *bytes)
     return rc == 0 && create ? env->ops->sync_dir(env, a->folder, &a->error) : rc;
 }
 
+/* Increments the size_t that `arg` points to if the file `name` is a full backup (a base). */
 static void count_base(void *arg, const char *name)
 {
     struct archive_file f;
@@ -246,6 +258,7 @@ static int start_log_file(struct archiver *a)
     return rc;
 }
 
+/* Appends the entries in a->writing to the archive's log file as one frame, on a worker thread. */
 static void run_write(struct env_job *job)
 {
     struct archiver *a = job->arg;
@@ -268,7 +281,8 @@ static void run_write(struct env_job *job)
 
 /* ---- On the event loop ----------------------------------------------------------------------- */
 
-/* Records a failure, and schedules a scan. */
+/* Records that archiving has failed, and drops the queued entries. After a pause, the archiver
+ * starts again by scanning its folder. */
 static void fail(struct archiver *a, const struct error *e)
 {
     if (a->failure.code == 0 && !is_halted(a->c)) {
@@ -291,6 +305,7 @@ static void clear_failure(struct archiver *a)
     }
 }
 
+/* Marks the archiver as busy with a scan, a backup or a log write, and records the start time. */
 static void begin_activity(struct archiver *a)
 {
     a->busy = true;
@@ -308,7 +323,8 @@ static void start_job(struct archiver *a, void (*run)(struct env_job *),
     a->c->env->ops->job(a->c->env, &a->job);
 }
 
-/* Ends the activity that ran as a job, and runs the work loop, which may free the archiver. */
+/* Finishes a scan or a log write on the event loop. It then runs the cluster's work loop, which may
+ * free the archiver. */
 static void end_job(struct archiver *a)
 {
     a->busy = false;
@@ -322,7 +338,7 @@ static void end_job(struct archiver *a)
     cluster_wake(a->c);
 }
 
-/* Decides after which entry the archive continues. */
+/* Handles a finished scan of the archive folder, by deciding which log entry to archive next. */
 static void on_scanned(struct env_job *job)
 {
     struct archiver *a = job->arg;
@@ -344,6 +360,7 @@ static void on_scanned(struct env_job *job)
     end_job(a);
 }
 
+/* Records how far the archive now reaches after a write of log entries, and releases them. */
 static void on_written(struct env_job *job)
 {
     struct archiver *a = job->arg;
@@ -358,6 +375,7 @@ static void on_written(struct env_job *job)
     end_job(a);
 }
 
+/* Starts writing the queued log entries to the archive on a worker thread. */
 static void start_write(struct archiver *a)
 {
     a->writing = a->queue;
@@ -366,6 +384,7 @@ static void start_write(struct archiver *a)
     start_job(a, run_write, on_written);
 }
 
+/* Writes the file name for the archive's next full backup (base) to `name`. */
 static void name_base(void *arg, const struct backup_head *head, char *name)
 {
     const struct archiver *a = arg;
@@ -377,6 +396,7 @@ static void name_base(void *arg, const struct backup_head *head, char *name)
     archive_name(&f, name);
 }
 
+/* Records whether a full backup (base) succeeded, and makes the archiver scan its folder again. */
 static void on_base(void *arg, int status, const struct error *e, const struct backup_head *head,
                     const char *path, uint64_t bytes)
 {
@@ -385,8 +405,8 @@ static void on_base(void *arg, int status, const struct error *e, const struct b
     a->busy = false;
     a->scanned = false;
     if (status != 0) {
-        /* The log may still fit where a base does not, so it gets a turn before the next attempt.
-         */
+        /* Postpone the next full backup, so that log entries are archived in the meantime. They may
+         * fit on a disk that is too full for a backup. */
         a->base_retry_ms = now_ms(a->c) + BASE_RETRY_MS;
         fail(a, e);
         a->base_failure = *e;
@@ -396,7 +416,8 @@ static void on_base(void *arg, int status, const struct error *e, const struct b
     }
 }
 
-/* Starts a base. Entries are collected meanwhile, and are written to a new log file after it. */
+/* Starts writing a full backup (a base) to the archive. Entries that are applied meanwhile are
+ * queued, and go into a new log file afterward. */
 static void start_base(struct archiver *a)
 {
     if (a->has_gap && a->archived != 0) {
@@ -410,7 +431,7 @@ static void start_base(struct archiver *a)
     cluster_backup_into(a->c, a->folder, name_base, on_base, a);
 }
 
-/* Queues the applied entries after a->collected (invariant AR1). */
+/* Adds the entries that were applied after a->collected to the queue of entries to archive. */
 static void collect(struct archiver *a)
 {
     struct entry_queue *q = &a->queue;
@@ -434,8 +455,9 @@ static void collect(struct archiver *a)
     }
 }
 
-/* Returns whether the newest base is older than a day or than the retention period. A base with a
- * time far in the future counts too, because the clock has been set back since. */
+/* Returns true if the archive needs a new full backup (base), because the newest one is older than
+ * a day or older than the retention period. A backup that is dated equally far in the future counts
+ * as old too, because the clock must have been set back. */
 static bool is_base_due(const struct archiver *a)
 {
     uint64_t now = a->c->env->ops->wall_ms(a->c->env), then = a->found.base_ms;
@@ -443,6 +465,8 @@ static bool is_base_due(const struct archiver *a)
     return age >= BASE_INTERVAL_MS || age >= a->c->o.archive_keep_ms;
 }
 
+/* Queues newly applied entries for the archive, and starts a scan, a full backup or a log write if
+ * one is due. */
 void archiver_run(struct cluster *c)
 {
     struct archiver *a = c->archiver;
@@ -455,7 +479,8 @@ void archiver_run(struct cluster *c)
     if (a->busy || now < a->due_ms) {
         return;
     }
-    /* A node that has restarted may not have applied the archived entries again yet (AR3). */
+    /* A full backup must include every archived entry (invariant AR3), but a restarted node may not
+     * have applied all of them again yet. */
     bool may_start_base = c->applied >= a->archived && !is_transferring_to_stop(c);
     if (!a->scanned) {
         start_job(a, run_scan, on_scanned);
@@ -467,6 +492,7 @@ void archiver_run(struct cluster *c)
     }
 }
 
+/* Starts a last write of the queued entries when the node stops, unless the archiver is busy. */
 void archiver_stop(struct cluster *c)
 {
     struct archiver *a = c->archiver;

@@ -8,11 +8,12 @@
 struct archive_status {
     const char *folder; /* This node's folder in the archive, or NULL if archiving is off. */
     uint64_t index;     /* The archive can restore every entry up to this one. 0 if unknown. */
-    /* For how long the archive has lacked an entry that this node has applied, or 0. */
+    /* How long the archive has been behind this node's applied entries, or 0 if it is not. */
     uint64_t lag_ms;
     const char *error; /* Why archiving fails, or "". */
 };
-/* The strings are valid until the next event loop iteration. */
+/* Fills `out` with the archiver's status. Its strings are valid until the next event loop
+ * iteration. */
 void cluster_archive_status(const struct cluster *c, struct archive_status *out);
 
 /* Creates the archiver if c->o.archive_dir is set. Returns 0 or ERR_BADARG. */

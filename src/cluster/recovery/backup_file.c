@@ -25,7 +25,8 @@ struct backup_file {
     struct cluster *c;
     struct cluster_backup *b;
     cluster_backup_file_cb cb;
-    cluster_backup_name_cb name; /* Names the file at the first piece, or is NULL. */
+    /* If not NULL, chooses the file's name once the backup's header is known. */
+    cluster_backup_name_cb name;
     void *arg;
     char dir[PATH_BYTES], path[PATH_BYTES + 256], part[PATH_BYTES + 264];
     struct env_job job;
@@ -281,6 +282,7 @@ void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct sp
     start_backup(f, local);
 }
 
+/* Writes a backup of this node's applied state into `dir`. The callback `name` names the file. */
 void cluster_backup_into(struct cluster *c, const char *dir, cluster_backup_name_cb name,
                          cluster_backup_file_cb cb, void *arg)
 {

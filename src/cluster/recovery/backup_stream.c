@@ -384,6 +384,7 @@ void cluster_backup_free(struct cluster_backup *b)
     }
 }
 
+/* Records the current time as that of the cluster's newest backup. */
 void cluster_backup_completed(const struct cluster_backup *b)
 {
     cluster_note_backup(b->c, b->c->env->ops->wall_ms(b->c->env));

@@ -43,9 +43,10 @@ typedef void (*cluster_backup_file_cb)(void *arg, int status, const struct error
 void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct span name,
                          cluster_backup_file_cb cb, void *arg);
 
-/* Writes the file name for the backup with this header to `name`, which has 200 bytes. */
+/* Writes the file name for the backup with the header `head` into `name`, a buffer of 200 bytes. */
 typedef void (*cluster_backup_name_cb)(void *arg, const struct backup_head *head, char *name);
-/* Like cluster_backup_file(), but backs up what this node has applied to a file in `dir`. */
+/* Like cluster_backup_file(), but writes the file into `dir`. It backs up this node's applied state
+ * without contacting the leader. */
 void cluster_backup_into(struct cluster *c, const char *dir, cluster_backup_name_cb name,
                          cluster_backup_file_cb cb, void *arg);
 

@@ -38,7 +38,8 @@ static struct span header_span(const struct frame_file *f)
     return span_make((const char *)f->header, sizeof f->header);
 }
 
-/* Returns the checksum of a frame's length and position, which also seeds that of its payload. */
+/* Returns the checksum of a frame's number and length. The result is also the seed for the checksum
+ * of the frame's payload. */
 static uint64_t length_checksum(const struct frame_file *f, uint64_t number, uint32_t len)
 {
     return hash_mix(hash_mix(get_u64(f->header + CHECKSUM_AT), number), len);
@@ -86,6 +87,7 @@ int frame_file_create(struct frame_file *f, enum frame_file_kind kind, const cha
     return rc == 0 && out->failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
 }
 
+/* Appends `payload` to `out` as one checksummed frame, which is encrypted if the file has a key. */
 int frame_file_put(struct frame_file *f, struct span payload, struct buf *out, struct error *e)
 {
     uint32_t len = (uint32_t)payload.len + (f->cipher != NULL ? MAC_BYTES : 0);
@@ -109,12 +111,13 @@ int frame_file_put(struct frame_file *f, struct span payload, struct buf *out, s
 
 /* ---- Reading ---- */
 
+/* Returns true if the bytes start with the magic number of a frame file. */
 bool frame_file_detect(const void *data, size_t len)
 {
     return len >= 8 && memcmp(data, MAGIC, 8) == 0;
 }
 
-/* Sets up the cipher with the one of `keys` that the file was encrypted with. */
+/* Finds the key in `keys` that the file was encrypted with, and sets up the cipher with it. */
 static int find_key(struct frame_file *f, const char *const *keys, struct error *e)
 {
     for (size_t i = 0; keys[i] != NULL; i++) {
@@ -162,8 +165,9 @@ static bool has_frame_header(const struct frame_file *f, size_t at, uint64_t num
     return get_u64(f->data + at + 4) == length_checksum(f, number, *len);
 }
 
-/* Returns whether a frame follows the invalid frame at f->at (invariant FF2). Damage can cover
- * several frames, so this looks for the headers of the next few hundred. */
+/* Returns true if a valid frame header follows the invalid frame at f->at, which shows that the
+ * file is damaged and not just cut short (invariant FF2). Damage can cover several frames, so any
+ * of the next 256 frame numbers counts. */
 static bool has_later_frame(const struct frame_file *f)
 {
     for (size_t at = f->at + 1; at + FRAME_HEADER_BYTES <= f->len; at++) {
@@ -178,6 +182,8 @@ static bool has_later_frame(const struct frame_file *f)
     return false;
 }
 
+/* Reads, verifies and decrypts the next frame of a file. Returns false at the end of the file, at
+ * an incomplete last frame, or with `e` set if the file is damaged. */
 bool frame_file_next(struct frame_file *f, struct span *payload, struct error *e)
 {
     uint32_t len = 0;

@@ -72,8 +72,8 @@ static int check_backup(const char *file, struct store *s, struct restore_result
     return store_check(s, e);
 }
 
-/* If `file` is encrypted, reads it into `plain` and decrypts it there, or only verifies it if
- * `keys` is NULL. Leaves `plain` without data otherwise. */
+/* Reads the encrypted backup `file` into `plain` and decrypts it there. If `keys` is NULL, it only
+ * verifies the checksums. If the file is not encrypted, plain->data is left NULL. */
 static int decrypt_backup(struct env *env, const char *file, const char *const *keys,
                           struct buf *plain, struct error *e)
 {
@@ -91,6 +91,8 @@ static int decrypt_backup(struct env *env, const char *file, const char *const *
     return rc;
 }
 
+/* Loads the backup `file` into a new store and verifies it. If the file is encrypted and `keys` is
+ * NULL, it verifies only the checksums and creates no store. */
 int restore_load(struct env *env, const char *file, const char *const *keys,
                  struct restore_result *result, struct store **store, struct error *e)
 {

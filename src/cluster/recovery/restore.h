@@ -27,10 +27,10 @@ int restore_load(struct env *env, const char *file, const char *const *keys,
                  struct restore_result *result, struct store **store, struct error *e);
 /* Returns ERR_CONFLICT unless `dir` is empty or absent. */
 int restore_check_directory(struct env *env, const char *dir, struct error *e);
-/* Pauses the jobs in `store`, which restore_load() has described in `result`, and writes the new
- * directory except for the final rename. The call blocks. If *out is set, the caller must run the
- * event loop until `closed` is called. The caller must then call restore_finish() if this function
- * returned 0, or restore_abandon() otherwise. */
+/* Pauses the job queues in `store`, and writes the new data directory except for the final rename.
+ * `result` must come from loading that store. The call blocks. If it sets *out, the caller must run
+ * the event loop until `closed` is called. The caller must then call restore_finish() if this
+ * function returned 0, or restore_abandon() otherwise. */
 int restore_write(struct env *env, struct store *store, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e);

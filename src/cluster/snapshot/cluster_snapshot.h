@@ -44,7 +44,8 @@ struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index);
 
 /* ---- Removing erased data from the log and the snapshots (log_purge.c) ----------------------- */
 
-/* Returns true if a purge is waiting for a snapshot, which can now be taken. */
+/* Returns true if cluster_purge() is waiting for a snapshot and the entries that the snapshot must
+ * cover have been applied. */
 bool purge_wants_snapshot(const struct cluster *c);
 
 /* ---- Sending snapshots to followers that are too far behind (snapshot_send.c) ---------------- */

@@ -9,6 +9,8 @@
 
 #define RETRY_MS 10000
 
+/* Advances a purge to its snapshot step once the log has a new segment. After an error, the purge
+ * requests the segment again. */
 static void on_new_segment(void *arg, int status)
 {
     struct cluster *c = arg;
@@ -17,6 +19,7 @@ static void on_new_segment(void *arg, int status)
     p->step = status == 0 ? PURGE_SNAPSHOT : PURGE_NEW_SEGMENT;
 }
 
+/* Completes a purge once the old segments and snapshots are deleted, or schedules a retry. */
 static void on_deleted(void *arg, int status)
 {
     struct cluster *c = arg;
@@ -26,8 +29,9 @@ static void on_deleted(void *arg, int status)
     p->retry_ms = status == 0 ? 0 : now_ms(c) + RETRY_MS;
 }
 
-/* Returns true if a snapshot covers the old segments, and their entries have left the in-memory
- * log. The last of them may remain there, because libraft needs one entry. */
+/* Returns true if a snapshot covers the log segments that a purge must delete, and their entries
+ * have been dropped from the in-memory log. The last of those entries may remain, because libraft
+ * needs at least one. */
 static bool is_compacted(const struct cluster *c)
 {
     uint64_t boundary = c->snapshot_state->purge.boundary;
@@ -40,13 +44,16 @@ bool purge_wants_snapshot(const struct cluster *c)
     return p->step == PURGE_SNAPSHOT && c->applied >= p->boundary && !is_compacted(c);
 }
 
+/* Performs the next step of deleting the log entries up to `index`, and the snapshots before it,
+ * from this node's disk. Returns true once they are gone. */
 bool cluster_purge(struct cluster *c, uint64_t index)
 {
     struct log_purge *p = &c->snapshot_state->purge;
     if (p->waiting || !raft_is_running(c) || c->installing || c->applied < index) {
         return false;
     }
-    /* If the log was truncated below the boundary, an idle cluster might never reach it again. */
+    /* Start over for a new index, and also if the log was truncated below p->boundary. The snapshot
+     * must cover that entry, which an idle cluster might never write again. */
     if (index != p->index || log_cache_last(&c->log) < p->boundary) {
         *p = (struct log_purge){ .step = PURGE_NEW_SEGMENT, .index = index };
     }

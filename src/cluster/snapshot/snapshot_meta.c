@@ -13,6 +13,7 @@ void snapshot_meta_put(struct buf *b, uint64_t conf_index, const void *conf, siz
     buf_put_bytes(b, conf, len);
 }
 
+/* Decodes a snapshot's metadata: the Raft configuration and the log index of its entry. */
 int snapshot_meta_get(struct span meta, uint64_t *conf_index, struct span *conf, struct error *e)
 {
     struct reader r;

@@ -73,6 +73,7 @@ struct snapshot_receiving {
     uint64_t heard_ms, ack_sent_ms;
 };
 
+/* Frees the state of an incoming snapshot transfer, and discards its partial file and store. */
 static void receiving_free(struct snapshot_receiving *r)
 {
     if (r->writer != NULL) {

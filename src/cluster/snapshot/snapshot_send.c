@@ -49,6 +49,7 @@ struct snapshot_sending {
     struct error error;
 };
 
+/* Frees the state of an outgoing snapshot transfer. */
 static void send_free(struct snapshot_sending *s)
 {
     if (s->reader != NULL) {

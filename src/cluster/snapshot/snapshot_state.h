@@ -33,7 +33,8 @@ struct snapshot_state {
     struct log_purge {
         enum { PURGE_NEW_SEGMENT, PURGE_SNAPSHOT, PURGE_DONE } step;
         uint64_t index; /* The index that was passed to cluster_purge(), or 0. */
-        /* The last entry before the new segment, or 0. A snapshot must cover this entry. */
+        /* The last entry before the log segment that the purge started, or 0. The purge waits for a
+         * snapshot that covers this entry. */
         uint64_t boundary;
         uint64_t retry_ms; /* Earliest time to delete the files again after a failure. */
         bool waiting;      /* A journal callback is pending. */

@@ -81,6 +81,7 @@ static void complete_waiters(struct cluster *c, int status)
     }
 }
 
+/* Frees the state of a snapshot that was being written. */
 static void taking_free(struct snapshot_taking *s)
 {
     buf_free(&s->meta);
@@ -110,7 +111,7 @@ static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
     const struct snapshot_state *state = c->snapshot_state;
     uint64_t drop =
         state->older_count > 0 && state->older[0].index < at ? state->older[0].index : at - 1;
-    /* A purge overrides both reasons to keep entries. */
+    /* A purge of erased data also drops the entries that are kept for followers and for replays. */
     uint64_t purged = state->purge.boundary < index ? state->purge.boundary : index - 1;
     return drop > purged ? drop : purged;
 }
@@ -156,7 +157,8 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
 /* Schedules another attempt at a failed snapshot, after RETRY_MS. */
 static void schedule_retry(struct cluster *c, const struct snapshot_taking *s)
 {
-    /* Count the entries since the last successful snapshot again, so that a new one is due. */
+    /* Restore the count of log bytes since the last successful snapshot, so that a snapshot is
+     * still due. */
     c->snapshot_state->bytes_before -= s->log_bytes;
     c->snapshot_state->auto_retry_ms = now_ms(c) + RETRY_MS;
 }

@@ -25,6 +25,7 @@ static struct log_payload *payload_new(void *base, bool of_raft)
 
 struct log_payload *payload_of_raft(void *base) { return payload_new(base, true); }
 
+/* Moves the memory of `b` into a new reference-counted payload, and leaves `b` empty. */
 struct log_payload *payload_of_buf(struct buf *b)
 {
     struct log_payload *p = payload_new(b->data, false);

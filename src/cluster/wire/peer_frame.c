@@ -142,6 +142,8 @@ void wire_put_words(struct buf *b, enum wire_kind kind, unsigned n, uint64_t w0,
     }
 }
 
+/* Reads `n` 64-bit numbers into `w`. Returns false unless they are exactly the rest of the
+ * frame. */
 bool wire_get_words(struct reader *r, unsigned n, uint64_t *w)
 {
     for (unsigned i = 0; i < n; i++) {

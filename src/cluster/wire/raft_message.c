@@ -291,6 +291,7 @@ static int get_append_result(struct reader *r, struct raft_append_entries_result
     return 0;
 }
 
+/* Decodes and validates a TimeoutNow message, with which a leader asks a node to take over. */
 static int get_timeout_now(struct reader *r, struct raft_timeout_now *m, struct error *e)
 {
     m->version = VERSION_TIMEOUT_NOW;
