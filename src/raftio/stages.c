@@ -46,6 +46,7 @@ enum stage stage_switch(enum stage to)
     return before;
 }
 
+/* Tells the profiler that `count` requests waited a total of `ns` nanoseconds in the phase `w`. */
 void stage_waited(enum wait w, uint64_t ns, uint64_t count)
 {
     if (stages_measured) {

@@ -268,6 +268,7 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
     return 0;
 }
 
+/* Counts one of the env's libuv handles as closed, and frees the env after the last one. */
 void env_uv_handle_closed(uv_handle_t *h)
 {
     struct env_uv *u = h->data;

@@ -121,6 +121,7 @@ static void deliver_buffered(struct env_stream *s)
     buf_free(&buffered);
 }
 
+/* Removes and returns the first stream in the queue of streams to read. */
 static struct env_stream *next_readable(struct env_uv *u)
 {
     struct env_stream *s = u->readable.first;
@@ -437,6 +438,7 @@ void env_uv_stream_start(struct env_stream *s, const struct env_stream_events *e
     update_poll(s);
 }
 
+/* Reports a closed stream to its owner, if the stream was started, and frees it. */
 static void on_closed(uv_handle_t *h)
 {
     struct env_stream *s = h->data;

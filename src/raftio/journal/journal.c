@@ -294,7 +294,8 @@ static bool dequeue_batch(struct journal *j, bool *direct)
     uint64_t limit = batch_limit(j), bytes = 0;
     bool votes = false;
     QUEUE(struct op) batch = { NULL, NULL };
-    if (j->waiting.first->kind == OP_NEW_SEGMENT) { /* It runs alone, because of invariant 6. */
+    /* OP_NEW_SEGMENT gets its own batch, because a batch may switch segments only once. */
+    if (j->waiting.first->kind == OP_NEW_SEGMENT) {
         j->running = j->waiting.first;
         QUEUE_POP(&j->waiting, next);
         j->running->next = NULL;
@@ -442,6 +443,7 @@ void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg
     j->compact_index = index;
 }
 
+/* Queues an operation that continues the log in a new segment file. */
 void journal_new_segment(struct journal *j, journal_cb cb, void *arg)
 {
     j->spare_wanted = true;

@@ -155,7 +155,8 @@ void journal_request_spare(struct journal *j, uint64_t bytes)
         if (w->spare_capacity >= j->spare_min_bytes) {
             return;
         }
-        j->env->ops->file_close(w->spare); /* The spare is too small, so create it again. */
+        /* The preallocated segment is too small, so create it again. */
+        j->env->ops->file_close(w->spare);
         w->spare = NULL;
         j->spare_ready = false;
     }

@@ -79,10 +79,12 @@ struct log_writer {
 /* Returns how many bytes of records fit after `offset` in a segment of the given capacity, leaving
  * space for the seal record. */
 uint64_t log_space_left(uint64_t capacity, uint64_t offset);
-/* Buffers a record at the end of the log. If it does not fit, seals the current segment and
- * switches to the spare. The caller must ensure that a large enough spare exists. */
+/* Buffers a record at the end of the log. If it does not fit, the writer ends the current segment
+ * and switches to the preallocated next one (the spare). The caller must ensure that a large enough
+ * spare exists. */
 int log_put(struct log_writer *w, const struct log_record *r, struct error *e);
-/* Seals the current segment and buffers the header of the spare, which must exist. */
+/* Ends the current segment with a seal record, and buffers the header of the preallocated next
+ * segment (the spare), which must exist. */
 int log_new_segment(struct log_writer *w, struct error *e);
 /* Writes and syncs the buffered records. */
 int log_flush(struct log_writer *w, struct error *e);
@@ -272,10 +274,10 @@ struct journal {
     uint64_t spare_number;
     uint64_t spare_bytes; /* Capacity of the segment that is being created. */
     struct env_file *spare_file;
-    /* The next segment exists. Unlike log.spare, this may be read during a write. */
+    /* True if the next segment exists. Unlike log.spare, this field may be read during a write. */
     bool spare_ready;
     int spare_error; /* Transient error of the last attempt to create the next segment, or 0. */
-    bool spare_postponed; /* The next attempt is postponed until the next tick. */
+    bool spare_postponed; /* Creating the next segment is postponed until the next tick. */
 
     struct background removal; /* The job that deletes old segments. */
     uint64_t compact_index;

@@ -31,6 +31,7 @@
     "the node cannot run safely with damaged files: restore them, or rebuild it from the others: " \
     "usher node --id N --rebuild"
 
+/* Sets `e` to an error about damage at `offset` in the file `path`. Returns ERR_CORRUPT. */
 int journal_corrupt(struct error *e, const char *path, uint64_t offset, const char *fmt, ...)
 {
     va_list args;
@@ -42,6 +43,7 @@ int journal_corrupt(struct error *e, const char *path, uint64_t offset, const ch
     return ERR_CORRUPT;
 }
 
+/* Adds a hint to `e` that tells the operator how to recover from a disk read error. */
 void journal_hint_disk(struct error *e)
 {
     error_hint(

@@ -459,6 +459,7 @@ int transport_set_secrets(struct transport *t, struct span first, struct span se
     return 0;
 }
 
+/* Returns a nonzero fingerprint of a cluster secret, or 0 if libcrypto fails. */
 uint64_t transport_secret_id(struct span secret)
 {
     uint8_t key[KEY_BYTES], id[KEY_BYTES];

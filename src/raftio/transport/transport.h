@@ -35,7 +35,7 @@ struct transport;
  * admitted. */
 #define TRANSPORT_SECRET_LEVEL 2
 
-/* Peers with at least this feature level understand a new proof on an open connection. */
+/* Peers with at least this feature level can switch an open connection to a new cluster secret. */
 #define TRANSPORT_ROTATION_LEVEL 3
 
 struct transport_peer {
@@ -54,7 +54,7 @@ enum transport_channel {
 
 struct transport_options {
     struct span secret;        /* The cluster secret, which may be empty. */
-    struct span second_secret; /* Another secret that peers may prove, or empty. */
+    struct span second_secret; /* A second secret that is accepted from peers, or empty. */
     uint64_t node_id;
     const char *address; /* This node's advertised address. */
     uint32_t version, feature_level;
@@ -74,8 +74,9 @@ struct transport_options {
 
 int transport_new(struct env *env, const struct transport_options *o, struct transport **out,
                   struct error *e);
-/* Replaces both secrets, and closes the connections of peers that have proved neither of the new
- * ones. Returns 0, or ERR_INTERNAL if nothing was changed. */
+/* Replaces the two cluster secrets, and closes the connections of peers that authenticated with
+ * neither of the new ones. Returns 0, or ERR_INTERNAL without changing anything if libcrypto
+ * fails. */
 int transport_set_secrets(struct transport *t, struct span first, struct span second,
                           struct error *e);
 /* Returns a fingerprint with which authenticated peers compare a secret, or 0 if libcrypto fails.

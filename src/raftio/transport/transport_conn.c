@@ -219,7 +219,7 @@ void conn_send_control(struct peer_conn *c, enum control_type type, const struct
     send_frame(c, CHANNEL_CONTROL, &b);
 }
 
-/* Sends a control frame with the proof of this node's new first secret. */
+/* Sends a control frame which proves that this node knows the cluster secret it has switched to. */
 void conn_send_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES])
 {
     struct buf b = BUF_INIT;

@@ -65,7 +65,7 @@ struct conn_hooks {
 /* State shared by all connections of one transport. */
 struct conn_shared {
     struct env *env;
-    /* Derived from the cluster's secrets. If there is only one, both keys are the same. */
+    /* The keys derived from the two cluster secrets. With only one secret, both are the same. */
     uint8_t keys[SECRETS_MAX][KEY_BYTES];
     uint64_t node_id;
     uint32_t version, feature_level;
@@ -98,8 +98,8 @@ struct peer_conn {
     uint8_t hello[GREETING_BYTES_MAX], answer[GREETING_BYTES_MAX];
     size_t hello_len, answer_len;
     uint8_t private_key[KEY_BYTES]; /* Ephemeral X25519 private key. Its public key is our nonce. */
-    /* The keys of the secrets that this node and the peer have last proved. During the handshake,
-     * both are the key of the acceptor's first secret. */
+    /* The keys of the cluster secrets with which this node and the peer last authenticated. During
+     * the handshake, both are the key of the secret that the accepting side uses. */
     uint8_t own_key[KEY_BYTES], peer_key[KEY_BYTES];
     uint8_t handshake_in[HANDSHAKE_BYTES_MAX];
     size_t handshake_in_len;
@@ -154,10 +154,12 @@ void conn_set_up(struct peer_conn *c);
 /* ---- The handshake (transport_handshake.c) ---- */
 
 void handshake_greet(struct peer_conn *c);
-/* Adapts an established connection to this node's current secrets. Closes it if the peer has proved
- * neither of them, and otherwise proves the first one unless that has already been done. */
+/* Updates an established connection after this node's cluster secrets have changed. It closes the
+ * connection if the peer uses neither secret. Otherwise it sends the peer a proof that this node
+ * knows its own first secret, unless it has already sent one. */
 void handshake_renew(struct peer_conn *c);
-/* Handles a peer's proof of another secret on an established connection. */
+/* Handles the proof that a peer sends on an established connection when it switches to a new
+ * cluster secret. */
 void handshake_on_new_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES]);
 /* Buffers input until one handshake message is complete, and then handles that message. Returns the
  * number of bytes consumed. */

@@ -49,6 +49,7 @@ static bool hmac_final(EVP_MAC_CTX *ctx, uint8_t out[32])
     return EVP_MAC_final(ctx, out, &len, 32) == 1 && len == 32;
 }
 
+/* Computes the HMAC of `label` followed by the `n` parts. Returns false if libcrypto fails. */
 bool crypto_derive(const uint8_t key[KEY_BYTES], const char *label, const struct span *parts,
                    size_t n, uint8_t out[KEY_BYTES])
 {

@@ -101,7 +101,8 @@ static bool derive_with(const struct peer_conn *c, const uint8_t key[KEY_BYTES],
     return crypto_derive(key, label, parts, 3, out);
 }
 
-/* Like derive_with(), with the key of the secret that this node uses on the connection. */
+/* Computes an HMAC like derive_with(), using the key of the cluster secret that this node uses on
+ * the connection. */
 static bool derive(const struct peer_conn *c, const char *label, struct span extra,
                    uint8_t out[PROOF_BYTES])
 {
@@ -423,12 +424,16 @@ size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
 
 /* ---- Rotating the secret ---- */
 
-/* Each side has its own label, so that a peer cannot send this node's proof back. */
+/* Returns the HMAC label for the proof of a new cluster secret. The two sides of a connection use
+ * different labels, so that a peer cannot pass off this node's proof as its own. */
 static const char *new_proof_label(bool of_dialer)
 {
     return of_dialer ? "dialer's new proof" : "acceptor's new proof";
 }
 
+/* Updates an established connection after this node's cluster secrets have changed. It closes the
+ * connection if the peer's secret is no longer accepted, and otherwise proves to the peer that this
+ * node knows the new secret. */
 void handshake_renew(struct peer_conn *c)
 {
     const struct conn_shared *s = c->shared;
@@ -447,9 +452,11 @@ void handshake_renew(struct peer_conn *c)
     }
 }
 
+/* Records the cluster secret that a peer has switched to, as shown by its `proof`. */
 void handshake_on_new_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES])
 {
-    /* The proof of an unknown secret is ignored, because the earlier proof is still valid. */
+    /* Ignore a proof of a secret that this node does not have. The connection stays authenticated
+     * by the peer's earlier proof. */
     const uint8_t *key = proved_key(c, new_proof_label(!c->dialer), proof);
     if (key != NULL) {
         memcpy(c->peer_key, key, KEY_BYTES);

@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
+/* Adds the error `e` to the inspection's list of damage, unless that list is full. */
 void journal_inspection_damaged(struct journal_inspection *in, const struct error *e)
 {
     if (in->damage_count < INSPECT_DAMAGE_MAX) {
@@ -99,6 +100,7 @@ static int read_snapshot(struct journal_inspection *in, struct inspected_snapsho
     return note_damage(in, rc, e);
 }
 
+/* Opens a snapshot that an inspection of a data directory has found, for reading. */
 int journal_inspect_snapshot(struct journal_inspection *in, const struct inspected_snapshot *s,
                              struct journal_snapshot_reader **out, struct buf *meta,
                              struct error *e)

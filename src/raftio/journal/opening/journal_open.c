@@ -102,6 +102,7 @@ static int compare_numbers(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+/* Lists the data directory that is being opened, and records its files in `o`. */
 int opening_list(struct opening *o)
 {
     struct journal *j = o->j;
