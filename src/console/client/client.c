@@ -41,6 +41,7 @@ uint64_t client_now_ms(void)
 /* Sleeps for `ms` milliseconds, or until a signal arrives. */
 void client_pause_ms(unsigned ms) { (void)poll(NULL, 0, (int)ms); }
 
+/* Splits a comma-separated list of addresses into a NULL-terminated array. */
 char **client_addresses(const char *text)
 {
     size_t n = 1;
@@ -114,8 +115,8 @@ int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct
     return url.failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
 }
 
-/* Appends the value of one command-line argument to `out`. For `@FILE`, the value is the file's
- * text, or that of a built-in file with this path. */
+/* Appends the value of one command-line argument to `out`. For `@FILE`, the value is the text of
+ * that file, or of the file with this path that is built into the binary. */
 int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e)
 {
     if (!client_names_file(arg)) {

@@ -71,7 +71,8 @@ int client_tls_trust_file(const char *path, struct error *e)
     return 0;
 }
 
-/* Trusts the cluster's own CAs, one for each of the NULL-terminated `secrets`. */
+/* Trusts the CA certificate that the cluster derives from each secret in the NULL-terminated list
+ * `secrets`. */
 static int trust_cluster_ca(char *const *secrets, struct error *e)
 {
     SSL_CTX *context;

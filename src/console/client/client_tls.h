@@ -23,9 +23,9 @@ int client_tls_profile(const struct config *config, bool always, struct error *e
  * valid until the process exits. */
 void client_tls_defer_profile(const char *file, const char *profile);
 
-/* Returns the address without its scheme, and sets *tls to whether it uses TLS. After one
- * `rediss://` address, addresses without a scheme use TLS too, because nodes report the leader's
- * address without one. `redis://` never uses TLS. */
+/* Returns the address without its scheme, and sets *tls to whether it uses TLS. Once a `rediss://`
+ * address has been seen, addresses without a scheme use TLS too, because nodes report the leader's
+ * address without a scheme. `redis://` never uses TLS. */
 const char *client_tls_address(const char *address, bool *tls);
 /* Performs the TLS handshake on a connected socket, blocking for a few seconds at most. On success,
  * *out is a plain-text socket that a background thread relays to the node. It always takes

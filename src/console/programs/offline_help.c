@@ -182,11 +182,13 @@ static int print_lua_result(const char *function, const char *text, struct span 
     return code;
 }
 
+/* Prints `usher help TOPIC` without contacting a node. */
 int offline_help(const char *topic, struct error *e)
 {
     return print_lua_result("help", topic, SPAN_EMPTY, e);
 }
 
+/* Prints the manual page, for `usher --man`. */
 int offline_manual(struct error *e)
 {
     return print_lua_result("manual", USHER_VERSION, SPAN_EMPTY, e);

@@ -25,7 +25,7 @@ struct arguments {
     struct buf *texts;
     struct span *spans;
     /* `count` is the number of entries in `texts`. `given` is the number of `spans` to send, which
-     * is one less after --yes was removed. */
+     * is count - 1 if --yes was removed. */
     size_t count, given;
 };
 
@@ -333,9 +333,9 @@ static void show_response(struct render *render, const struct buf *json)
     }
 }
 
-/* Returns true if `command` is `doctor` and its response `json` has a check with an error, or if
- * it is `purge` and a node has not finished. The caller then exits with status 1, which monitoring
- * tools can detect. */
+/* Returns true if the response `json` reports a problem: a check of `doctor` has an error, or a
+ * node has not finished a `purge`. The caller then exits with status 1, which monitoring tools can
+ * detect. */
 static bool found_errors(const char *command, const struct buf *json)
 {
     struct span complete;

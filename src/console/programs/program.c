@@ -100,6 +100,8 @@ int options_move_after_command(int argc, char **argv)
     return n;
 }
 
+/* Appends the option `name` and its value to the `count` arguments in `argv`, unless `value` is
+ * NULL. Returns the new count. */
 size_t options_append(char **argv, size_t count, const char *name, const char *value)
 {
     if (value != NULL) {
@@ -206,6 +208,7 @@ int usage_error(const char *word, const char *text, const char *what)
     return EXIT_USAGE;
 }
 
+/* Prints an error, and returns the exit status for it. */
 int program_fail(const struct error *e)
 {
     render_error(e, SPAN_EMPTY);

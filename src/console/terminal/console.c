@@ -120,8 +120,8 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
     struct error ignored;
     bool done = false;
     if (memmem(line->data, line->len, "timing o", strlen("timing o")) != NULL) {
-        /* Load the definitions, to see whether a user-defined command `timing` overrides the
-         * console's. */
+        /* Load the command definitions, to see whether a user-defined command named `timing`
+         * overrides the console's own `timing`. */
         (void)load_commands(c, &ignored);
     }
     if (call_line_help(c->render, "own", line, 1, &what, argument)) {
@@ -496,6 +496,7 @@ static void end_redirection(struct console *c, bool failed)
     render_set_output(c->render, stdout);
 }
 
+/* Discards the unfinished statement, and closes its `> FILE` redirection if it has one. */
 void console_discard(struct console *c)
 {
     buf_clear(&c->statement);

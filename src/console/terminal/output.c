@@ -56,6 +56,7 @@ void output_flush(FILE *out)
     }
 }
 
+/* Flushes standard output before the process exits, and returns `status`. */
 int output_finish(int status)
 {
     output_flush(stdout);

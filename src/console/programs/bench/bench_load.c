@@ -49,6 +49,7 @@ uint64_t bench_now_ns(void)
 
 static size_t in_flight_max(const struct bench_load *b) { return b->pipeline * b->batch; }
 
+/* Appends `text` as a RESP bulk string. */
 static void put_bulk(struct buf *out, const char *text, size_t len)
 {
     buf_put_u8(out, '$');

@@ -33,6 +33,7 @@ void histogram_add(struct histogram *h, uint64_t ns)
     h->count++;
 }
 
+/* Returns the latency in microseconds at a quantile from 0 to 1, or 0 if there are no samples. */
 double histogram_us(const struct histogram *h, double quantile)
 {
     uint64_t want = (uint64_t)((double)h->count * quantile), seen = 0;

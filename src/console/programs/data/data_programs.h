@@ -29,7 +29,7 @@ struct restore_options {
     const char *format, *dir, *address;
     const char *file;        /* The backup, or NULL to use one from the archive. */
     const char *until;       /* The value of --until, or NULL to restore only `file`. */
-    const char *archive;     /* The archive's directory. It must be set if `until` is. */
+    const char *archive;     /* The archive's directory. It is required if `until` is set. */
     const char *const *keys; /* The profile's `backup_key`, as a NULL-terminated list. */
     bool dry_run;
 };

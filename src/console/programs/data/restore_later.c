@@ -20,8 +20,8 @@ static void begin_item(struct buf *out)
     buf_put_u8(out, '{');
 }
 
-/* Appends an order's first event and its seats. A seat at another event is written as EVENT/SEAT.
- */
+/* Appends the JSON fields `event`, which is the event of the order's first seat, and `seats`. A
+ * seat at a different event is written as EVENT/SEAT. */
 static void put_seats(const struct comparison *c, const struct order *o)
 {
     struct buf labels = BUF_INIT;
@@ -55,7 +55,8 @@ static void put_seats(const struct comparison *c, const struct order *o)
     buf_free(&labels);
 }
 
-/* Appends an order of the newest state if it was created or changed after the restored point. */
+/* Appends the order `o`, from the archive's newest state, as JSON if it was created or changed
+ * after the restore point. */
 static bool put_order(void *arg, const struct order *o)
 {
     const struct comparison *c = arg;
@@ -101,7 +102,8 @@ static void put_payments(const struct comparison *c)
     }
 }
 
-/* Appends the jobs of a restored queue that the newest state no longer has. */
+/* Appends the jobs that are pending in the restored queue `q` but are gone from the archive's
+ * newest state, which means that they finished or were removed after the restore point. */
 static bool put_finished_jobs(void *arg, const struct job_queue *q)
 {
     const struct comparison *c = arg;
@@ -125,6 +127,8 @@ static void begin_list(struct buf *out, const char *key)
     buf_put_u8(out, '[');
 }
 
+/* Appends JSON lists of the orders, payments and finished jobs that a restore leaves out. It
+ * compares `restored`, the state at log entry `index`, with the later state `newest`. */
 void restore_put_later(struct buf *out, const struct store *restored, uint64_t index,
                        const struct store *newest)
 {

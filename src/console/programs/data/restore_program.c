@@ -51,8 +51,8 @@ static void put_result(struct buf *b, const struct restore_options *o,
     json_field_int(b, "results", (int64_t)r->stats.results);
 }
 
-/* Parses the value of --until. A time must have an offset, because reading a local time as UTC
- * would restore the wrong moment without any sign of it. */
+/* Parses the value of --until. A time must include its UTC offset, because reading a local time as
+ * UTC would silently restore the wrong moment. */
 static bool parse_point(struct span text, struct restore_point *out)
 {
     struct written_date date;
@@ -69,8 +69,9 @@ static bool parse_point(struct span text, struct restore_point *out)
     return span_is(text, "end");
 }
 
-/* Appends what the archive has beyond the restored state. The restore does not depend on that part
- * of the archive, so a problem there is only reported as `incomplete`. */
+/* Appends to `json` the changes that the archive has from after the restore point. The restore does
+ * not need that part of the archive, so an error in it is only reported, in the field
+ * `incomplete`. */
 static void put_later(struct buf *json, struct archive *archive, const char *file,
                       struct restore_result *result, const struct store *restored)
 {

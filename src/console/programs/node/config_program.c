@@ -9,6 +9,7 @@
 #include "node/profile.h"
 #include "script/config.h"
 
+/* Runs `usher config check`, `show` or `password`, and returns the exit status. */
 int config_program(const struct program_options *o)
 {
     const char *verb = o->argc > 0 ? o->argv[0] : "";
@@ -47,7 +48,7 @@ int config_program(const struct program_options *o)
 }
 
 /* Prints the certificate of the cluster's own CA, which clients need in order to trust the nodes.
- * During a rotation, there is one CA for each of the profile's secrets. */
+ * While the cluster secret is being rotated, it prints one certificate for each secret. */
 static int print_authority(const struct config *config, struct error *e)
 {
     struct buf text = BUF_INIT;
@@ -72,6 +73,7 @@ static int print_authority(const struct config *config, struct error *e)
     return code;
 }
 
+/* Runs `usher tls ca`, which prints the cluster's CA certificate. Returns the exit status. */
 int tls_program(const struct program_options *o)
 {
     if (o->argc > 2) {

@@ -173,6 +173,7 @@ static bool find_node(const struct program_options *o, int64_t fallback, struct 
     return false;
 }
 
+/* Runs `usher node --id N`, and returns the exit status. */
 int node_program(const struct program_options *o)
 {
     struct config config;
@@ -193,6 +194,7 @@ int node_program(const struct program_options *o)
     return status;
 }
 
+/* Runs `usher restore` with the paths and keys from the profile, and returns the exit status. */
 int restore_program(const struct program_options *o)
 {
     struct config config;

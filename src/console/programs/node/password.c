@@ -142,6 +142,7 @@ static int read_new_password(char line[LINE_BYTES], struct error *e)
     return code;
 }
 
+/* Runs `usher config password`, which reads a password and prints its hash for config.lua. */
 int password_main(void)
 {
     struct error e;

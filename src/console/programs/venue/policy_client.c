@@ -206,6 +206,8 @@ static int put_bundle(const struct buf *bundle, struct buf *out, struct error *e
 
 /* ---- Running specs ---- */
 
+/* Runs this executable as a child process, and returns its exit status. If `to_stderr` is true, the
+ * child's standard output goes to standard error. */
 int spawn_self(char **argv, bool to_stderr)
 {
     posix_spawn_file_actions_t actions;
@@ -309,6 +311,7 @@ bool is_option_given(int argc, char **argv, const char *option)
     return false;
 }
 
+/* Returns true if the argument is a policy version number. */
 static bool is_version(const char *word)
 {
     int64_t n;

@@ -43,9 +43,9 @@ static void push_and_free(lua_State *L, struct buf *b)
 
 /* ---- The cluster ---- */
 
-/* Collects the output of `policy download` in d->data, which arrives as base64 in messages of the
- * kind "data". A message of the kind "node" means that the command has started again, so the data
- * received so far is discarded. */
+/* Collects the output of `policy download` in d->data. That output arrives as base64 in messages of
+ * the kind "data". A message of the kind "node" means that the command has started again, so the
+ * data received so far is discarded. */
 static void on_frame(void *arg, struct span kind, struct span text, struct span columns)
 {
     struct debugger *d = arg;

@@ -23,7 +23,7 @@
 #include "policy/plugins/plugin_store.h"
 #include "sandbox/lua_json.h"
 
-#define TYPES_FOLDER  ".usher" /* It is hidden, so that its files are not deployed. */
+#define TYPES_FOLDER  ".usher" /* The name starts with a dot so that the files are not deployed. */
 #define SETTINGS_FILE ".luarc.json"
 #define TEMPLATE_NAME "my-plugin" /* In the template, this text stands for the plugin's name. */
 #define OPEN_FOLDERS  8           /* The number of descriptors that nftw() may use. */
@@ -96,6 +96,7 @@ static int copy_built_in(const char *prefix, const char *folder, const char *nam
     return rc;
 }
 
+/* Copies the plugin `word`, which must be one that is shipped with Usher, into `folder`. */
 int plugin_copy_shipped(const char *word, const char *folder, struct error *e)
 {
     char prefix[ID_BYTES_MAX];

@@ -292,9 +292,9 @@ static void echo_lines(struct terminal *t, struct span text)
     }
 }
 
-/* Echoes the next line of a multi-line paste and returns it in *out. Lua lines that need a `local`
- * from the first of them are returned together. Returns false if no complete line is left, or if
- * the user pressed Ctrl-C. */
+/* Echoes the next line of a multi-line paste and returns it in *out. If that line declares a Lua
+ * `local`, it is joined with the following Lua lines into one statement. Returns false if no
+ * complete line is left, or if the user pressed Ctrl-C. */
 bool terminal_next_pasted(struct terminal *t, struct span *out)
 {
     struct span rest =

@@ -63,9 +63,9 @@ int terminal_read_key(EditLine *el, wchar_t *out);
 void terminal_bind_keys(struct terminal *t);
 /* Turns the terminal's bracketed paste mode on or off. */
 void terminal_bracketed_paste(bool on);
-/* Echoes the next pasted line and returns it in *out, which is valid until the next call. Lua lines
- * that use the same `local` variable are returned together as one statement. Returns false if no
- * complete line is left. */
+/* Echoes the next pasted line and returns it in *out, which is valid until the next call. A line
+ * that declares a Lua `local` is joined with the following Lua lines into one statement. Returns
+ * false if no complete line is left. */
 bool terminal_next_pasted(struct terminal *t, struct span *out);
 
 /* ---- terminal_prompt.c: the prompt and the hint ---- */
