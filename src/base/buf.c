@@ -125,6 +125,8 @@ void buf_put_varint_long(struct buf *b, uint64_t v)
     }
 }
 
+/* Appends a signed integer as a zigzag-encoded varint, so that small negative numbers stay
+ * short. */
 void buf_put_svarint(struct buf *b, int64_t v)
 {
     buf_put_varint(b, ((uint64_t)v << 1) ^ (v < 0 ? UINT64_MAX : 0));
@@ -139,6 +141,7 @@ void buf_put_bytes(struct buf *b, const void *data, size_t len)
 /* Appends a span's length as a varint, followed by its bytes. */
 void buf_put_span(struct buf *b, struct span s) { buf_put_bytes(b, s.data, s.len); }
 
+/* Overwrites the 4 bytes at offset `at` with `v`, in little-endian order. */
 void buf_set_u32(struct buf *b, size_t at, uint32_t v)
 {
     if (b->failed) {
@@ -161,6 +164,7 @@ void reader_init(struct reader *r, const void *data, size_t len)
 /* Returns the number of unread bytes. */
 size_t reader_left(const struct reader *r) { return (size_t)(r->end - r->p); }
 
+/* Consumes `len` bytes and returns a pointer to them, or NULL if too few are left. */
 const uint8_t *reader_raw(struct reader *r, size_t len)
 {
     if (r->failed || reader_left(r) < len) {

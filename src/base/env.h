@@ -156,7 +156,7 @@ struct env_ops {
     int (*remove)(struct env *env, const char *path,
                   struct error *e); /* Removes a file or an empty directory. */
     int (*make_dir)(struct env *env, const char *path,
-                    struct error *e); /* Also creates parents. Succeeds if it exists. */
+                    struct error *e); /* Also creates parents. The directory may exist. */
     int (*sync_dir)(struct env *env, const char *path, struct error *e);
     int (*list_dir)(struct env *env, const char *path, env_names_cb cb, void *arg, struct error *e);
     int (*free_bytes)(struct env *env, const char *path, uint64_t *bytes, struct error *e);

@@ -430,6 +430,8 @@ bool json_skip(struct json_scan *s, enum json_token first, const char *from, str
     return first != JSON_FAILED;
 }
 
+/* Returns 0 if `text` is exactly one valid JSON value without a byte order mark, and otherwise an
+ * error code. */
 int json_check(struct span text, struct error *e)
 {
     struct json_scan s;

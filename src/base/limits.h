@@ -17,7 +17,7 @@
 #define JSON_VALUES_MAX         2000000
 /* The largest value that a policy can store under one key. */
 #define KV_VALUE_BYTES_MAX      (64 * 1024)
-/* The most seats in one order, which is the largest party that Usher accepts at once. */
+/* The most seats in one order, and thus the largest group that can book at once. */
 #define ORDER_SEATS_MAX         1000
 /* The maximum number of charges, such as fees, on one order. A venue has two or three, and an order
  * for several events has the charges of each event. */
@@ -99,8 +99,8 @@
  * requests. */
 #define POLICY_LOADED_BYTES_MAX (64u * 1024 * 1024)
 /* The limits for plugins, which share the policy VM and its table of commands. A plugin's name must
- * fit into the nodes' status reports. lua/engine/plugin.lua and lua/commands/plugins.lua repeat
- * these limits. */
+ * fit into the nodes' status reports. lua/engine/plugin.lua and lua/commands/plugins.lua contain
+ * copies of these limits. */
 #define PLUGINS_MAX             32
 #define PLUGIN_COMMANDS_MAX     32
 #define PLUGIN_NAME_BYTES_MAX   32
@@ -236,7 +236,7 @@
 #define PLUGIN_INSTRUCTIONS_MAX   200000000ull
 /* A plugin that computes continuously gets 1/PLUGIN_CPU_DIVISOR of the event loop's time. */
 #define PLUGIN_CPU_DIVISOR        4
-/* The CPU time that a plugin may use at once after it was idle. */
+/* The CPU time that a plugin may use without a pause after it has been idle. */
 #define PLUGIN_CPU_BURST_NS       (10ull * 1000 * 1000)
 /* How long code that cannot be interrupted, such as a sort callback, may block the event loop. */
 #define PLUGIN_BLOCKING_MS_MAX    100
@@ -307,8 +307,8 @@
 /* The longest inline command. Redis has the same limit. */
 #define INLINE_BYTES_MAX          (64 * 1024)
 #define SUBSCRIPTIONS_MAX         1024
-/* The cluster has at most this many secrets, and a user this many passwords: the old and the new
- * one during a rotation. */
+/* The maximum number of cluster secrets, and of passwords per user. Two allow the old and the new
+ * value to work while one replaces the other. */
 #define SECRETS_MAX               2
 /* The longest password. It is enough for any passphrase, and bounds the cost of hashing. */
 #define PASSWORD_BYTES_MAX        1024
@@ -344,8 +344,8 @@
  * certificate. */
 #define CERTIFICATE_DAYS       90
 #define CERTIFICATE_RENEW_DAYS 30
-/* The operator renews certificates that come from files. The node logs a daily warning from this
- * many days before expiry. */
+/* If the TLS certificate comes from files, the operator must renew it. The node logs a daily
+ * warning, starting this many days before the certificate expires. */
 #define CERTIFICATE_WARN_DAYS  14
 
 /* ---- HTTP (src/net/http) ---- */
@@ -421,8 +421,8 @@
 #define JOBS_PER_OWNER_MAX         2000000
 #define JOBS_BYTES_PER_OWNER_MAX   (256 * 1024 * 1024)
 #define JOBS_PER_TRANSACTION_MAX   1000
-/* The default and the maximum number of attempts for a job. With the retry backoff, the default
- * number of attempts takes a day. */
+/* The default and the maximum number of attempts for a job. With the delays between retries, a job
+ * that keeps failing uses up the default number in a day. */
 #define JOB_ATTEMPTS               150
 #define JOB_ATTEMPTS_MAX           1000000
 /* A queue is reported as late if a job has been due for this long. */
@@ -480,8 +480,8 @@
 /* A webhook receiver that has missed messages gets a list of the affected events. If there are more
  * than this many, it must reload all events instead. */
 #define MISSED_EVENTS_MAX         1000
-/* The disk space for undelivered webhook messages on each node: 1.5 million at 700 bytes each.
- * Beyond it, the oldest are dropped and their receiver is notified. */
+/* The disk space for undelivered webhook messages on each node, which holds 1.5 million messages of
+ * 700 bytes. Beyond it, the oldest messages are dropped and their receiver is notified. */
 #define BACKLOG_BYTES_MAX         (1024ull * 1024 * 1024)
 #define BACKLOG_FILE_BYTES        (4 * 1024 * 1024)
 /* The most webhook data that may wait in memory to be written. A disk writes more than this in a
@@ -498,8 +498,8 @@
 #define PRICE_MAX        1000000000000000ll
 /* The longest key in the policy's key-value store. A key is typically a path of a few IDs. */
 #define KV_KEY_BYTES_MAX 512
-/* Ticket types and block reasons are stored forever, so both their size and their number are
- * limited. */
+/* The names of ticket types and the reasons for blocking seats are stored forever, so both their
+ * size and their number are limited. */
 #define NAME_BYTES_MAX   256
 #define NAMES_MAX        1000000
 /* The limits on the internal records, such as the key for ticket codes, that the cluster keeps in

@@ -73,8 +73,8 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
         return;
     }
     char line[1200] = "\r\33[K";
-    bool shares = atomic_load(&log_shares);
-    size_t n = shares ? strlen(line) : 0;
+    bool erase_prompt = atomic_load(&log_shares);
+    size_t n = erase_prompt ? strlen(line) : 0;
     if (atomic_load(&log_marks)) {
         memcpy(line + n, priorities[level], strlen(priorities[level]));
         n += strlen(priorities[level]);
@@ -87,7 +87,7 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
         ssize_t ignored = write(STDERR_FILENO, line, n);
         (void)ignored;
     }
-    atomic_fetch_add(&log_shared, shares);
+    atomic_fetch_add(&log_shared, erase_prompt);
 }
 
 /* Rate-limits a log message. Returns true at most once every `every_ms`. */

@@ -107,6 +107,8 @@ char *mem_must_strndup(const char *s, size_t len)
     return require_memory(mem_strndup(s, len), len + 1);
 }
 
+/* For tests: makes allocation number `fail_at` fail, counting from 1 after this call. 0 makes none
+ * fail. */
 void mem_test_fail_at(uint64_t fail_at)
 {
     atomic_store(&alloc_count, 0);

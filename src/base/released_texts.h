@@ -8,10 +8,11 @@
 #ifndef USHER_BASE_RELEASED_TEXTS_H
 #define USHER_BASE_RELEASED_TEXTS_H
 
-/* Followers before version 0.3.0 recognize a reused request ID by this start of the leader's error
- * message, and then return HTTP 422 instead of 409. The leader therefore includes the text in its
- * response to a forwarded request, in a field that only those followers show. A current follower
- * searches for the text only if the response has no structured details (command/answer_facts.h). */
+/* Followers before version 0.3.0 recognize a reused request ID if the leader's error message starts
+ * with this text, and then return HTTP 422 instead of 409. The leader therefore includes the text
+ * in its response to a forwarded request, in a field that only those followers show. A current
+ * follower searches for the text only if the response has no structured details
+ * (command/answer_facts.h). */
 #define RELEASED_ID_REUSED "this request id was used before with other arguments"
 
 /* Every client gets the following texts in its messages, because a node does not know a client's

@@ -160,6 +160,8 @@ bool text_int64(struct span s, int64_t *out)
     return true;
 }
 
+/* Parses a duration such as "90s" or "2h" into milliseconds. A plain number means seconds. Returns
+ * false if it is malformed or longer than 10 years. */
 bool text_duration_ms(struct span s, uint64_t *ms)
 {
     static const struct {
@@ -190,6 +192,7 @@ bool text_duration_ms(struct span s, uint64_t *ms)
 
 static char to_lower(char c) { return c >= 'A' && c <= 'Z' ? (char)(c + 32) : c; }
 
+/* Returns true if the texts are equal, ignoring ASCII case. */
 bool text_ieq(struct span a, struct span b)
 {
     if (a.len != b.len) {
@@ -258,18 +261,21 @@ int text_hex_digit(char c)
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-/* Returns true if `c` can be in the domain of an email address. */
+/* Returns true if `c` can appear after the @ of an email address. */
 static bool is_domain_byte(char c)
 {
     return (unsigned char)c >= 128 || (c >= '0' && c <= '9') ||
            ((c | 32) >= 'a' && (c | 32) <= 'z') || c == '.' || c == '-';
 }
 
+/* Returns true if `c` can appear before the @ of an email address. */
 static bool is_local_byte(char c)
 {
     return is_domain_byte(c) || (c != 0 && strchr("_+'", c) != NULL);
 }
 
+/* Returns the first email address in `text`, and advances `text` past it. Returns an empty span if
+ * there is none. */
 struct span text_next_address(struct span *text)
 {
     const char *end = text->data + text->len;

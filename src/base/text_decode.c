@@ -199,6 +199,8 @@ int text_decode(struct buf *text, const char *name, enum text_legacy legacy, str
     return 0;
 }
 
+/* Reads the whole file `in` into `text`, converts it to UTF-8, and closes `in` unless it is stdin.
+ * `in` may be the NULL result of a failed fopen(). */
 int text_read(FILE *in, const char *name, enum text_legacy legacy, struct buf *text,
               struct error *e)
 {

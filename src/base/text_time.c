@@ -161,6 +161,8 @@ bool text_date_parse(struct span s, struct written_date *out)
     return !r.failed;
 }
 
+/* Parses a date with an optional time as milliseconds since 1970. Returns false if it is malformed,
+ * has a zone name or is before 1970. */
 bool text_date_ms(struct span s, int64_t *ms)
 {
     struct written_date date;

@@ -118,6 +118,7 @@ static bool encrypt_one(EVP_CIPHER_CTX *aes, const struct ticket_id *id, char *c
     return true;
 }
 
+/* Writes the printed code of each of the `count` tickets in `ids`. Returns false on failure. */
 bool ticket_encrypt(const uint8_t key[TICKET_KEY_BYTES], const struct ticket_id *ids, size_t count,
                     char (*codes)[TICKET_CODE_BYTES])
 {

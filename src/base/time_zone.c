@@ -335,6 +335,8 @@ int time_zone_offset(struct span name, int64_t utc_s, int32_t *offset_s, struct 
     return rc;
 }
 
+/* Converts a local time in the zone `name` to UTC. Sets *skipped if a clock change skips that
+ * time. */
 int time_zone_utc(struct span name, int64_t local_s, int64_t *utc_s, bool *skipped, struct error *e)
 {
     struct tzif tzif;
