@@ -21,7 +21,7 @@ void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index)
 
 /* Decodes the "facts" of a response: tagged values, such as the order's ID and expiry time, that
  * accompany the response so that the servers need not parse its JSON. If the bytes are malformed,
- * it returns the values that precede the damage. */
+ * returns the values that were decoded up to that point. */
 struct answer_facts facts_read(struct span encoded)
 {
     struct answer_facts f = { 0 };

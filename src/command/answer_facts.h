@@ -49,8 +49,8 @@ struct answer_facts {
          * error's JSON fields. */
         offer_bytes;
 
-    /* Parts of struct answer that are sent to another node here, because the frame format that
-     * older versions understand has no fields for them. */
+    /* Members of struct answer that travel in this metadata when a response is sent to another
+     * node, because the frame format that older versions understand has no fields for them. */
     struct span fields, message;
     uint64_t index, reason;
 };

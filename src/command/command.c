@@ -81,6 +81,7 @@ int staff_role_parse(struct span name)
     return index < 0 ? -1 : STAFF_DOOR + index;
 }
 
+/* Returns true if `name` is an option that all commands share, so that no command may define it. */
 bool command_option_reserved(struct span name)
 {
     for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++) {
@@ -278,6 +279,7 @@ bool guest_declaration_is_inherited(const char *since)
     return strcmp(since, "0.1.0") == 0 || strcmp(since, "0.2.0") == 0;
 }
 
+/* Returns true if the argument has this name. `name` may be NULL. */
 static bool is_named(const struct arg_def *arg, const char *name)
 {
     return name != NULL && strcmp(arg->name, name) == 0;
@@ -436,6 +438,7 @@ static void put_brief_fields(struct buf *out, const struct command_def *def)
     buf_free(&usage);
 }
 
+/* Appends a JSON summary of a command, without its description, response type and errors. */
 void command_brief_json(const struct command_def *def, struct buf *out)
 {
     buf_put_u8(out, '{');

@@ -54,14 +54,16 @@ struct arg_def {
     char *name, *help, *dflt; /* `help` and `dflt` may be NULL. */
     /* The value's placeholder in the usage line, or NULL for the default. */
     char *meta;
-    /* For an option of a built-in command: the command that runs instead if the option is given,
-     * or NULL. A transaction can thus leave one option to a node command, which is not logged. */
+    /* For an option of a built-in command: the name of the command that runs instead if the option
+     * is given, or NULL. A command that normally goes through the replicated log can thus have an
+     * option that runs on one node and is not logged. */
     char *runs;
     int type;       /* enum arg_type */
     char **choices; /* For ARG_ONE_OF, a NULL-terminated list. */
-    bool many;      /* The last positional argument, or an option, may repeat. */
-    bool pairs;     /* The seats are FROM TO pairs, so a seat may appear twice. */
-    bool or_text;   /* For ARG_JSON, also accept text that does not look like JSON. */
+    /* The argument may repeat. Allowed for options and for the last positional argument. */
+    bool many;
+    bool pairs;   /* The seats are FROM TO pairs, so a seat may appear twice. */
+    bool or_text; /* For ARG_JSON, also accept text that does not look like JSON. */
     bool optional;
     bool secret;    /* The value is masked wherever requests are shown (command_secret.h). */
     bool completes; /* The argument has its own `complete` function. */
@@ -76,7 +78,7 @@ struct guest_def {
     char *route;
     char **args;       /* The arguments that a guest may pass. */
     char *customer;    /* The argument that receives the guest's customer ID. */
-    char *order;       /* The argument that must be the guest's own order. */
+    char *order;       /* The argument that names an order. That order must belong to the guest. */
     char *contact;     /* The argument that receives the guest's validated contact details. */
     int access;        /* The access level that the guest has for this command. */
     bool held;         /* The guest's order must still be an unconfirmed hold. */
@@ -85,7 +87,7 @@ struct guest_def {
     bool waiting_list; /* The command joins or leaves a waiting list. */
     bool has_form;     /* The shop shows a form for the command. */
     char **statuses; /* If the response is a list, guests see only the rows with these statuses. */
-    char **public_fields; /* The fields of an order that other guests may see. */
+    char **public_fields; /* The fields of an order that are shown to guests who do not own it. */
 };
 
 struct command_def {
@@ -98,8 +100,9 @@ struct command_def {
     /* For each error code, a text that says when the command returns that error. */
     char *errors[ERR_COUNT_];
     bool console_only; /* The command needs a terminal, so OpenAPI omits it. */
-    bool delegates;    /* An option has `runs`. */
-    char *plugin;      /* The plugin that defines the command, or NULL. */
+    /* True if one of the options makes another command run instead (see arg_def.runs). */
+    bool delegates;
+    char *plugin; /* The plugin that defines the command, or NULL. */
     int kind, access, read;
     int staff_role;       /* The declared enum staff_role. Use command_staff_role() for checks. */
     struct arg_def *args; /* The positional arguments, followed by the options. */
@@ -223,9 +226,10 @@ bool guest_may_pass(const struct guest_def *guest, struct span name);
  * guests may do with a command. A stored policy may contain a copy of a built-in command from such
  * a version. That copy inherits the current declaration of the built-in command. */
 bool guest_declaration_is_inherited(const char *since);
-/* Checks a guest's call against the command's `guest` declaration, except for the ownership of the
- * order. `customer` is the guest's customer ID, or "" to accept any. Returns ERR_NOPERM if guests
- * may not call the command, and ERR_BADARG for an argument that they may not pass. */
+/* Checks a shop guest's call against the command's `guest` declaration. It does not check who owns
+ * the order that the call names. `customer` is the guest's customer ID, or "" to accept any.
+ * Returns ERR_NOPERM if guests may not call the command, and ERR_BADARG for an argument that they
+ * may not pass. */
 int guest_check_call(const struct call *c, const char *customer, struct error *e);
 
 /* Validates the syntax of one value and fills in `number` and `plain`. It normalizes `text` for

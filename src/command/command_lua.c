@@ -347,8 +347,9 @@ static void check_guest(lua_State *L, const struct command_def *def)
     }
 }
 
-/* Pops a text of a shop form from the Lua stack. Raises an error unless it is nil, a string, or a
- * table that maps language codes to strings. */
+/* Validates and pops the value on top of the Lua stack, which is a label or other text for a form
+ * in the shop. Raises an error unless it is nil, a string, or a table that maps language codes to
+ * strings. */
 static void check_label(lua_State *L, const char *name)
 {
     int label = lua_gettop(L);
@@ -440,9 +441,9 @@ static void read_guest_route(lua_State *L, int t, struct command_def *def)
 }
 
 /* Reads the `guest` table at stack index `t`, which declares what shop guests may do with the
- * command. A table marked `inherited` was taken over from a built-in command by a policy's copy of
- * that command. It is not checked against the copy's arguments, because a stored policy must always
- * load. */
+ * command. A stored policy may contain a copy of a built-in command, which then uses the built-in
+ * command's table, marked `inherited`. Such a table is not checked against the copy's arguments,
+ * because a stored policy must always load. */
 static void read_guest(lua_State *L, int t, struct command_def *def)
 {
     static const char *const keys[] = { "args",          "customer",  "order", "contact",

@@ -486,7 +486,8 @@ static int reserve_memory(struct parse *p, size_t bytes)
     return 0;
 }
 
-/* Returns the command that an option of the request selects with `runs`, or else `def`. */
+/* Returns the command to run for a request. That is `def`, unless the request has an option whose
+ * definition names another command in its `runs` field. */
 static const struct command_def *find_delegate(const struct registry *r,
                                                const struct command_def *def, size_t argc,
                                                const struct span *argv)

@@ -53,9 +53,9 @@ struct registry {
     uint64_t changes;
 };
 
-/* A user's command that has the name of a command from the first release is a deliberate override.
- * The name of a later built-in command may be a coincidence, because the user may have chosen it
- * before that command existed. */
+/* If a user defines a command with the same name as a built-in command of the first release, the
+ * override is deliberate. A clash with a later built-in command may be a coincidence, because the
+ * user may have chosen the name before that command existed. */
 #define FIRST_RELEASE          "0.1.0"
 #define RELEASE_BEFORE_PLUGINS "0.2.0"
 
@@ -131,6 +131,8 @@ static const struct command_def *find_builtin(const struct registry *r, struct s
     return NULL;
 }
 
+/* Returns the command with this name or alias, or NULL. "usher:NAME" selects the built-in command
+ * NAME. */
 const struct command_def *registry_find(const struct registry *r, struct span name)
 {
     const struct command_def *def = find_visible(r, name);
@@ -207,8 +209,8 @@ static int compare_registered(const void *a, const void *b)
     return x->hidden != y->hidden ? x->hidden - y->hidden : strcmp(x->def->name, y->def->name);
 }
 
-/* Adds a command and its unused aliases to the hash table, or marks it as hidden if its name is
- * taken. */
+/* Adds a command to the hash table, with those of its aliases that no other command has. If another
+ * command already has its name, marks it as hidden instead. */
 static void show_unless_taken(struct registry *r, struct registered *entry)
 {
     const struct command_def *def = entry->def;

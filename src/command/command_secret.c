@@ -48,9 +48,12 @@ static bool is_secret_name(struct span name)
     return false;
 }
 
+/* Marks the arguments of a command whose values must be hidden in logs, such as codes, passwords
+ * and contact details. */
 void command_mark_secrets(struct command_def *def)
 {
-    /* `name` is a person's name only in a command that takes other contact details too. */
+    /* An argument called `name` counts as a person's name if the command also takes `email` or
+     * `phone`. */
     bool personal = false;
     for (size_t i = 0; i < def->args_count; i++) {
         const char *name = def->args[i].name;
@@ -64,6 +67,7 @@ void command_mark_secrets(struct command_def *def)
     }
 }
 
+/* Prepares `m` to find the secret values among the arguments of one request for `command`. */
 void masker_init(struct masker *m, const struct registry *registry, struct span command)
 {
     *m = (struct masker){ .def = registry != NULL ? registry_find(registry, command) : NULL,
@@ -85,7 +89,7 @@ static int value_after(const struct masker *m, struct span name)
     return span_is(name, "request") || option_name_is(name, "min-index") ? NEXT_VALUE : NEXT_ANY;
 }
 
-/* Advances to the next positional argument, and returns whether the current one is secret. */
+/* Returns whether the next positional argument is secret, and moves past that argument. */
 static bool next_positional_is_secret(struct masker *m)
 {
     if (m->def == NULL || m->positional == m->def->args_count ||
@@ -97,8 +101,9 @@ static bool next_positional_is_secret(struct masker *m)
     return a->secret;
 }
 
-/* Returns true if any value would be masked: one with a ticket code or an email address, or a seat
- * with data about the ticket's holder. */
+/* Returns true if `word` must be masked because of its content, whichever argument it belongs to:
+ * it contains a ticket code or an email address, or it is a seat with data about the ticket's
+ * holder. */
 static bool has_secret_content(struct span word)
 {
     struct span rest = word, raw;
@@ -107,6 +112,8 @@ static bool has_secret_content(struct span word)
             json_find(word, "data", &raw));
 }
 
+/* Returns whether the request's next argument, `word`, must be hidden in logs. Sets *shown to the
+ * number of leading bytes that are safe to show, such as the length of "--code=". */
 bool masker_hides(struct masker *m, struct span word, size_t *shown)
 {
     int expected = m->next;

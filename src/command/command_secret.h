@@ -1,5 +1,5 @@
-/* Finds the secrets and contact details in a request. The commands `monitor` and `log`, and
- * rehearsals of a policy, show them as ***. */
+/* Finds the secrets and contact details in a request. They appear as *** in the output of the
+ * commands `monitor` and `log`, and when logged requests are replayed to test a policy. */
 #ifndef USHER_COMMAND_SECRET_H
 #define USHER_COMMAND_SECRET_H
 
