@@ -188,7 +188,7 @@ static bool copy_roles(struct account *account, const char *const *roles)
     return account->roles != NULL;
 }
 
-/* Adds an account for one password of a user, as the first of the list. */
+/* Adds an account for one password of a user, at the front of the list of accounts. */
 static int add_account(struct access *a, const char *name, const char *password, int level,
                        const char *const *roles, struct error *e)
 {
@@ -230,6 +230,7 @@ static int add_account(struct access *a, const char *name, const char *password,
     return 0;
 }
 
+/* Adds a user with a password, an access level and optional roles. Fails if the name is taken. */
 int access_add(struct access *a, const char *name, const char *password, int level,
                const char *const *roles, struct error *e)
 {
@@ -253,11 +254,14 @@ int access_add_password(struct access *a, const char *name, const char *password
     return code;
 }
 
+/* Creates an empty set of accounts that can later replace those of `a`. Returns NULL if out of
+ * memory. */
 struct access *access_new_like(const struct access *a)
 {
     struct access *next = mem_zalloc(sizeof *next);
     if (next != NULL) {
-        memcpy(next->key, a->key, sizeof a->key); /* This makes their digests comparable. */
+        /* With the same HMAC key, the password digests of both sets can be compared. */
+        memcpy(next->key, a->key, sizeof a->key);
     }
     return next;
 }
@@ -276,6 +280,8 @@ static bool same_account(const struct account *x, const struct account *y)
                0;
 }
 
+/* Replaces the accounts of `a` with those of `next`, and frees `next`. An account that was removed
+ * or changed moves to a->retired, because connections may still point to it. */
 void access_replace(struct access *a, struct access *next)
 {
     while (a->accounts != NULL) {
@@ -302,6 +308,8 @@ void access_replace(struct access *a, struct access *next)
     mem_free(next);
 }
 
+/* Returns true if `user` logged in with an account that a reload has since removed or changed. A
+ * user's name points into its account, so the pointers are compared. */
 bool access_is_retired(const struct access *a, const struct policy_user *user)
 {
     const struct account *account = a != NULL ? a->retired : NULL;
@@ -366,6 +374,8 @@ static bool pbkdf2(struct span password, const unsigned char *salt, size_t salt_
                              (int)salt_len, (int)iterations, EVP_sha256(), DIGEST_BYTES, out) == 1;
 }
 
+/* Prepares a background password check by collecting the accounts of the user `name` that have a
+ * hashed password. */
 void access_attempt_begin(const struct access *a, struct span name, struct access_attempt *t)
 {
     size_t count = 0;
@@ -377,6 +387,8 @@ void access_attempt_begin(const struct access *a, struct span name, struct acces
     }
 }
 
+/* Hashes the password for each candidate account, and sets t->matched to the one that matches. This
+ * blocks, so it runs on a background thread. */
 void access_attempt_run(struct access_attempt *t, struct span password)
 {
     static const unsigned char any_salt[16];
@@ -394,6 +406,9 @@ void access_attempt_run(struct access_attempt *t, struct span password)
     }
 }
 
+/* Completes a background password check. On success, caches the password's HMAC and fills `user`.
+ * Returns ACCESS_SLOW if a reload has removed or changed the account, so that the check must be
+ * repeated. */
 enum access_result access_attempt_end(const struct access *a, const struct access_attempt *t,
                                       struct span password, struct policy_user *user)
 {
@@ -416,6 +431,7 @@ static void put_hex(char *out, const unsigned char *bytes, size_t len)
     }
 }
 
+/* Hashes a password with PBKDF2 and a new salt, in the format that config.lua accepts. */
 int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_BYTES],
                 struct error *e)
 {

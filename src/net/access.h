@@ -46,10 +46,12 @@ int access_add(struct access *a, const char *name, const char *password, int lev
 int access_add_password(struct access *a, const char *name, const char *password, struct error *e);
 /* Creates an empty set of accounts for access_replace(). Returns NULL if out of memory. */
 struct access *access_new_like(const struct access *a);
-/* Replaces the accounts of `a` with those of `next`, and frees `next`. An account is retired unless
- * `next` has one with the same name, password and rights. */
+/* Replaces the accounts of `a` with those of `next`, and frees `next`. An old account stays valid
+ * if `next` has one with the same name, password and rights. Otherwise it is retired: it accepts no
+ * logins, but stays in memory. */
 void access_replace(struct access *a, struct access *next);
-/* Returns true if `user` has logged in with an account that is now retired. */
+/* Returns true if `user` has logged in with an account that a reload has since removed or
+ * changed. */
 bool access_is_retired(const struct access *a, const struct policy_user *user);
 /* Sets the resend window of an existing user. If the user repeats a write on a new connection
  * within `ms`, both writes are treated as the same request (see service/requests/resend.h). The
@@ -75,16 +77,19 @@ enum access_result access_check(const struct access *a, struct span name, struct
  * may happen while it runs. */
 struct access_attempt {
     struct account *candidates[SECRETS_MAX], *matched;
-    /* A failed check always computes `hashes` hashes. Those without a candidate use
-     * `iterations`. */
+    /* A failed check always computes `hashes` hashes, so that its duration does not reveal the
+     * user. If there are fewer candidates, the rest are dummy hashes with `iterations`
+     * iterations. */
     unsigned hashes, iterations;
 };
-/* Prepares the check on the event loop. */
+/* Prepares `t` for checking a password of the user `name`. Call it on the event loop. */
 void access_attempt_begin(const struct access *a, struct span name, struct access_attempt *t);
-/* Computes the hashes. This blocks, so run it on a background thread. */
+/* Compares the password with the user's PBKDF2 hashes. This blocks, so run it on a background
+ * thread. */
 void access_attempt_run(struct access_attempt *t, struct span password);
-/* Finishes the check on the event loop, and caches a correct password. Returns ACCESS_SLOW if a
- * reload has retired the matching account, in which case the login must start again. */
+/* Finishes a password check on the event loop, and caches a correct password. Returns ACCESS_SLOW
+ * if a reload has meanwhile removed or changed the matching account. The login must then start
+ * again. */
 enum access_result access_attempt_end(const struct access *a, const struct access_attempt *t,
                                       struct span password, struct policy_user *user);
 

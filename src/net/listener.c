@@ -563,7 +563,8 @@ int listener_start(const struct listener_options *o, struct listener **out, stru
     return 0;
 }
 
-/* Gives the listener the cluster to which it passes connections from peers. */
+/* Applies a reloaded profile: sets the new limits for shop guests, and closes the connections of
+ * users whose password or rights have changed. Returns the number of those connections. */
 size_t listener_reload(struct listener *l, const struct config_guest_limits *limits)
 {
     return resp_reload(l->resp) + (l->http != NULL ? http_reload(l->http, limits) : 0);

@@ -1,7 +1,7 @@
 /* Listens on the node's addresses. On the main address, the listener peeks at the first bytes of
  * each connection to detect its protocol. TRANSPORT_MAGIC starts a peer link, and a RESP type byte
- * or an inline command starts a RESP connection. An HTTP client gets an error that names the web
- * address, which serves only HTTP. */
+ * or an inline command starts a RESP connection. HTTP is served on a separate web address. An HTTP
+ * client on the main address gets an error that names the web address. */
 #ifndef USHER_NET_LISTENER_H
 #define USHER_NET_LISTENER_H
 
@@ -45,8 +45,8 @@ struct listener_options {
  * ERR_BADARG if the address is unusable. */
 int listener_start(const struct listener_options *o, struct listener **out, struct error *e);
 void listener_set_cluster(struct listener *l, struct cluster *c);
-/* Applies new limits for guests, and closes the connections of the accounts that access_replace()
- * has retired. Returns the number of those connections. */
+/* Applies new limits for shop guests, and closes the connections whose account a reload has removed
+ * or changed. Returns the number of those connections. */
 size_t listener_reload(struct listener *l, const struct config_guest_limits *limits);
 /* Stops accepting connections. Established connections stay open. */
 void listener_stop_accepting(struct listener *l);

@@ -276,6 +276,7 @@ static void reject_plaintext(struct listener *l, const struct pending_conn *conn
     }
 }
 
+/* Passes a new connection to the server for its detected protocol, or rejects and closes it. */
 void listener_dispatch(struct listener *l, const struct pending_conn *conn)
 {
     const struct new_client client = { .fd = conn->fd, .web = conn->web, .peer = conn->peer };

@@ -80,8 +80,9 @@ static int check_request_allowlist(const struct http_call *call, struct error *e
     CURLU *url = NULL;
     const char *ca;
     int code = a != NULL ? 0 : error_set(e, ERR_NOMEM, "out of memory");
-    for (const char *const *one = call->only; code == 0 && *one != NULL; one++) {
-        code = allowed_add(a, *one, NULL, e);
+    for (const char *const *allowed_url = call->only; code == 0 && *allowed_url != NULL;
+         allowed_url++) {
+        code = allowed_add(a, *allowed_url, NULL, e);
     }
     code = code != 0 ? code : allowed_find(a, call->url, &url, &ca, e);
     if (code == 0) {
@@ -186,6 +187,8 @@ int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e
     return o->o.config->webhooks_count > 0 ? webhooks_new(&wo, &o->webhooks, e) : 0;
 }
 
+/* Does one step of removing erased personal data from the stored webhook messages. Returns true
+ * when that is complete, or if there are no webhooks. */
 bool outgoing_purge(struct outgoing *o, uint64_t index)
 {
     return o->webhooks == NULL || webhooks_purge(o->webhooks, index);
@@ -208,8 +211,8 @@ void outgoing_metrics(void *arg, struct buf *out)
 
 /* ---- Lifecycle ------------------------------------------------------------------------------- */
 
-/* Creates the clients for outgoing HTTP requests and mail, as far as the profile configures
- * them. */
+/* Creates the client for outgoing HTTP requests and the client for mail. Each is created only if
+ * the profile needs it. */
 int outgoing_new(const struct outgoing_options *options, struct outgoing **out, struct error *e)
 {
     const struct config_outgoing *config = options->config;

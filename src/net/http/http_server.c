@@ -109,7 +109,8 @@ int http_new(const struct http_options *o, struct http **out, struct error *e)
     return 0;
 }
 
-/* Returns true if the connection has a stream whose user has logged in with a retired account. */
+/* Returns true if the connection streams a response to a user whose account a reload has removed or
+ * changed. */
 static bool has_retired_stream(const struct http_conn *c)
 {
     for (const struct http_exchange *x = c->pipeline.first; x != NULL; x = x->next) {
@@ -121,6 +122,8 @@ static bool has_retired_stream(const struct http_conn *c)
     return false;
 }
 
+/* Applies new limits for shop guests, and closes the streamed responses whose user account a reload
+ * has removed or changed. Returns the number of closed connections. */
 size_t http_reload(struct http *h, const struct config_guest_limits *limits)
 {
     size_t closed = 0;
@@ -135,6 +138,8 @@ size_t http_reload(struct http *h, const struct config_guest_limits *limits)
     return closed;
 }
 
+/* Starts a graceful shutdown: each connection finishes the requests that it has already read, and
+ * then closes. Calls `cb` when no connection is left. */
 void http_drain(struct http *h, void (*cb)(void *arg), void *arg)
 {
     h->draining = true;

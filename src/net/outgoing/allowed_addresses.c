@@ -81,6 +81,8 @@ static int read_url(const char *url, CURLU **out, struct url_parts *p, struct er
     return 0;
 }
 
+/* Adds a URL to the allowlist for outgoing requests. `ca` is a file with the only CA to trust for
+ * that URL, or NULL for the system's CAs. */
 int allowed_add(struct allowed_addresses *a, const char *url, const char *ca, struct error *e)
 {
     CURLU *u = NULL;

@@ -206,6 +206,7 @@ static int begin_transfer(struct http_client *c, const struct http_call *call, C
     return 0;
 }
 
+/* Starts an outgoing HTTP request if its URL is allowed, and sets *id for http_client_cancel(). */
 int http_client_call(struct http_client *c, const struct http_call *call, uint64_t *id,
                      struct error *e)
 {

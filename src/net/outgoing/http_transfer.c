@@ -253,6 +253,8 @@ static int check_call(const struct http_call *call, struct error *e)
     return 0;
 }
 
+/* Validates an outgoing HTTP request and sets up its libcurl handle. `ca` is an optional CA
+ * file. */
 int transfer_prepare(struct http_transfer *t, const struct http_call *call, const char *ca,
                      struct error *e)
 {
@@ -266,7 +268,8 @@ int transfer_prepare(struct http_transfer *t, const struct http_call *call, cons
 
 /* ---- The result ------------------------------------------------------------------------------ */
 
-/* Returns the value of a response header, or NULL. It is valid until the next call. */
+/* Returns the value of a response header, or NULL if it is absent. The value is valid until the
+ * next call. */
 static const char *header_value(CURL *easy, const char *name)
 {
     struct curl_header *h = NULL;

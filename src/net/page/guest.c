@@ -68,6 +68,8 @@ static bool next_cookie(struct span *cookies, const char *name, struct span *val
     return false;
 }
 
+/* Reads the shop guest from the value of a Cookie header. Returns false if it has no valid guest
+ * cookie. */
 bool guest_of_cookies(struct span secret, struct span cookies, struct guest *out)
 {
     struct span token;

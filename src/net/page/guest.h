@@ -35,8 +35,8 @@ bool guest_read(struct span secret, struct span token, struct guest *out);
 /* Reads the guest from the value of a Cookie header. Returns false if it has no valid guest
  * cookie. */
 bool guest_of_cookies(struct span secret, struct span cookies, struct guest *out);
-/* Reads the guests that this browser acted as before (EARLIER_GUESTS_COOKIE) from the value of a
- * Cookie header. Returns their number. */
+/* Reads the guest tokens that this browser had before its current one (EARLIER_GUESTS_COOKIE) from
+ * the value of a Cookie header. Stores one guest per token in `out`, and returns their number. */
 size_t guest_earlier_of_cookies(struct span secret, struct span cookies,
                                 struct guest out[EARLIER_GUESTS_MAX]);
 

@@ -32,6 +32,8 @@ static bool is_safe_path(struct span name)
     return previous != '/';
 }
 
+/* Returns the content type for a file name, or NULL if the extension is unknown or the path is
+ * unsafe. */
 const char *page_file_type(struct span name)
 {
     static const struct {

@@ -113,8 +113,8 @@ static struct guest_network *find(struct visitors *v, const uint8_t address[16])
 
 static unsigned larger(unsigned a, unsigned b) { return a > b ? a : b; }
 
-/* Allocates an entry that is large enough for the current limits, with the usage of `old` unless
- * that is NULL. Returns NULL if out of memory. */
+/* Allocates the quota counters for one network, large enough for the current limits. If `old` is
+ * not NULL, its counts are copied. Returns NULL if out of memory. */
 static struct guest_network *entry_new(const struct visitors *v, const struct guest_network *old)
 {
     unsigned holds = larger(v->limits[QUOTA_HOLDS], old != NULL ? old->holds_cap : 0);

@@ -190,6 +190,8 @@ void resp_drain(struct resp *r, void (*cb)(void *arg), void *arg)
     drain_check(r);
 }
 
+/* Updates the connections after a reload of the users. Starts closing those whose account was
+ * removed or changed, and returns their number. */
 size_t resp_reload(struct resp *r)
 {
     size_t closed = 0;
@@ -214,9 +216,9 @@ static void drop_slow_client(struct resp_conn *c)
     resp_conn_kill(c);
 }
 
-/* Disconnects the client with the most unsent output if the total for all clients is over the
- * limit. Without this, many clients that each stay below their own limit could exhaust memory. The
- * caller may pass any connection of the server as `largest`. */
+/* If the unsent output of all clients together is over the limit, disconnects the client with the
+ * most. Without this, many clients that each stay below their own limit could exhaust memory. The
+ * search starts from `largest`, which may be any connection of the server. */
 static void drop_largest_backlog(struct resp_conn *largest)
 {
     struct resp *r = largest->server;

@@ -67,8 +67,8 @@ struct subscription {
     struct subscription *next;
     struct resp_conn *conn;
     struct watch *watch; /* Set for a channel of the form event:ID. */
-    /* Reads the changes for a channel of the form event:ID:INDEX, and is NULL otherwise. A Sentinel
-     * channel such as +switch-master has neither `watch` nor `reader`. */
+    /* Reads the changes if the channel has the form event:ID:INDEX. It is NULL for other channels.
+     * A Sentinel channel such as +switch-master has neither `watch` nor `reader`. */
     struct event_reader *reader;
     /* Sequence number of the SUBSCRIBE request, whose response must precede the first push. */
     uint64_t after;
@@ -160,9 +160,10 @@ struct resp_conn {
     uint64_t id, accepted_ms;
     uint64_t last_request_ms; /* Time of the last request, or accepted_ms if there was none. */
     uint64_t partial_ms;      /* Time since which a request has been incomplete, or 0. */
-    uint64_t stalled_ms;      /* Time of the last progress in sending pending output, or 0. */
-    size_t stalled_bytes;     /* The stream's unsent bytes at the last check for progress. */
-    struct buf name;          /* The name set by CLIENT SETNAME. */
+    /* When pending output last made progress, or 0 if no output is waiting. */
+    uint64_t stalled_ms;
+    size_t stalled_bytes; /* The stream's unsent bytes at the last check for progress. */
+    struct buf name;      /* The name set by CLIENT SETNAME. */
     struct auth_job *auth;
 
     struct subscription *subs;

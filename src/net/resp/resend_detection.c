@@ -44,8 +44,8 @@ static bool is_write(const struct resp_conn *c, const struct resp_request *req, 
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
-/* Adds a write's hash to the connection's list of possible resends. Returns how often that hash is
- * now in the list. */
+/* Adds a write's hash to the connection's list of possible resends. Returns how many times the list
+ * now contains that hash. */
 static unsigned count_identical(struct resend_state *r, uint64_t hash)
 {
     unsigned n = 1;

@@ -23,8 +23,8 @@ int resp_new(const struct resp_options *o, struct resp **out, struct error *e);
 /* Takes ownership of a stream of `env` that has not been started. Closes it if out of memory. */
 void resp_accept(struct resp *r, struct env *env, struct env_stream *stream);
 size_t resp_connections(const struct resp *r);
-/* Closes the connections of retired accounts (see net/access.h) once their pending requests have
- * finished. Returns the number of those connections. */
+/* Closes each connection whose user account a reload has removed or changed, once its pending
+ * requests have finished. Returns the number of those connections. */
 size_t resp_reload(struct resp *r);
 /* Stops reading requests, finishes those already read and then closes each connection. Calls cb,
  * possibly before returning, when no connection is left. If resp_close() is called first, cb is

@@ -195,6 +195,7 @@ void authority_free(struct authority *a)
     }
 }
 
+/* Appends the certificate of the cluster's certificate authority to `out`, in PEM format. */
 int authority_print(const struct authority *a, struct buf *out, struct error *e)
 {
     BIO *bio = BIO_new(BIO_s_mem());

@@ -154,6 +154,8 @@ static void renewal_done(struct env_job *job)
     }
 }
 
+/* Starts reloading or reissuing the certificate on a background thread. If a renewal is in
+ * progress, another one follows it. */
 void tls_renew(struct tls *t)
 {
     t->renew_again = t->renewal != NULL;
@@ -173,6 +175,8 @@ void tls_renew(struct tls *t)
     t->inner->ops->job(t->inner, &r->job);
 }
 
+/* Renews the certificate after the cluster secret has changed. If the cluster issues its own
+ * certificates, their CA is derived from `secret` from now on. */
 void tls_set_secret(struct tls *t, const char *secret)
 {
     if (t->authority != NULL) {

@@ -40,8 +40,9 @@ void tls_free(struct tls *t);
 /* Reloads the certificate files, or issues a new certificate, on a background thread, and logs the
  * result. On failure, the old certificate stays in use. */
 void tls_renew(struct tls *t);
-/* Like tls_renew(), but the CA of `secret` issues this and all later certificates. If the
- * certificate comes from files, the secret is ignored. */
+/* Like tls_renew(), but first switches to the certificate authority that is derived from `secret`.
+ * That authority also issues all later certificates. If the certificate comes from files, `secret`
+ * is ignored. */
 void tls_set_secret(struct tls *t, const char *secret);
 /* Returns the Unix time at which the certificate for new connections expires. */
 int64_t tls_expires_s(const struct tls *t);

@@ -49,7 +49,7 @@ struct tls {
     struct authority *authority;
     int64_t expires_s;
     struct renewal *renewal; /* The renewal in progress, or NULL. */
-    bool renew_again;        /* Another renewal was requested during that one. */
+    bool renew_again;        /* A renewal was requested while one was in progress. */
     char *new_secret;        /* The secret for the next renewal's CA, or NULL to keep the CA. */
     struct env_timer *check;
 };

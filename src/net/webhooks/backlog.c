@@ -46,8 +46,7 @@ struct backlog_writer {
     uint8_t head[RECORD_START_BYTES];
     size_t head_len;
     uint64_t tail_from, kept, batch_reached;
-    /* The number of messages, by kind, that were added before the first record that waits to be
-     * written. */
+    /* For each kind of message, how many were added to the backlog before the records in `tail`. */
     uint64_t tail_totals[MESSAGE_KINDS];
     /* The log index in the most recent progress record (RECORD_REACH) that was buffered. */
     uint64_t last_reach_index;
@@ -328,6 +327,9 @@ void backlog_tick(struct backlog *b)
     next_job(b, w->unsynced);
 }
 
+/* Prepares a purge by making the writer stop using the backlog files that hold the messages up to
+ * log entry `index`. Returns true once the files with IDs from *first to *end - 1 may be rewritten.
+ * Until then, call it again with the same pointers. */
 bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t *end)
 {
     struct backlog_writer *w = b->writer;
@@ -424,6 +426,8 @@ static int open_files(struct backlog *b, uint64_t applied, struct error *e)
     return 0;
 }
 
+/* Opens or creates the files of undelivered webhook messages in `dir`/webhooks. `applied` is the
+ * node's applied log index. `grown` is called whenever there are new messages to read. */
 int backlog_open(struct env *env, const char *dir, uint64_t applied, void (*grown)(void *arg),
                  void *arg, struct backlog **out, struct error *e)
 {

@@ -33,6 +33,7 @@ static void end_record(struct buf *b, size_t at)
     }
 }
 
+/* Recalculates the checksum of a backlog record whose `len` bytes were changed in place. */
 void record_rehash(char *record, size_t len)
 {
     struct buf view = { (uint8_t *)record, len, len, false };

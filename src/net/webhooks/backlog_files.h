@@ -12,9 +12,9 @@
 #include "net/webhooks/change_messages.h"
 
 enum backlog_record {
-    /* A header record, which starts a file or marks a gap of lost messages. It holds the two log
-     * indices described at the top of this file, and the number of earlier messages of each
-     * kind. */
+    /* A header record, which starts a file or marks a gap of lost messages. It holds the log index
+     * after which the following messages start, a second log index that is lower if messages were
+     * lost, and the number of earlier messages of each kind. */
     RECORD_HEAD = 1,
     RECORD_MESSAGE, /* Holds a message's index, number, event, kind and body. */
     /* A progress record, which holds a log index and an optional time. It states that all messages
@@ -65,9 +65,9 @@ struct backlog {
     struct backlog_writer *writer; /* The writer's state, which is private to backlog.c. */
 };
 
-/* Sets b->purging, and closes the files that hold the messages up to log entry `index`. Call it
- * with the same pointers until it returns true. The writer then no longer touches the files with
- * IDs from *first up to, but not including, *end. */
+/* Prepares a purge by making the writer stop using the files that hold the messages up to log entry
+ * `index`. Call it with the same pointers until it returns true. The purge may then rewrite the
+ * files with IDs from *first up to, but not including, *end. Sets b->purging. */
 bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t *end);
 /* Recalculates the checksum of a record whose `len` bytes were changed in place. */
 void record_rehash(char *record, size_t len);

@@ -82,6 +82,8 @@ static void run_finish(struct env_job *job)
     p->code = env->ops->sync_dir(env, p->backlog->dir, &p->error);
 }
 
+/* Handles the end of a background job of the purge. After an error, the purge starts again later.
+ * After a write, it moves on to the next file. */
 static void job_done(struct env_job *job)
 {
     struct backlog_purge *p = job->arg;
@@ -106,7 +108,8 @@ static void start_job(struct backlog_purge *p, void (*run)(struct env_job *job))
     p->backlog->env->ops->job(p->backlog->env, &p->job);
 }
 
-/* Redacts the next records of the current file. Returns true at the end of the file. */
+/* Removes erased personal data from the next few records of the backlog file that is being purged.
+ * Returns true at the end of the file. */
 static bool redact_slice(struct backlog_purge *p, const struct store *s)
 {
     struct env *env = p->backlog->env;
@@ -130,6 +133,9 @@ static bool redact_slice(struct backlog_purge *p, const struct store *s)
     return p->at == p->bytes.len;
 }
 
+/* Does one short step of removing erased personal data from the files of undelivered webhook
+ * messages. Each file is read, redacted and, if it changed, written back. `index` is the log entry
+ * that requested the purge. Returns true when all files are done. */
 bool backlog_purge_step(struct backlog_purge *p, const struct store *s, uint64_t index)
 {
     if (p->busy || p->backlog->env->ops->mono_ms(p->backlog->env) < p->retry_ms) {

@@ -227,6 +227,7 @@ struct backlog_reading *backlog_read(struct backlog *b, struct backlog_cursor *c
     return r;
 }
 
+/* Cancels the callbacks of a running read. The read's job still finishes and frees `r`. */
 void backlog_cancel_read(struct backlog_reading *r)
 {
     if (r != NULL) {

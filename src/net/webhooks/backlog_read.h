@@ -13,7 +13,7 @@ struct backlog_cursor {
     /* The timestamp for the next messages. It comes from the last progress (REACH) record that was
      * read. */
     uint64_t time_ms;
-    /* The size of the next record if it was larger than the whole last read, or else 0. */
+    /* The size of the next record if the last read was too small to hold it, and otherwise 0. */
     size_t wanted;
     bool begun, jumped;
     uint64_t totals[MESSAGE_KINDS]; /* The number of messages before the cursor, by kind. */

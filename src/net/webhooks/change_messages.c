@@ -120,7 +120,8 @@ static void add_offer(struct message_builder *t, struct span payload)
     json_scan_free(&s);
 }
 
-/* Returns true if the order is a hold that this entry offered to a customer on the waiting list. */
+/* Returns true if the order is a hold that the waiting list offered to a customer in the current
+ * log entry. */
 static bool is_offer(const struct message_builder *t, const struct order *o)
 {
     struct reader r;

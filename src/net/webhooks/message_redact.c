@@ -19,8 +19,8 @@
 #define ADDRESS_BYTES      254
 #define ERASED_HASH_DIGITS 32
 
-/* Returns true if the list of erasures has `text` under `kind`, with an erasure at or after the log
- * entry `index`. */
+/* Returns true if `text` was erased at or after the log entry `index`. `kind` says what `text` is:
+ * "customer" or "order" for an ID, or "email" for an address. */
 static bool is_erased(const struct store *s, const char *kind, struct span text, uint64_t index)
 {
     char hash[SHA256_HEX_BYTES], key[64];
@@ -47,8 +47,8 @@ static bool has_erased_address(const struct store *s, struct span text, uint64_t
     return false;
 }
 
-/* Replaces the value of the member `name` with `text`, if that fits. `data` must point into `body`.
- * Returns whether that changed the value. */
+/* Overwrites the value of the member `name` in the JSON object `data` with `text`, unless `text` is
+ * longer than that value. `data` must point into `body`. Returns whether the value changed. */
 static bool replace_value(char *body, struct span data, const char *name, struct span text)
 {
     struct span raw;
@@ -81,12 +81,16 @@ static bool has_personal_data(const struct store *s, const struct order *o)
            store_order_field(s, o, ORDER_TICKET_ANSWERS).len > 0;
 }
 
+/* Returns true if a customer ID is the placeholder that an erasure puts in place of the real ID. */
 static bool is_anonymous(struct span customer)
 {
     size_t len = sizeof FORGOTTEN_PREFIX - 1;
     return customer.len > len && memcmp(customer.data, FORGOTTEN_PREFIX, len) == 0;
 }
 
+/* Overwrites the personal data in the JSON body of a webhook message from log entry `index`, if
+ * that data has been erased since. If `purging` is true, it also does so if the order is gone or no
+ * longer has personal data. Returns whether the body changed. */
 bool message_redact(const struct store *s, uint64_t index, char *body, size_t len, bool purging)
 {
     char id[ID_BYTES_MAX + 1], customer[ID_BYTES_MAX + 1];

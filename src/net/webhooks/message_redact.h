@@ -4,10 +4,11 @@
 
 #include "store/store.h"
 
-/* Overwrites the personal data in the body of a message from log entry `index`, if its customer,
- * its order or an email address in it has been erased since. With `purging`, it does the same if
- * the order has been deleted or has lost all personal data, for example to the retention period.
- * The body keeps its length and remains valid JSON. Returns whether it changed. */
+/* Overwrites the personal data in the body of a webhook message from log entry `index`, if the
+ * message's customer, its order or an email address in it has been erased since. If `purging` is
+ * true, it also does so if the order has been deleted or no longer has personal data, for example
+ * because the retention period has ended. The body keeps its length and remains valid JSON. Returns
+ * whether the body changed. */
 bool message_redact(const struct store *s, uint64_t index, char *body, size_t len, bool purging);
 
 #endif

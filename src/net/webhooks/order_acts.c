@@ -118,9 +118,8 @@ void acts_put(struct order_acts *a, const struct effect *f)
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-/* Returns a copy of the order to which the recorded effect `act` has been applied. `act` changes
- * the order's metadata, price or fields. The copy is stored in a->amended. If memory runs out,
- * returns `o` unchanged. */
+/* Returns a copy of the order `o` with one recorded change, `act`, applied to its metadata, price
+ * or fields. The copy is stored in a->amended. If memory runs out, returns `o` unchanged. */
 static const struct order *apply_act(struct order_acts *a, const struct order *o,
                                      const struct order_act *act)
 {
@@ -146,8 +145,8 @@ static const struct order *apply_act(struct order_acts *a, const struct order *o
 }
 
 /* Returns the order `o` with the later changes that the same transaction made to its metadata,
- * price and fields. `r` reads the recorded effects that follow the one that produced `o`. The
- * search stops at the order's next effect of any other kind. */
+ * price and fields. `r` is positioned after the recorded effect that produced `o`. The search stops
+ * at the first effect that changes this order in any other way. */
 static const struct order *amend(struct order_acts *a, const struct order *o, struct reader r,
                                  uint32_t transaction)
 {

@@ -137,7 +137,7 @@ static void fill_window(struct webhook *w)
 
 /* ---- Attempts -------------------------------------------------------------------------------- */
 
-/* Returns the delay after this many consecutive failures. */
+/* Returns the delay before the next delivery attempt, after `failures` consecutive failures. */
 static uint64_t retry_delay_ms(const struct webhook *w, unsigned failures)
 {
     uint32_t random;
@@ -360,6 +360,7 @@ void webhook_end(struct webhook *w)
     }
 }
 
+/* Resends the failed messages now, without waiting for their retry delay. */
 void webhook_retry(struct webhook *w)
 {
     for (struct webhook_post *p = w->window.first; p != NULL; p = p->next) {

@@ -30,6 +30,8 @@ static bool read_key(const struct tracked_webhook *x, const char *key, struct sp
     return store_kv(cluster_store(x->o->cluster), span_of(key), json);
 }
 
+/* Reads a webhook's saved delivery progress from the replicated state. Returns false if there is
+ * none. */
 bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint *out)
 {
     struct span json;
@@ -169,7 +171,8 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
         bool lacks_next = x->saved.next_ms == 0 && s->next_ms != 0;
         return lacks_next || age_ms >= WEBHOOK_TELL_MS;
     }
-    /* The webhook is idle. Save only if the log has grown past the checkpoint's own log entry. */
+    /* The webhook is idle. Save only if the log has new entries besides the one that stored the
+     * last checkpoint. */
     return index > x->checkpoint_entry && age_ms >= WEBHOOK_IDLE_SAVE_MS;
 }
 

@@ -106,9 +106,10 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
     checkpoint_save_if_stale(x, &s);
 }
 
-/* Removes from the backlog the messages that every receiver has accepted according to the committed
- * checkpoints. The leader uses the checkpoints that it remembers as committed, because its store
- * may hold uncommitted ones. Nothing is removed while a webhook has no checkpoint. */
+/* Removes from the backlog the messages that every receiver has accepted, according to the
+ * committed checkpoints (saved delivery progress). The leader's store may hold uncommitted
+ * checkpoints, so the leader uses its own copy of the last committed ones. Nothing is removed while
+ * any webhook has no checkpoint. */
 static void drop_delivered(struct webhooks *w)
 {
     uint64_t lowest_index = UINT64_MAX;
@@ -192,6 +193,8 @@ void webhooks_restored(struct webhooks *w, const struct store *store)
     backlog_skip(w->backlog, store_index(store));
 }
 
+/* Does one step of removing erased personal data from the stored webhook messages, for the purge
+ * that log entry `index` requested. Returns true when that is complete. */
 bool webhooks_purge(struct webhooks *w, uint64_t index)
 {
     w->purge = w->purge != NULL ? w->purge : backlog_purge_new(w->backlog);

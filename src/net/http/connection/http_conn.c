@@ -221,8 +221,8 @@ static void drop_slow_client(struct http_conn *c)
 }
 
 /* Disconnects the client with the most unsent output. Without this, many clients that each stay
- * below their own limit could exhaust memory. The caller may pass any connection of the server as
- * `largest`. */
+ * below their own limit could exhaust memory. The search starts from `largest`, which may be any
+ * connection of the server. */
 static void drop_largest_backlog(struct http_conn *largest)
 {
     for (struct http_conn *c = largest->server->conns; c != NULL; c = c->next) {

@@ -154,14 +154,14 @@ struct http {
     struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
     struct visitors *visitors;
     struct config_guest_limits guest_limits; /* From `o.web`, or from the last reload. */
-    /* A counter that gives each guest request a unique name in the quota table. The request's seats
-     * count under that name while its command runs. */
+    /* A counter that numbers the requests of shop guests. While a request runs, the quota table
+     * counts its seats as a temporary hold with that number. */
     uint64_t shop_holds;
     struct proxies *proxies;
     struct route_rates *route_rates; /* Rate counters of plugin routes, or NULL until first used. */
     struct buf route_text;           /* Scratch space for passing a request to a plugin. */
     struct login_throttle *throttle; /* NULL until the first login. */
-    /* The second, on the monotonic clock, in which the last login failed. */
+    /* The second, on the monotonic clock, of the most recent failed login. */
     uint64_t failures_second;
     /* The number of failed logins in the second `failures_second`. It is used to limit log
      * output. */

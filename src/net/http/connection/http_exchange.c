@@ -121,6 +121,7 @@ struct buf *exchange_out(struct http_exchange *x)
     return x->conn->pipeline.first == x ? &x->conn->out : &x->response;
 }
 
+/* Marks the response to an HTTP request as complete, and schedules sending it. May free `x`. */
 void exchange_done(struct http_exchange *x)
 {
     struct http_conn *c = x->conn;
@@ -225,6 +226,8 @@ static void on_work_done(struct env_job *job)
     h->o.env->ops->defer(h->o.env, &h->end);
 }
 
+/* Creates a job that runs `work` on a background thread and then `done` on the event loop. If out
+ * of memory, responds to the request with an error and returns NULL. */
 struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http_work_done_fn done)
 {
     struct http_work *w = mem_zalloc(sizeof *w);
@@ -248,6 +251,7 @@ void http_work_start(struct http_work *w)
     w->server->o.env->ops->job(w->server->o.env, &w->job);
 }
 
+/* Detaches a request that is being freed from its background job, which keeps running. */
 void http_work_detach(struct http_exchange *x)
 {
     if (x->work != NULL) {

@@ -18,9 +18,9 @@
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
 
-/* The only command whose HTTP responses get pagination cursors. The other lists that have a URL are
- * always short. Its pages can be cached for all users, because every user who may read the list
- * sees the same one. */
+/* `events` is the only command whose HTTP responses get pagination cursors, because the other lists
+ * that have a URL are always short. The pages of `events` can be cached for all users, because
+ * every user who may read the list sees the same one. */
 #define LIST_COMMAND "events"
 
 struct list_cursor {
@@ -249,9 +249,9 @@ static bool pages_with_after(struct span query)
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;
 }
 
-/* Adds a Link header with the cursor for the next page of a list, if there is one, and after the
- * first page starts reading the later pages into the cache. Adds Usher-Changed-Since if the state
- * has changed since the first page. */
+/* Adds a Link header with the cursor for the next page of a list, if there is a next page. When it
+ * serves the first page, it also starts reading the later pages into the cache. Adds
+ * Usher-Changed-Since if the state has changed since the first page. */
 void paging_put_headers(struct http_exchange *x, const struct answer *a)
 {
     uint64_t index = a->index;

@@ -176,6 +176,7 @@ void respond(struct http_exchange *x, int status, const char *type, struct span 
     exchange_done(x);
 }
 
+/* Writes the headers of a 200 response whose body continues until the connection closes. */
 void respond_stream(struct http_exchange *x, const char *type)
 {
     struct buf *b = exchange_out(x);
@@ -185,6 +186,7 @@ void respond_stream(struct http_exchange *x, const char *type)
     buf_put_str(b, "X-Content-Type-Options: nosniff\r\nConnection: close\r\n\r\n");
 }
 
+/* Writes the headers of a response whose body follows in parts, through respond_chunk(). */
 void respond_chunked(struct http_exchange *x, int status, const char *type)
 {
     struct buf *b = exchange_out(x);

@@ -19,6 +19,7 @@
 
 /* ---- Health ------------------------------------------------------------------------------- */
 
+/* Serves the liveness check, /livez. */
 void monitoring_live(struct http_exchange *x)
 {
     respond(x, 200, "text/plain; charset=utf-8", span_of("ok\n"));
@@ -117,7 +118,7 @@ static void put_refunds(struct buf *b, const struct store *s, uint64_t now_ms)
     uint64_t count = 0, oldest_ms = now_ms;
     struct ledger_entry entry;
     for (uint32_t serial = 0; (serial = ledger_next_owing(s, serial)) != 0; count++) {
-        if (count == 0) { /* Entries are in the order in which they were recorded. */
+        if (count == 0) { /* The first entry is the oldest. */
             ledger_read(s, serial, &entry);
             oldest_ms = entry.recorded_ms < now_ms ? entry.recorded_ms : now_ms;
         }
@@ -172,6 +173,8 @@ static void put_members(struct buf *b, const struct cluster_status *st)
     }
 }
 
+/* Appends the metric for how far the archived copy of the log lags behind, if there is an
+ * archive. */
 static void put_archive(struct buf *b, const struct cluster *c)
 {
     struct archive_status s;

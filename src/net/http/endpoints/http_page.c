@@ -234,9 +234,9 @@ void page_serve_login(struct http_exchange *x)
     struct buf html = BUF_INIT;
     put_html(x, span_make((const char *)file->bytes, file->len), &html);
     x->conn->out.failed = x->conn->out.failed || html.failed;
-    /* This login page's script later loads the plugin's page into the same document, which keeps
-     * this Content-Security-Policy. The policy must therefore equal the default policy of plugin
-     * routes. */
+    /* The login page's script later loads the plugin's page into the same document, and the
+     * document keeps this Content-Security-Policy. The header must therefore equal the default one
+     * of plugin routes. */
     response_add_header(
         x, "Content-Security-Policy",
         "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "

@@ -79,6 +79,7 @@ static unsigned count_request(struct http_exchange *x, const struct route_terms 
 
 /* ---- Choosing the route ---------------------------------------------------------------------- */
 
+/* Returns true if the request's path is under /x/, where the routes of plugins are served. */
 bool plugin_has_path(const struct http_exchange *x)
 {
     return x->in.path.len > strlen(PLUGIN_PATH) &&

@@ -215,8 +215,8 @@ static bool serve_stream(struct http_stream *s)
     struct error e;
     bool wrote_any = !s->headers_sent;
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
-        /* This node is not up to date, so end the stream. A browser's new stream stays open
-         * instead, which gives this node BEGIN_MS to catch up. */
+        /* This node is not up to date, so end the stream. The exception is a browser's stream whose
+         * headers have not been sent: it waits, which gives this node BEGIN_MS to catch up. */
         if (s->headers_sent || tolerates_503(x)) {
             fail_stream(s, &e);
         }
@@ -338,8 +338,8 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
         } else if (span_is(pair, "heartbeat=true") || span_is(pair, "heartbeat=false")) {
             *heartbeat = span_is(pair, "heartbeat=true");
         } else if (!resumes) {
-            /* Only a first request is rejected for an unknown parameter. On a reconnect, an error
-             * would make the browser stop reconnecting. */
+            /* An unknown parameter is an error on the first request, but not on a reconnect, where
+             * an error would make the browser stop reconnecting. */
             respond_error(x, 0, ERR_BADARG, "use after=INDEX and heartbeat=true",
                           "a stream does not support the parameter '%.*s'",
                           SPAN_ARG(text_beginning(pair, 60)));

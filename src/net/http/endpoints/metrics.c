@@ -154,6 +154,7 @@ static void write_histogram(const struct histogram_ns *h, const char *name, cons
                (unsigned long long)h->count);
 }
 
+/* Registers a callback that appends further metrics, replacing any earlier callback. */
 void metrics_add(struct metrics *m, void (*write)(void *arg, struct buf *out), void *arg)
 {
     m->more = write;

@@ -202,8 +202,8 @@ static bool is_safe_for_plugin(const struct http_exchange *x)
 }
 
 /* Returns true if a write request has an acceptable origin and content type. Otherwise responds
- * with an error. `foreign` is true if the request comes from another site that `web.origins` does
- * not list. */
+ * with an error. `foreign` is true if the request comes from a page of another site, and
+ * `web.origins` does not list that site. */
 static bool check_write(struct http_exchange *x, bool foreign)
 {
     bool json = is_json(get_header(x, "content-type"));

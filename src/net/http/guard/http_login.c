@@ -235,6 +235,7 @@ static void job_start(struct http_exchange *x, struct buf *name, struct buf *pas
     }
 }
 
+/* Detaches a closing connection from its pending login check, whose result is then ignored. */
 void login_detach(struct http_conn *c)
 {
     if (c->login != NULL) {

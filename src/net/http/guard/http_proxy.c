@@ -40,6 +40,8 @@ static void split_url(struct proxies *p, const char *url)
     }
 }
 
+/* Parses the settings for reverse proxies: the trusted addresses (`web.proxies`) and the public URL
+ * (`web.url`). */
 int proxies_new(const struct config_web *web, struct proxies **out, struct error *e)
 {
     size_t count = 0;
@@ -272,12 +274,15 @@ void proxy_client(const struct http_exchange *x, uint8_t out[16])
     }
 }
 
+/* Returns true if the client uses HTTPS, either directly or to a reverse proxy. */
 bool proxy_secure(const struct http_exchange *x)
 {
     return x->conn->peer.secure || starts_with(x->conn->server->proxies->origin, "https:") ||
            text_ieq(forwarded_value(x, "x-forwarded-proto", "proto="), span_of("https"));
 }
 
+/* Returns the host that the client addressed: that of `web.url` if it is set, or else the one that
+ * a trusted proxy reports, or else the Host header. */
 struct span proxy_host(const struct http_exchange *x)
 {
     const struct proxies *p = x->conn->server->proxies;
@@ -303,10 +308,10 @@ static bool is_below(struct span path, struct span prefix)
  * proxy must strip it. */
 static bool is_ambiguous(struct span prefix)
 {
-    static const char *const own[] = { "/v1",    "/shop", "/events", "/orders",
-                                       "/staff", "/page", "/t",      "/x" };
-    for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
-        if (is_below(prefix, span_of(own[i]))) {
+    static const char *const node_paths[] = { "/v1",    "/shop", "/events", "/orders",
+                                              "/staff", "/page", "/t",      "/x" };
+    for (size_t i = 0; i < sizeof node_paths / sizeof node_paths[0]; i++) {
+        if (is_below(prefix, span_of(node_paths[i]))) {
             return true;
         }
     }
@@ -348,6 +353,7 @@ void proxy_strip_prefix(struct http_exchange *x)
     }
 }
 
+/* Appends the absolute URL under which the client reaches this node, without a trailing slash. */
 void proxy_put_url(const struct http_exchange *x, struct buf *out)
 {
     struct span origin = x->conn->server->proxies->origin;

@@ -56,8 +56,8 @@ static struct counter *find(struct login_throttle *t, uint64_t id, bool add, uin
 }
 
 /* Returns the failure counter for a login attempt. That is the user's own counter for this network
- * if it exists, and otherwise the network's shared counter. A missing shared counter is created if
- * `add` is true; otherwise the result is NULL. */
+ * if it exists, and otherwise the network's shared counter. If neither exists, creates the shared
+ * counter if `add` is true, and returns NULL if `add` is false. */
 static struct counter *counter_of(struct login_throttle *t, const struct login_attempt *a, bool add,
                                   uint64_t now_ms)
 {

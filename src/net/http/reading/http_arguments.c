@@ -69,6 +69,8 @@ static const struct command_def *begin_args(struct http_exchange *x, struct span
     return registry_find(service_registry(x->conn->server->o.service), command);
 }
 
+/* Builds a command's argument list in x->args from a JSON object. `key` is the idempotency key, or
+ * empty. Returns false after responding with an error. */
 bool args_from_json(struct http_exchange *x, struct span command, struct span json, struct span key)
 {
     const struct command_def *def = begin_args(x, command);

@@ -229,8 +229,8 @@ static bool is_valid_host(struct span host)
 {
     for (size_t i = 0; i < host.len; i++) {
         char c = host.data[i];
-        bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-        if (!letter && strchr("-._:[]", c) == NULL) {
+        bool alnum = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+        if (!alnum && strchr("-._:[]", c) == NULL) {
             return false;
         }
     }

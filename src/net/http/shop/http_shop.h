@@ -14,8 +14,8 @@ struct shop_request {
     struct command_def *command;
     char command_name[NAME_BYTES_MAX]; /* The name under which `command` is submitted. */
     struct guest guest;
-    /* The guests that this browser acted as before its guest cookie was replaced, most recent
-     * first. */
+    /* The guest identities (tokens) that this browser had before its guest cookie was replaced,
+     * most recent first. */
     struct guest earlier[EARLIER_GUESTS_MAX];
     size_t earlier_count;
     /* The number of guests in `earlier` whose orders shop_orders() has yet to read. */
@@ -53,8 +53,8 @@ bool shop_args_from_query(struct http_exchange *x);
 /* Returns true if `allowed` lists every parameter of the URL's query. Otherwise responds with an
  * error and returns false. */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed);
-/* Returns the secret that signs the keys in buyers' links. It is empty until the cluster has been
- * upgraded to feature level 3. */
+/* Returns the secret that signs guest keys, with which a link lets a buyer open their orders in any
+ * browser. It is empty until the cluster has been upgraded to feature level 3. */
 struct span shop_key_secret(const struct http_exchange *x);
 /* Sets or renews the guest cookies. */
 void shop_put_cookies(struct http_exchange *x);

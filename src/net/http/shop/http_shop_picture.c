@@ -40,7 +40,8 @@ static void send_picture(struct http_exchange *x, const struct store *s, struct 
     buf_free(&picture.bytes);
 }
 
-/* Serves a picture of a published production from the key-value store. */
+/* Serves a picture of a published production (a show with one or more dates) from the key-value
+ * store. */
 void shop_picture(struct http_exchange *x)
 {
     struct cluster *cluster = service_cluster(x->conn->server->o.service);
@@ -54,8 +55,8 @@ void shop_picture(struct http_exchange *x)
     char type[32];
     buf_put_str(&key, KEY_PREFIX);
     buf_put(&key, x->shop->path_id.data, x->shop->path_id.len);
-    /* The picture's record has a content type in `public_type` only while its production is
-     * published. Guests cannot get the picture otherwise. */
+    /* The picture's record has a content type in `public_type` only while the show that it belongs
+     * to is published. Guests cannot get the picture otherwise. */
     bool found = !key.failed && store_kv(s, buf_span(&key), &record) &&
                  json_find_string(record, "public_type", type, sizeof type);
     buf_put_u8(&key, '/');

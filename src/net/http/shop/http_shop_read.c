@@ -231,10 +231,11 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     exchange_submit(x, on_prices_result);
 }
 
-/* Serves the shop's description of one event. */
+/* Serves one event, together with its prices, to a guest of the shop. */
 void shop_event(struct http_exchange *x) { submit_route_command(x, on_event_result); }
 
-/* Opens a guest's stream of seat changes, unless the visitor already has too many open streams. */
+/* Opens a shop guest's stream of seat changes, unless the guest's IP address already has too many
+ * open streams. */
 void shop_stream(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -283,8 +284,8 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
 
 static void list_next_guest(struct http_exchange *x);
 
-/* Adds the orders of a guest that this browser acted as earlier to the response, and continues with
- * the next such guest. */
+/* Appends the orders that were placed under one of the browser's earlier guest tokens to the
+ * response, and continues with the next token. */
 static void on_earlier_orders_result(struct http_exchange *x, const struct answer *a)
 {
     if (a->code != 0) {
@@ -347,7 +348,7 @@ void on_ticket_result(struct http_exchange *x, const struct answer *a)
     buf_free(&svg);
 }
 
-/* Serves the shop's route for an order's ticket. */
+/* Serves the QR code of an order's ticket to a guest of the shop. */
 void shop_ticket(struct http_exchange *x) { submit_route_command(x, on_ticket_result); }
 
 /* ---- The guest's key ------------------------------------------------------------------------ */
@@ -371,8 +372,8 @@ static bool next_token_is(struct json_scan *s, enum json_token token)
     return json_next(s) == token;
 }
 
-/* Makes this browser act as the guest whose key is in the request body, so that a buyer can use a
- * second device. */
+/* Sets this browser's guest cookie from the secret key in the request body, so that a buyer can
+ * reach their orders on a second device. */
 void shop_set_key(struct http_exchange *x)
 {
     struct span body;

@@ -23,8 +23,8 @@ bool shop_is_open(const struct http *h)
     return state == SHOP_OPEN || (state == SHOP_UNSAID && access_count(h->o.access) == 0);
 }
 
-/* Returns the cluster's secret for signing the keys in buyers' links, or an empty span if the
- * cluster has none yet. */
+/* Returns the cluster's secret for signing guest keys, with which a link lets a buyer open their
+ * orders in any browser. Returns an empty span if the cluster has no such secret yet. */
 struct span shop_key_secret(const struct http_exchange *x)
 {
     struct cluster *c = service_cluster(x->conn->server->o.service);
@@ -175,6 +175,8 @@ bool shop_begin(struct http_exchange *x)
     return true;
 }
 
+/* Frees the shop's state for one request (x->shop), and stops counting its event stream toward the
+ * quota of the client's address. */
 void shop_free(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -251,8 +253,8 @@ bool shop_args_from_query(struct http_exchange *x)
             return false;
         }
         if (guest->customer != NULL) {
-            /* The request has a pagination cursor. Among the commands with a customer argument,
-             * only `orders` uses cursors, so its option name is hard-coded. */
+            /* The request has a pagination cursor, which replaces the query. Restrict the list to
+             * the guest's own customer ID. */
             arg_list_add(&x->args, span_of("--customer"));
             arg_list_add(&x->args, span_of(x->user.guest));
         }

@@ -199,6 +199,8 @@ static void job_start(struct resp_conn *c, const struct login *l)
     }
 }
 
+/* Detaches a closing connection from its background password check, whose result is then
+ * ignored. */
 void auth_detach(struct resp_conn *c)
 {
     if (c->auth != NULL) {

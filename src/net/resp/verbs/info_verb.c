@@ -85,6 +85,7 @@ static void put_stats(struct resp_conn *c, struct buf *b)
     put_field(b, "instantaneous_ops_per_sec", r->commands_last_s);
 }
 
+/* Appends this node's request counters to an INFO response. */
 static void put_service(struct resp_conn *c, struct buf *b)
 {
     struct service_counters n;
@@ -103,6 +104,7 @@ static void put_service(struct resp_conn *c, struct buf *b)
     put_field(b, "expired", n.expired);
 }
 
+/* Appends this node's Raft state to an INFO response. */
 static void put_cluster(struct resp_conn *c, struct buf *b)
 {
     struct cluster_status st;

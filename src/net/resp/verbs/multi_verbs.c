@@ -44,6 +44,7 @@ static struct resp_request *take_queue(struct resp_conn *c)
 
 void multi_free(struct resp_conn *c) { requests_free(c->server, take_queue(c)); }
 
+/* Implements MULTI, after which the connection queues its requests until EXEC or DISCARD. */
 void multi_begin(struct resp_conn *c, struct resp_request *req)
 {
     if (c->multi.open) {

@@ -45,8 +45,8 @@ static void put_change(struct resp_conn *c, struct buf *b, const char *channel, 
     put_bulk(b, json);
 }
 
-/* Sends a change to a subscriber, directly if possible and otherwise queued after the pending
- * responses. */
+/* Sends a change to a subscriber. The message is written directly if possible, and otherwise queued
+ * after the pending responses. */
 static void push(struct subscription *s, struct span json)
 {
     struct resp_conn *c = s->conn;

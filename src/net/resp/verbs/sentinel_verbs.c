@@ -88,8 +88,8 @@ static void put_node(struct resp_conn *c, struct buf *b, struct span name, const
     put_text(b, "1");
 }
 
-/* Appends an array that describes all reachable members except `excluded`, each with these Sentinel
- * flags. */
+/* Appends an array that describes all reachable cluster members except `excluded`, in Redis
+ * Sentinel's format. Each member is reported with `flags`. */
 static void put_others(struct resp_conn *c, struct buf *b, const struct cluster_status *st,
                        const char *excluded, const char *flags)
 {
