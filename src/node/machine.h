@@ -10,8 +10,7 @@ struct machine {
     uint64_t build_hash;
 };
 
-/* Stores the profile's hash and hashes the running executable. It blocks, so call it only at
- * startup. */
+/* Computes the hash of the running executable. It blocks, so call it only at startup. */
 void machine_init(struct machine *m);
 void machine_vitals(const struct machine *m, struct cluster_vitals *v);
 

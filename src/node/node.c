@@ -186,13 +186,14 @@ static void begin_stop(struct node *n)
     scripts_stop(n->scripts, scripts_stopped, n);
 }
 
-/* Returns whether the signal requests a reload. SIGHUP does, unless it means that the node's
- * terminal was closed. */
+/* Returns whether the signal asks the node to reload its configuration. That is true for SIGHUP,
+ * unless the signal was sent because the node's terminal was closed. */
 static bool is_reload_signal(const struct node *n, int number)
 {
     return number == SIGHUP && !(n->had_terminal && isatty(STDIN_FILENO) != 1);
 }
 
+/* Describes, for the log, the signal that stops the node. */
 static const char *signal_text(int number)
 {
     switch (number) {
@@ -516,6 +517,7 @@ static void on_policy_busy(void *arg)
     }
 }
 
+/* Starts the component that removes erased personal data from this node's files on request. */
 static int start_purge(struct node *n, struct error *e)
 {
     const struct purge_options po = {
@@ -739,6 +741,7 @@ struct service *node_service(struct node *n) { return n->service; }
 void node_stop(struct node *n) { begin_stop(n); }
 bool node_ended(const struct node *n) { return n->ended; }
 
+/* Frees a node whose shutdown has ended. Returns the fatal error that stopped it, or 0. */
 int node_finish(struct node *n, struct error *e)
 {
     int code = n->failed.code;

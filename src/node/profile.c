@@ -15,6 +15,8 @@
 #include "policy/engine/bundles/bundle_files.h"
 #include "script/script.h"
 
+/* Builds the table of user accounts from the profile. During a reload, `running` is the table that
+ * will be replaced; otherwise it is NULL. */
 int profile_access(const struct config *config, const struct access *running, struct access **out,
                    struct error *e)
 {
@@ -55,16 +57,16 @@ static char *host_of(const char *address, unsigned *port)
 static unsigned earlier_nodes_on_host(const struct config *config, const char *address)
 {
     unsigned port, count = 0;
-    char *own = host_of(address, &port);
-    for (char **node = config->nodes; own != NULL && *node != NULL; node++) {
+    char *host = host_of(address, &port);
+    for (char **node = config->nodes; host != NULL && *node != NULL; node++) {
         if (strcmp(*node, address) == 0) {
             break;
         }
         char *other = host_of(*node, &port);
-        count += other != NULL && strcmp(own, other) == 0;
+        count += other != NULL && strcmp(host, other) == 0;
         mem_free(other);
     }
-    mem_free(own);
+    mem_free(host);
     return count;
 }
 
@@ -172,6 +174,8 @@ static char **tls_names(const struct config *config)
     return names;
 }
 
+/* If the cluster issues its own TLS certificates, checks that each cluster secret is long enough to
+ * derive them from. */
 int profile_check_secrets(const struct config *config, struct error *e)
 {
     bool own_ca = config->tls.on && config->tls.certificate == NULL;
@@ -212,6 +216,7 @@ static int load_tls(const struct config *config, struct env *env, struct tls **o
     return code;
 }
 
+/* Creates the TLS context for clients, or sets *out to NULL if the profile does not enable TLS. */
 int profile_tls(const struct config *config, struct env *env, struct tls **out, struct error *e)
 {
     *out = NULL;
@@ -259,6 +264,8 @@ static int check_folder(const struct config *config, struct error *e)
                      config->lua, strerror(err));
 }
 
+/* Validates a configuration profile without starting a node: its users, TLS and outgoing settings,
+ * Lua folder, policy and scripts. */
 int profile_check(const struct config *config, struct error *e)
 {
     struct access *a = NULL;

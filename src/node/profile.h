@@ -9,8 +9,9 @@
 #include "net/tls/tls.h"
 #include "script/config.h"
 
-/* Builds the user table, as a replacement for `running` unless that is NULL. On success, the caller
- * frees *out. An error names the invalid user. */
+/* Builds the table of user accounts from the profile. During a reload, `running` is the table that
+ * will be replaced; otherwise it is NULL. On success, the caller frees *out. An error names the
+ * invalid user. */
 int profile_access(const struct config *config, const struct access *running, struct access **out,
                    struct error *e);
 /* Validates the profile's users, TLS and outgoing settings, checks that its scripts and Lua
@@ -32,8 +33,8 @@ int profile_web(const struct config *config, const char *address, struct profile
                 struct error *e);
 void profile_web_free(struct profile_web *web);
 
-/* Returns 0 unless the cluster issues its own certificates and one of its secrets is too short for
- * that. */
+/* Returns ERR_BADARG if the cluster issues its own TLS certificates and a cluster secret is too
+ * short to derive them from. Otherwise returns 0. */
 int profile_check_secrets(const struct config *config, struct error *e);
 /* Creates the TLS context for clients, or sets *out to NULL if the profile does not enable TLS. A
  * generated certificate covers the hosts of all nodes and the names in `web`. An error names the

@@ -26,10 +26,11 @@ struct purge {
     struct purge_options o;
     struct env_timer *timer;
     bool stopped;
-    uint64_t purged, kept_files; /* The outcome of the last complete purge. */
+    /* The log index of the last complete purge, and the number of files that it left in place. */
+    uint64_t purged, kept_files;
     /* While the job runs, it owns the following members. */
     struct env_job job;
-    uint64_t index;     /* The purge in progress. */
+    uint64_t index;     /* The log index of the purge in progress. */
     const char *folder; /* The folder that is being listed. */
     uint64_t found;
     struct buf listing; /* A JSON list of the paths that the purge leaves in place. */
@@ -39,6 +40,8 @@ struct purge {
 
 /* ---- On a worker thread ---------------------------------------------------------------------- */
 
+/* Counts one file that the purge leaves in place, and adds its path to p->listing unless that list
+ * is full. */
 static void add_to_listing(void *arg, const char *name)
 {
     struct purge *p = arg;
@@ -50,6 +53,7 @@ static void add_to_listing(void *arg, const char *name)
     }
 }
 
+/* Deletes the file `name` in p->folder, unless an earlier step has failed. */
 static void remove_from_folder(void *arg, const char *name)
 {
     struct purge *p = arg;
@@ -73,7 +77,8 @@ static void visit_folder(struct purge *p, const char *parent, const char *name, 
     p->folder = NULL;
 }
 
-/* Writes the file `purged`. It needs no sync, because losing it only repeats the purge. */
+/* Records the completed purge in the file `purged`. The file needs no sync, because losing it only
+ * repeats the purge. */
 static int write_outcome(struct purge *p)
 {
     const struct env_ops *ops = p->o.env->ops;
@@ -89,7 +94,8 @@ static int write_outcome(struct purge *p)
     return code;
 }
 
-/* Lists the files that the operator must handle, and records that the purge is complete. */
+/* Finishes a purge. Lists the files that it leaves in place for the operator to check (backups, the
+ * log archive and files written by scripts), and records that it is complete. */
 static void run_finish(struct env_job *job)
 {
     struct purge *p = job->arg;
@@ -112,6 +118,8 @@ static void run_finish(struct env_job *job)
 
 /* ---- On the event loop ----------------------------------------------------------------------- */
 
+/* Handles the end of a purge's last background job: records and logs the outcome, and schedules the
+ * next check for a requested purge, or a retry. */
 static void on_finished(struct env_job *job)
 {
     struct purge *p = job->arg;
@@ -130,8 +138,8 @@ static void on_finished(struct env_job *job)
     }
 }
 
-/* Returns the log index of the newest request for a purge, or 0. On the leader, that entry may be
- * uncommitted, in which case cluster_purge() waits for it. */
+/* Returns the log index of the newest request for a purge, or 0 if there is none. On the leader,
+ * that log entry may be uncommitted. cluster_purge() then waits for its commit. */
 static uint64_t requested_index(const struct purge *p)
 {
     struct span value;
@@ -157,7 +165,8 @@ static void on_timer(void *arg)
     }
 }
 
-/* Reads the file `purged`. If it is missing or incomplete, the last purge is repeated. */
+/* Reads the log index of the last completed purge from the file `purged`. If that file is missing
+ * or incomplete, the purge is repeated. */
 static void read_outcome(struct purge *p)
 {
     const struct env_ops *ops = p->o.env->ops;
@@ -174,6 +183,8 @@ static void read_outcome(struct purge *p)
     }
 }
 
+/* Starts periodically checking for requests to purge erased personal data from this node's files.
+ * Returns NULL if memory runs out. */
 struct purge *purge_new(const struct purge_options *o)
 {
     struct purge *p = mem_zalloc(sizeof *p);
@@ -204,6 +215,7 @@ void purge_free(struct purge *p)
     }
 }
 
+/* Adds the outcome of the last purge to this node's status report `v`. `p` may be NULL. */
 void purge_vitals(const struct purge *p, struct cluster_vitals *v)
 {
     v->purged_index = p != NULL ? p->purged : 0;
