@@ -72,6 +72,8 @@ static int chunks_raising(lua_State *L)
     return 1;
 }
 
+/* Pushes the table of functions with which built-in Lua code loads the files of a policy or a
+ * plugin. */
 void chunks_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {

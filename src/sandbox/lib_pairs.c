@@ -92,7 +92,7 @@ static void push_keys(lua_State *L, int t, lua_Integer n)
     sandbox_merge_sort(L, n, key_less, false);
 }
 
-/* Returns the number of bits needed to represent `n`, which is at least 1. */
+/* Returns the number of bits needed to represent `n`. The result is at least 1. */
 static unsigned bit_width(uint64_t n)
 {
     unsigned bits = 1;

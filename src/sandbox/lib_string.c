@@ -300,6 +300,8 @@ static int s_format(lua_State *L)
     return 1;
 }
 
+/* Pushes the sandbox's `string` library, which combines Lua's harmless functions with bounded
+ * versions of the others. */
 void sandbox_string_lib(lua_State *L)
 {
     static const char *const stock[] = { "byte",    "char", "len",   "lower",

@@ -180,6 +180,8 @@ static void merge_halves(lua_State *L, int from, int to, lua_Integer low, lua_In
     }
 }
 
+/* Stably sorts the first `n` elements of the list on top of the stack, and leaves the sorted list
+ * in its place. If `charge` is true, the work counts toward the script's instruction budget. */
 void sandbox_merge_sort(lua_State *L, lua_Integer n, sandbox_less less, bool charge)
 {
     int from = lua_gettop(L), to = from + 1;

@@ -29,6 +29,7 @@
 #define XML_NAMES_MAX          4096
 #define XML_TAG_BYTES_MAX      (256 * 1024)
 
+/* Counts `instructions` toward the running script's budget, if `L` is a sandbox. */
 void lua_codecs_charge(lua_State *L, size_t instructions)
 {
     if (sandbox_is_sandboxed(L)) {

@@ -192,7 +192,8 @@ static int crypto_verify(lua_State *L)
     return 1;
 }
 
-/* Implements secret(name, bytes), with which specs and the plugin host create secrets. */
+/* Implements secret(name, bytes), which wraps the bytes in a value that does not show them when it
+ * is printed. Tests and the code that runs plugins use it. */
 static int crypto_secret(lua_State *L)
 {
     secret_push(L, luaL_checkstring(L, 1), check_bytes(L, 2));

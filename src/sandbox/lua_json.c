@@ -497,9 +497,9 @@ static void charge_input(lua_State *L, const struct json_scan *s, const char **p
 static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
 {
     lua_Integer next[JSON_DEPTH_MAX + 1] = { 0 };
-    const char *paid = s->p;
+    const char *charged_to = s->p;
     for (;;) {
-        charge_input(L, s, &paid);
+        charge_input(L, s, &charged_to);
         unsigned depth = s->depth;
         enum json_token token = json_next(s);
         switch (token) {

@@ -357,6 +357,8 @@ const char *pattern_match(struct pattern *m, const char *s, const char *pat)
     return match(m, s, pat);
 }
 
+/* Pushes capture `i` of the match from `s` to `e`. If the pattern has no captures, capture 0 is the
+ * whole match. */
 void pattern_push(struct pattern *m, int i, const char *s, const char *e)
 {
     if (i >= m->level) {
@@ -377,6 +379,8 @@ void pattern_push(struct pattern *m, int i, const char *s, const char *e)
     }
 }
 
+/* Pushes all captures of a match and returns their number. If there are none and `s` is not NULL,
+ * pushes the whole match, from `s` to `e`. */
 int pattern_push_all(struct pattern *m, const char *s, const char *e)
 {
     int n = m->level == 0 && s != NULL ? 1 : m->level;

@@ -34,8 +34,8 @@ struct sandbox *sandbox_of(lua_State *L)
 /* This is enough for about 50 nested calls of ordinary functions, and takes 8 KiB. */
 #define RESERVED_STACK_SLOTS 512
 
-/* Reserves stack space for a Lua thread in which no function is running. The garbage collector
- * never shrinks the stack below a size that was requested in that state. */
+/* Reserves stack space for a Lua thread. Call it while no function is running in the thread,
+ * because the garbage collector never takes back space that was reserved at such a time. */
 bool sandbox_reserve_stack(lua_State *thread)
 {
     return lua_checkstack(thread, RESERVED_STACK_SLOTS) != 0;
@@ -144,6 +144,7 @@ void sandbox_check_soon(struct sandbox *sb)
     }
 }
 
+/* Writes "FILE:LINE" of the innermost running Lua function to `where`, or "" if there is none. */
 void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES])
 {
     lua_Debug at;
@@ -236,18 +237,22 @@ void sandbox_disarm(lua_State *co)
     lua_sethook(co, NULL, 0, 0);
 }
 
+/* Counts work done in C as `n` instructions of the running script's budget, and raises a Lua error
+ * if the budget is exhausted. */
 void sandbox_charge(lua_State *L, uint64_t n)
 {
     struct sandbox *sb = sandbox_of(L);
     sb->spent += n;
-    bool look = sb->spent > sb->budget || sb->spent - sb->spent_at_check > CHARGES_PER_CHECK;
-    if (look && over_budget(sb) && lua_gethook(L) == budget_hook) {
+    bool check_due = sb->spent > sb->budget || sb->spent - sb->spent_at_check > CHARGES_PER_CHECK;
+    if (check_due && over_budget(sb) && lua_gethook(L) == budget_hook) {
         record_overrun_location(sb, L);
         arm_hook(sb, L, 1);
         luaL_error(L, "over budget");
     }
 }
 
+/* Returns the percentage of its budget that the running script has used: of its CPU time or of its
+ * instructions, whichever is higher. */
 unsigned sandbox_used(const struct sandbox *sb)
 {
     uint64_t ns = sb->cpu_start_ns != 0 ? sb->cpu_now_ns - sb->cpu_start_ns : 0;
@@ -257,6 +262,8 @@ unsigned sandbox_used(const struct sandbox *sb)
     return most < 100 ? (unsigned)most : 100;
 }
 
+/* Like lua_pcall(), but the call also fails once the script has used `percent` of its budget. The
+ * rest of the budget is left for the caller. */
 int sandbox_pcall(lua_State *L, int args, unsigned percent)
 {
     struct sandbox *sb = sandbox_of(L);
@@ -266,8 +273,8 @@ int sandbox_pcall(lua_State *L, int args, unsigned percent)
     int status = lua_pcall(L, args, LUA_MULTRET, 0);
     sb->budget = budget;
     sb->cpu_ms_max = ms_max;
-    /* The called function used up its share of the budget, so check the whole budget now. Otherwise
-     * repeated calls could keep the run alive forever. */
+    /* If the called function has used up its share of the budget, check the whole budget now.
+     * Otherwise repeated calls could keep the run alive forever. */
     if (sb->over) {
         sb->over = false;
         sb->where[0] = 0;
@@ -278,6 +285,7 @@ int sandbox_pcall(lua_State *L, int args, unsigned percent)
 
 /* ---- Base functions -------------------------------------------------------- */
 
+/* Pushes and returns a value as a string, like Lua's tostring but without memory addresses. */
 const char *sandbox_tostring(lua_State *L, int index, size_t *len)
 {
     index = lua_absindex(L, index);
@@ -318,14 +326,15 @@ static int reject_write(lua_State *L)
     return luaL_error(L, "this table is read-only");
 }
 
+/* Returns true if the value at `index` is a table that the sandbox has made read-only. */
 bool sandbox_is_locked(lua_State *L, int index)
 {
     if (luaL_getmetafield(L, index, "__newindex") == LUA_TNIL) {
         return false;
     }
-    bool is = lua_tocfunction(L, -1) == reject_write;
+    bool locked = lua_tocfunction(L, -1) == reject_write;
     lua_pop(L, 1);
-    return is;
+    return locked;
 }
 
 /* Implements rawset, but rejects read-only tables. */
@@ -646,6 +655,8 @@ static int compile_protected(lua_State *L)
     return 1;
 }
 
+/* Compiles Lua source text with its own read-only globals, and pushes the function. On failure,
+ * pushes nothing and returns ERR_BADARG. */
 int sandbox_compile(lua_State *L, struct span text, const char *name, struct error *e)
 {
     struct compile c = { text, name, false };
@@ -663,6 +674,8 @@ int sandbox_compile(lua_State *L, struct span text, const char *name, struct err
     return 0;
 }
 
+/* Pops a value and sets it as the global `name` for one compiled chunk, which is at stack index
+ * `function`. Other chunks do not see it. */
 void sandbox_chunk_global(lua_State *L, int function, const char *name)
 {
     if (lua_getupvalue(L, function, 1) == NULL) {

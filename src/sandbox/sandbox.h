@@ -59,8 +59,8 @@ struct sandbox {
     bool over;         /* Whether the current run exceeded its budget. */
     bool no_memory;    /* Whether the current run hit the memory limit. */
     char where[SANDBOX_WHERE_BYTES]; /* Where the budget ran out, such as "policy.lua:12". */
-    /* The script's FILE:LINE at the last budget check at which its memory use was high, or "".
-     * Out-of-memory errors report this location. */
+    /* The FILE:LINE that was running when a budget check last found high memory use, or "" if none
+     * has. Out-of-memory errors report this location. */
     char high_memory_at[SANDBOX_WHERE_BYTES];
     /* Called every few milliseconds during a long run. May be NULL. It must not use this Lua
      * state. */

@@ -14,6 +14,8 @@ enum { SECRET_NAME = 1, SECRET_BYTES };
 
 bool secret_is(lua_State *L, int index) { return luaL_testudata(L, index, SECRET_TYPE) != NULL; }
 
+/* Returns the bytes of the Lua argument at `index`, which must be a string or a secret (a value
+ * that hides its bytes from Lua code). */
 struct span secret_or_string(lua_State *L, int index)
 {
     struct span bytes;
@@ -72,6 +74,8 @@ void secret_derive(lua_State *L, int origin)
     make_secret(L);
 }
 
+/* Pushes a secret: a Lua value that holds `bytes` but prints as "[secret NAME]". Unless the bytes
+ * are very short, also remembers them for secret_redact(). */
 void secret_push(lua_State *L, const char *name, struct span bytes)
 {
     lua_pushlstring(L, bytes.data, bytes.len);
@@ -109,6 +113,7 @@ static void redact_one(lua_State *L, int index, struct span bytes, const char *n
     lua_replace(L, index);
 }
 
+/* Replaces each known secret in the string on top of the stack with "[secret NAME]". */
 void secret_redact(lua_State *L)
 {
     int text = lua_gettop(L);
