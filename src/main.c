@@ -136,7 +136,8 @@ static int client_program(struct program_options *o, client_main run, int argc, 
     }
     const char *profile = o->profile;
     if (profile == NULL && explicit_addresses(o) == NULL) {
-        profile = "default"; /* With explicit addresses, the console shows the node's profile. */
+        /* With explicit addresses there is no default: the console shows the node's profile. */
+        profile = "default";
     }
     const struct console_options co = {
         .addresses = (const char *const *)addresses,
@@ -303,7 +304,8 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     if (strcmp(word, "check") == 0) {
         return check_main(o->format, o->argc, o->argv);
     }
-    /* `usher:NAME` always means the built-in command, and a cluster cannot replace `policy`. */
+    /* `usher:NAME` and `policy` always run the built-in command. For the other names, a command
+     * that the cluster defines takes precedence. */
     size_t qualifier = strlen(COMMAND_QUALIFIER);
     const char *name = strncmp(word, COMMAND_QUALIFIER, qualifier) == 0 ? word + qualifier : word;
     if (folder_is_command(name, o->argv[0])) {
@@ -363,9 +365,10 @@ static int choose_program(int argc, char **argv)
         if (argc > 2) {
             return usage_error("version", "version takes no arguments", "");
         }
-        bool known = USHER_COMMIT[0] != 0; /* A build from a source archive has no commit hash. */
-        (void)printf("usher %s%s%s%s\n", USHER_VERSION, known ? " (commit " : "", USHER_COMMIT,
-                     known ? ")" : "");
+        bool has_commit =
+            USHER_COMMIT[0] != 0; /* A build from a source archive has no commit hash. */
+        (void)printf("usher %s%s%s%s\n", USHER_VERSION, has_commit ? " (commit " : "", USHER_COMMIT,
+                     has_commit ? ")" : "");
         return EXIT_DONE;
     }
     if (is_help(word)) {
