@@ -150,7 +150,7 @@ describe("the console in a terminal", function()
     end)
 
     it("shows help for `COMMAND ?` without prompting or running the command", function()
-        open()
+        open { height = 60 } -- A help text that fills the terminal would open the pager.
         for _, word in ipairs { "hold", "best", "cancel", "drain" } do
             assert.truthy(run(word .. " ?"):find("\nusage: " .. word .. " ", 1, true) or
                 t:screen():find(word .. " [^\n]*\n"), t:screen())
