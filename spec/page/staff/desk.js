@@ -268,6 +268,7 @@ exports.finds = async (tools) => {
     await press(page.getByRole("dialog"), "Erase");
     await page.getByText("personal data was erased").waitFor();
     assert.deepEqual((await must("search", { text: ["bücher.example"] })).map((row) => row.order), [namesake]);
+    assert.match(JSON.stringify(await must("erasures")), /"email"/, "the address is erased from jobs and plugins too");
 };
 
 exports.pages = async (tools) => {

@@ -96,16 +96,19 @@ async function openSearch(query) {
         erased, form, errorSlot, results) };
 }
 
-/** Asks for confirmation, and then erases a person's personal data for each of their customer IDs.
+/** Asks for confirmation, and then erases a person's personal data by email address and by customer ID.
  * @param {Person} person @param {string} name */
 async function forget(person, name) {
     const live = person.orders.filter(isLive).length;
     const text = h("div", { class: "stack" }, h("p", null, t("forget-text", { count: person.orders.length })),
         live > 0 && h("p", null, t("forget-live", { count: live })));
     if (!await confirmDialog(t("forget-question", { name }), t("forget-confirm"), { danger: true, text })) return;
+    const ignore = (/** @type {string} */ code) => (/** @type {any} */ error) => { if (error.code !== code) throw error; };
+    // Only erasing by address also finds waiting mails and the data of plugins. An order's address may be invalid.
+    if (person.email) await runCommand("forget", { email: person.email }).catch(ignore("BADARG"));
     // Erase the first customer ID last, so that this page can still find the other IDs if a request fails.
     for (const customer of [...person.customers].reverse()) {
-        await runCommand("forget", { customer }).catch((error) => { if (error.code !== "NOTFOUND") throw error; });
+        await runCommand("forget", { customer }).catch(ignore("NOTFOUND"));
     }
     navigate(staffUrl("customers"), { erased: true });
 }
