@@ -267,7 +267,7 @@ local function list_admitted(tx, req)
     return helpers.list(list, more, more and ("admissions %s --after %s"):format(req.event.id, last))
 end
 
---- Returns an order's row of an event's guest list.
+--- Returns the row that describes an order in an event's guest list.
 local function guest_row(tx, order, event)
     local status, metadata = admission_status(tx, order, event), order.metadata and json.decode(order.metadata)
     ---@type table<string, any>

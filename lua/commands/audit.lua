@@ -14,14 +14,14 @@ local function next_command(req, cursor)
     return table.concat(words, " ") .. " --after " .. cursor
 end
 
---- Returns a copy of an entry about a production or a date with the subject's current title, and a date's start. Other
---- entries are returned unchanged.
+--- If an audit entry is about a production or an event, returns a copy with its current title and, for an event, its
+--- start time. Other entries are returned unchanged.
 local function with_title(tx, entry)
     if entry.kind ~= "production" and entry.kind ~= "date" then return entry end
     local copy, details = {}, entry.details or {}
     for name, value in pairs(entry) do copy[name] = value end
     local title
-    if entry.kind == "production" or details.count then -- `add-dates` records its dates under their production.
+    if entry.kind == "production" or details.count then -- An entry of `add-dates` has a production as its subject.
         title = (productions.get(tx, entry.subject) or details).title
     else
         local event = tx:event(entry.subject)

@@ -227,7 +227,7 @@ local function extend(tx, req)
     return tx:extend(order, ends_at)
 end
 
---- Returns whether the hold has run out, which can happen shortly before the order is marked as expired.
+--- Returns whether a hold's time is up. That can be the case shortly before the order's status becomes "expired".
 local function has_expired(tx, order)
     return order.status == "expired" or (order.status == "held" and order.expires_at <= tx.now)
 end

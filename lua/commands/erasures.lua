@@ -11,12 +11,14 @@ local function list(tx, req)
     return helpers.list(rows, more, more and ("erasures --after %s/%s"):format(rows[#rows].kind, rows[#rows].hash))
 end
 
+--- Returns a true value if `value` is a well-formed record of erased data, as the command `erasures` lists them.
 local function is_erasure(value)
     return type(value) == "table" and KINDS[value.kind] and type(value.hash) == "string" and #value.hash == 32
         and not value.hash:find "[^0-9a-f]" and (value.time == nil or math.type(value.time) == "integer")
 end
 
---- Decodes the list of a step, and rejects one that is malformed or that the user may not apply.
+--- Decodes the JSON list of erasures that `erase-step` receives. Rejects the request if the list is malformed or the
+--- user may not apply it.
 local function erasures_of(tx, text)
     local erasures = json.decode(text)
     if type(erasures) ~= "table" or not json.is_list(erasures) or #erasures > STEP_ERASURES_MAX then
@@ -77,7 +79,7 @@ return {
             NOPERM = "A user without access `admin` passes anything but new erasures of email addresses.",
         },
         run = step,
-        -- The stored result does not have the cursor, so the caller must repeat the step.
+        -- A retried request cannot get its cursor back. `already` tells the caller to run this step again.
         again = function() return { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0, already = true } end,
     },
 }

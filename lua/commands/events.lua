@@ -18,7 +18,7 @@ local function zones() return require "engine.time_zone" end
 --- Returns the production that the event belongs to, or nil. Older nodes have no productions.
 local function production_of(tx, event) return helpers.productions and helpers.productions.of_event(tx, event) end
 
---- Rejects an option that older nodes would not enforce, unless all nodes have been upgraded.
+--- Rejects the request unless all nodes support feature level 3, because older nodes would not enforce `option`.
 local function need_level_3(tx, option)
     if helpers.productions and tx.feature_level >= 3 then return end
     deny { code = "CONFLICT", message = option .. " cannot be used while a node runs an older version",

@@ -6,8 +6,8 @@ local function house_seats() return require "engine.house_seats" end
 
 local LEVEL_WITH_HOUSE_SEATS = 3
 
---- Returns the events that a request applies to: all dates of the event's production, or only the event itself if it
---- has no production or `--one-date` is given. In the first case, it also returns the production.
+--- Returns the events that a request applies to: all performances of the event's production, or only the event itself
+--- if it has no production or `--one-date` is given. In the first case, it also returns the production.
 local function run_of(tx, req)
     local productions = require "engine.productions"
     local production = not req.one_date and productions.of_event(tx, req.event)
@@ -52,7 +52,8 @@ local function keep(tx, req)
     return response
 end
 
---- Implements `release-house-seats`, which puts house seats on sale before their release time.
+--- Implements `release-house-seats`, which puts seats that `keep-house-seats` has withheld on sale before their
+--- scheduled release.
 local function release(tx, req)
     local labels, chosen, response = labels_of(req), {}, { dates = 0, count = 0, skipped = json.list() }
     for _, label in ipairs(labels) do chosen[label] = true end
@@ -65,7 +66,7 @@ local function release(tx, req)
     return response
 end
 
---- Implements `house-seats`, which lists an event's house seats by label.
+--- Implements `house-seats`, which lists the seats that are withheld from sale until shortly before an event.
 local function list(tx, req)
     local rows, start = json.list(), req.event.starts_at
     for label, before_ms in pairs(house_seats().of(tx, req.event)) do

@@ -5,8 +5,8 @@ local helpers = require "engine.order_helpers"
 local settlement = require "engine.settlement"
 
 local TTL_DEFAULT_MS, TTL_MAX_MS = 30 * 60000, 30 * 86400000
-local ORDERS_MAX = 50 -- The most orders in one attempt.
-local ATTEMPTS_MAX = 20 -- The most attempts for one order, which bounds how long a hold can be prolonged.
+local ORDERS_MAX = 50 -- The maximum number of orders in one payment attempt.
+local ATTEMPTS_MAX = 20 -- The most payment attempts per order. It bounds how long they can prolong a hold.
 local REFERENCE_BYTES_MAX, DATA_BYTES_MAX = 255, 4096
 local PAGE_ROWS = 200
 
@@ -99,7 +99,8 @@ local function start_payment(tx, req)
     return response_of(attempt)
 end
 
---- Returns the response to a retried `start-payment`: the first order's newest attempt at the provider.
+--- Returns the response to a retried `start-payment`: the newest payment attempt at this provider for the first order
+--- in the request.
 local function started_attempt(tx, req)
     local newest
     for _, attempt in ipairs(attempts.list(tx, { order = req.orders[1].id })) do

@@ -177,7 +177,7 @@ local function activate(tx, req, old, revision, values)
     return record
 end
 
---- Returns the names of the settings that a request changes. Their values stay out of the audit trail.
+--- Returns the names of the settings that a request changes. The audit trail records these names, but not the values.
 local function setting_names(req)
     local names = table.move(req.unset or {}, 1, #(req.unset or {}), 1, {})
     for _, assignment in ipairs(req.set or {}) do names[#names + 1] = assignment:match "^[^=]*" end

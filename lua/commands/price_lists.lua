@@ -71,7 +71,8 @@ local function requested_charts(tx, req)
     return { req.chart }
 end
 
---- Implements `price-list`, which returns a list with its productions, the uses of its codes and any warnings.
+--- Implements `price-list`, which returns one price list, the productions that use it, how often its promotion codes
+--- were used, and any warnings.
 local function show_list(tx, req)
     local list, charts = need_list(tx, req.id), requested_charts(tx, req)
     local codes, uses, productions = codes_of(tx, req.id, list), {}, json.list {}

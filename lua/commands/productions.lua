@@ -201,7 +201,7 @@ local function record_changes(tx, before, production, has_new_text)
     if next(details) then audit.record(tx, "production", published and "published" or "changed", before.id, details) end
 end
 
---- Implements `set-production`, which changes a production and all of its dates.
+--- Implements `set-production`, which changes a production and all of its events.
 local function set_production(tx, req)
     local before, production = programme.need(tx, req.id), programme.need(tx, req.id)
     local events, text = productions.events(tx, req.id), productions.text(tx, req.id)
@@ -235,8 +235,8 @@ end
 
 -- ---- Dates ------------------------------------------------------------------------
 
---- Creates the event for a new date of a production, with the next unused ID. It increases `dates_added`, so the caller
---- must save the production.
+--- Creates the event for a new performance of a production, with the next unused ID. It increases `dates_added`, so the
+--- caller must save the production.
 local function create_date(tx, production, start)
     local id
     repeat

@@ -53,7 +53,7 @@ local function each_event(tx, filter)
     end
 end
 
---- Iterates over `events`, which are the sorted dates of one production. It starts after the event `filter.after`, and
+--- Iterates over `events`, the sorted performances of one production. It starts after the event `filter.after`, and
 --- skips events that have ended by the time `filter.ends_after`.
 local function each_date(events, filter)
     local at = 0
@@ -99,7 +99,7 @@ local function check_code_option(tx, req)
     end
 end
 
---- Implements `programme`, which returns one page of dates and the months that have dates.
+--- Implements `programme`, which returns one page of performances, and the months that have performances.
 local function list_dates(tx, req)
     local describe = programme.date_describer(tx)
     local has_codes = req.code and req.code[1]

@@ -4,12 +4,13 @@ local helpers = require "engine.order_helpers"
 local house_seats = require "engine.house_seats"
 local removed_events = require "engine.removed_events"
 
---- No further part of a removal is restored once the command has used this percentage of its budget.
+--- `restore-event` stops after using this percentage of the transaction's budget, and must then be called again.
 local USED_MAX = 40
 
 local function unless_empty(text) return text ~= "" and text or nil end
 
---- Adds the event again. It stays closed until all of its orders are back, so that nobody can buy their seats.
+--- Recreates a removed event from `removal`, the record of its settings. It stays closed until all of its orders are
+--- back, so that nobody can buy their seats.
 local function add_event(tx, removal)
     if not tx:chart(removal.chart) then
         deny { code = "NOTFOUND", message = ("the event's chart '%s' was removed"):format(removal.chart),
@@ -28,6 +29,7 @@ local function add_event(tx, removal)
     return event
 end
 
+--- Blocks the seats that were blocked when the event was removed. Seats that had a release time get it back.
 local function block_again(tx, event, blocked)
     for _, entry in ipairs(blocked) do
         local seat = event:seat(entry.seat)
@@ -39,7 +41,8 @@ local function block_again(tx, event, blocked)
     end
 end
 
---- Deletes the refund that the removal at time `at` added to the order, and returns the fees that it kept.
+--- Deletes the refund that was added to the order when its event was removed at the time `at`. Returns the amount of
+--- non-refundable fees that was withheld from that refund.
 local function take_back_refund(tx, order, at)
     local refunds = tx:order_field(order, "refunds") or {}
     if #refunds == 0 or refunds[#refunds].at ~= at then return 0 end
@@ -48,7 +51,7 @@ local function take_back_refund(tx, order, at)
     return kept
 end
 
---- Gives an order that spans several events its places at this event again, at its earlier total.
+--- Gives an order for several events back the places that it lost when `event` was removed, and restores its price.
 local function add_places(tx, event, order, part)
     local places = table.move(order.seats, 1, #order.seats, 1, {})
     for _, place in ipairs(part.places) do
@@ -59,7 +62,8 @@ local function add_places(tx, event, order, part)
     if order.price ~= part.price then tx:amend(order, { price = part.price }) end
 end
 
---- Restores one order with its payments. Complimentary tickets count as refunded at once, so they are paid again.
+--- Restores one order with its payments. Cancelling a complimentary ticket records its refund immediately, so a new
+--- payment with the method "comp" is recorded for it.
 local function restore_order(tx, event, order, part)
     local kept = take_back_refund(tx, order, part.at)
     if part.places then add_places(tx, event, order, part) end
@@ -71,7 +75,8 @@ local function restore_order(tx, event, order, part)
     end
 end
 
---- Restores the orders of one part of a removal, and adds the outcomes to `result`.
+--- Restores the orders in `part`, one batch of those that were cancelled when the event was removed. It adds the
+--- outcomes to `result`.
 local function restore_orders(tx, event, part, result)
     for _, id in ipairs(part.orders or { part.order }) do
         local order = tx:order(id)
@@ -87,6 +92,8 @@ local function restore_orders(tx, event, part, result)
     end
 end
 
+--- Implements `restore-event`, which brings back a removed event with its orders and blocked seats. If that does not
+--- fit in one transaction, `next` in the response is the command that continues.
 local function restore_event(tx, req)
     local removal, event = removed_events.get(tx, req.id), tx:event(req.id)
     if not removal then

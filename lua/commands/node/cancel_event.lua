@@ -20,7 +20,8 @@ local function cancel_event(ctx, req)
     return total
 end
 
---- Calls off every date of a production that has not started. It first closes them all, so that nothing more is sold.
+--- Cancels those performances of a production that have not started yet. It first closes them all, so that nothing more
+--- is sold.
 local function cancel_production(ctx, req)
     local production, message, code = usher.call("usher:production", { req.id })
     if not production then return nil, message, code end

@@ -15,7 +15,8 @@ local function step(arguments)
     end
 end
 
---- Searches all data for a list of erasures, and returns how much was removed.
+--- Removes the people, orders and API keys that `list` names by hash from all stored data. Returns the numbers of items
+--- that were removed, by kind.
 local function erase(list)
     local totals = {}
     for first = 1, math.max(#list, 1), ERASURES_PER_SCAN do
@@ -70,7 +71,8 @@ local function apply_erasures(_, req)
     return totals
 end
 
---- Returns a row for each member, and whether a member that this node can reach has yet to complete the purge.
+--- Reports how far each member is in purging erased data from its files, up to the log entry `index`. Returns a row for
+--- each member, and whether any reachable member is still working.
 local function progress_of(index)
     local rows, waiting = json.list(), false
     for i, member in ipairs(node.members()) do
@@ -83,7 +85,8 @@ local function progress_of(index)
     return rows, waiting
 end
 
---- Implements `purge`, which requests a purge and waits for the nodes that it can reach.
+--- Implements `purge`, which makes every node remove erased data from its files, and waits for the reachable nodes to
+--- finish.
 local function purge(ctx, req)
     local index, deadline = step { "[]", purge = true }.purge, now() + (req.timeout or PURGE_TIMEOUT_MS)
     ctx:progress("waiting for the nodes to purge their files")

@@ -10,7 +10,8 @@ local function reject(message, hint) error({ code = "BADARG", message = message,
 
 -- ---- Periods -------------------------------------------------------------------------
 
---- Returns the time zone of a report: that of the request, that of the shop, or UTC.
+--- Returns the time zone of a report. It is the request's zone if given, otherwise the shop's zone if set, and
+--- otherwise UTC.
 local function zone_of(req)
     local web = node.config().web
     local zone = req.zone or web and web.shop and web.shop.time_zone or "UTC"

@@ -27,7 +27,7 @@ local function follow(ctx, feed, from, event)
 end
 
 --- Sends the changes of all events until the feed fails. One log entry can change several events. A client that
---- switches to another node is therefore told to resume after the last log entry whose changes it has all received.
+--- switches to another node is therefore told to resume after the last log entry that it has received completely.
 local function follow_all(ctx, feed, from)
     local last = from
     while true do
