@@ -20,7 +20,7 @@ local function sorted_keys(t)
     return keys
 end
 
--- Maps a command to a field that holds a time in that command's responses only.
+-- Maps a command to a field of its response that holds a time. Other commands may use that name for other data.
 local TIME_FIELDS = { webhooks = "next", key = "created", scripts = "loaded" }
 
 --- Returns true if the response field `key` holds a time, judging by its name and the command.

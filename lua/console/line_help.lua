@@ -361,7 +361,8 @@ local DANGEROUS = {
     drain = { "move leadership and clients away from this node" },
 }
 
--- The options of those commands that take a value. The shell has no command definitions to look them up in.
+-- The options of the dangerous commands (DANGEROUS) that are followed by a value. They are listed here, because a
+-- command that is run from the shell has no command definitions to look them up in.
 local DANGEROUS_OPTIONS = { args = { { name = "timeout", option = true, type = "duration" } } }
 
 --- Returns the first positional argument of a dangerous command, and the set of its options.

@@ -18,6 +18,7 @@ function M.looks_personal(statement)
     return has_address(statement)
 end
 
+--- Returns a true value if a word must be masked: it has an email address, or is a JSON seat object with `data`.
 local function has_secret_content(word)
     return has_address(word) or word:find '^{.*"data"%s*:' and word:find '"seat"'
 end

@@ -41,6 +41,7 @@ local function read_request()
     text.fail("BADARG", "the input is not a request of the Debug Adapter Protocol")
 end
 
+--- Numbers a message of the Debug Adapter Protocol, and writes it to the editor.
 ---@param adapter DebugAdapter
 local function send(adapter, message)
     adapter.sequence = adapter.sequence + 1
@@ -131,6 +132,7 @@ end
 ---@type table<string, fun(adapter: DebugAdapter, arguments: table): table?>
 local handlers = {}
 
+--- Handles the editor's `initialize` request: stores how it numbers lines and columns, and returns our capabilities.
 function handlers.initialize(adapter, arguments)
     adapter.first_line = arguments.linesStartAt1 == false and 0 or 1
     adapter.first_column = arguments.columnsStartAt1 == false and 0 or 1
@@ -159,6 +161,7 @@ local function set_breakpoint(adapter, file, wanted)
     return result
 end
 
+--- Replaces all breakpoints of one file with those that the editor has sent.
 function handlers.setBreakpoints(adapter, arguments)
     local file, results = file_of(adapter, arguments.source), json.list()
     adapter.session:remove_breakpoints(function(breakpoint) return breakpoint.file == file end)
@@ -166,6 +169,7 @@ function handlers.setBreakpoints(adapter, arguments)
     return { breakpoints = results }
 end
 
+--- Sets whether the debugger stops at the line that rejects the request. Editors treat a rejection as an exception.
 function handlers.setExceptionBreakpoints(adapter, arguments)
     adapter.stops_at_rejection = arguments.filters[1] == "rejection"
 end
@@ -211,6 +215,7 @@ function handlers.configurationDone(adapter)
     end
 end
 
+--- Returns the range of stack frames that the editor requests.
 function handlers.stackTrace(adapter, arguments)
     local stack, frames = adapter.session:query {}.stack, json.list()
     local first = (arguments.startFrame or 0) + 1
@@ -222,6 +227,7 @@ function handlers.stackTrace(adapter, arguments)
     return { stackFrames = frames, totalFrames = #stack }
 end
 
+--- Returns the text of a source file that the editor requests.
 function handlers.source(adapter, arguments)
     local file = file_of(adapter, arguments.source or arguments) or text.fail("NOTFOUND", "there is no such source")
     return { content = adapter.session:source(file), mimeType = "text/x-lua" }
