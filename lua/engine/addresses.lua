@@ -7,13 +7,14 @@ local ADDRESS = "%f[%w\128-\255._+'-]([.']*)([%w\128-\255_+-][%w\128-\255._+'-]*
 
 ---@alias AddressTest fun(address: string): any Returns a true value for the addresses to remove.
 
---- Returns `text` without the addresses that `is_erased` selects, whether it had any, and whether it has others.
+--- Redacts the email addresses in `text` for which `is_erased` returns true. Returns the new text, whether it had such
+--- an address, and whether it has any other address.
 ---@param text string
 ---@param is_erased AddressTest
 ---@return string text, boolean found, boolean others
 function M.remove_from_text(text, is_erased)
     if not text:find("@", 1, true) then return text, false, false end
-    -- This also finds an address with characters that would delimit one in a longer text.
+    -- Test the whole text first, because it may be one address with characters that the pattern ADDRESS excludes.
     if is_erased(text) then return REMOVED, true, false end
     local found, others = false, false
     local rest = text:gsub(ADDRESS, function(before, word)
@@ -43,8 +44,9 @@ local function without_removed(copy, original)
     return list
 end
 
---- Removes the selected addresses from a JSON value. With `whole`, it also removes the largest parts that mention such
---- an address and no other, because they are about that person. The result is nil if that applies to the whole value.
+--- Removes the email addresses for which `is_erased` returns true from a JSON value. If `whole` is true, a part of the
+--- value that has such an address and no other address is removed entirely, because it is about that person. The result
+--- is nil if that applies to the whole value.
 ---@param value any
 ---@param is_erased AddressTest
 ---@param whole? boolean

@@ -25,12 +25,14 @@ local API_KEYS = "\1key:"
 
 local function count(scan, name, number) scan.counts[name] = scan.counts[name] + (number or 1) end
 
---- Returns whether the list has `text`, with an erasure at or after the time `since`, if that is given.
+--- Returns whether `text`, such as a customer ID or an email address, is on the scan's list of things to erase. If
+--- `since` is given, an erasure that was requested before that time does not count.
 local function is_wanted(scan, kind, text, since)
     local time = next(scan.wanted[kind]) and scan.wanted[kind][erasures.hash(text)]
     return time ~= nil and time >= (since or 0)
 end
 
+--- Returns a true value if the scan must erase this customer ID, either as an ID or because it is an email address.
 local function is_wanted_customer(scan, customer, since)
     return is_wanted(scan, "customer", customer, since)
         or customer:find("@", 1, true) and is_wanted(scan, "email", customer:lower(), since)
@@ -38,13 +40,14 @@ end
 
 -- ---- Customers and orders ----------------------------------------------------------------
 
+--- Removes a customer from all waiting lists and waiting-room queues.
 local function leave_lists(scan, customer)
     local waited, queued = waiting_list.forget(scan.tx, customer), queue.forget(scan.tx, customer)
     if waited or queued then count(scan, "waiting") end
 end
 
---- Does what `forget CUSTOMER` does. It erases the orders one by one, because `tx:forget` would write the customer's ID
---- to the log, and that may be the address.
+--- Anonymizes a customer, as `forget CUSTOMER` does. It erases the orders one by one, because `tx:forget` would write
+--- the customer's ID to the log, and that ID may be the email address that is being erased.
 local function forget_customer(scan, customer)
     local tx, ids = scan.tx, {}
     local replacement = erasures.anonymous_id(tx)
@@ -57,6 +60,7 @@ local function forget_customer(scan, customer)
     audit.record(tx, "customer", "forgotten", replacement)
 end
 
+--- Anonymizes one order, and records that in the list of erasures and in the audit trail.
 local function forget_order(scan, order)
     local id, replacement = order.id, erasures.anonymous_id(scan.tx)
     scan.tx:forget_order(id, replacement)
@@ -65,18 +69,20 @@ local function forget_order(scan, order)
     audit.record(scan.tx, "customer", "forgotten", replacement)
 end
 
+--- Returns the order's decoded metadata if it contains an "@" and so may hold an email address. Otherwise returns nil.
 local function metadata_of(order)
     local text = order.metadata
     return text and (text:find("@", 1, true) or text:find("\\u0040", 1, true)) and json.decode(text) or nil
 end
 
---- Returns the buyer's address in lower case, or nil.
+--- Returns the buyer's email address in lower case, or nil.
 local function address_of(order, metadata)
     local address = (order.contact or {}).email or type(metadata) == "table" and metadata.email
     return type(address) == "string" and address:lower() or nil
 end
 
---- Returns whether the customer ID also has orders with another buyer's address, as a shared ID of an agency does.
+--- Returns whether any order of this customer ID has an email address that is not being erased. Several buyers then
+--- share the ID, as the clients of an agency do.
 local function is_shared(scan, customer)
     for order in scan.tx:each_order { customer = customer } do
         local address = address_of(order, metadata_of(order))
@@ -85,7 +91,7 @@ local function is_shared(scan, customer)
     return false
 end
 
---- Removes the address from another buyer's order, for example from the answers for a friend's ticket.
+--- Removes the erased email addresses from another buyer's order, for example from the answers for a friend's ticket.
 local function remove_mentions(scan, order, metadata)
     local tx = scan.tx
     local rest, found = addresses.remove(metadata, scan.is_erased)
@@ -96,6 +102,8 @@ local function remove_mentions(scan, order, metadata)
     end
 end
 
+--- Anonymizes an order, or all orders of its customer, if the scan must erase the order or its buyer. From any other
+--- order, it removes the erased email addresses, and anonymizes the order if that is not possible.
 local function visit_order(scan, order)
     local tx, since, metadata = scan.tx, order.first_held_at, metadata_of(order)
     local address = address_of(order, metadata)
@@ -109,11 +117,12 @@ local function visit_order(scan, order)
         tx:order_field(order, "ticket_answers") or false, tx:order_field(order, "ticket_data") or false },
         function(text) return is_wanted(scan, "email", text:lower(), since) end)
     if not found then return end
-    -- An order that has ended cannot be changed in part.
+    -- Removing only the addresses fails for an order that has ended. The whole order is then anonymized.
     if (address or others) and tx:attempt(remove_mentions, scan, order, metadata) then return count(scan, "orders") end
     forget_order(scan, order)
 end
 
+--- Erases the listed people from one page of orders. Returns the order ID to continue after, or nil at the end.
 local function scan_orders(scan, after)
     after = after and scan.tx:order(after) and after -- If that order has been deleted, start again.
     local orders, more = scan.tx:orders { after = after, limit = PAGE }
@@ -129,6 +138,7 @@ end
 
 -- ---- Key-value data ----------------------------------------------------------------------
 
+--- Erases the listed customers and email addresses that appear in one key-value entry of the policy or a plugin.
 local function visit_key(scan, key)
     local tx = scan.tx
     local value = tx:get(key)
@@ -164,6 +174,7 @@ local function key_scanner(prefix, visit)
     end
 end
 
+--- Revokes the API key that is stored under `key` if it is on the scan's list of things to erase.
 local function visit_api_key(scan, key)
     if not is_wanted(scan, "key", key:sub(#API_KEYS + 1)) then return end
     audit.record(scan.tx, "key", "revoked", scan.tx:get(key).name)
@@ -173,8 +184,8 @@ end
 
 -- ---- Jobs --------------------------------------------------------------------------------
 
---- Deletes a job that is about the person. A job for several people is replaced by one without the person, and a job
---- that has the address only in its error message is kept.
+--- Deletes a job whose key or data has an erased email address. If the data also concerns other people, the job is
+--- replaced by one without that address. If only the job's error message has the address, the message is redacted.
 local function visit_job(scan, job)
     local tx = scan.tx
     local _, in_key = addresses.remove(job.key, scan.is_erased)
@@ -192,7 +203,8 @@ local function visit_job(scan, job)
     if in_key or in_data or in_message then count(scan, "jobs") end
 end
 
---- Visits one page of jobs. Its cursor is "QUEUE STATE ID". The states are in the order in which jobs pass them.
+--- Visits one page of jobs. Its cursor is "QUEUE STATE ID". The states are visited in the order in which a job moves
+--- through them.
 local function scan_jobs(scan, after)
     local lists = {}
     for _, one in ipairs(scan.tx:job_queues()) do
@@ -215,12 +227,13 @@ end
 
 -- ---- Steps -------------------------------------------------------------------------------
 
---- Each phase visits one page after a cursor, and returns the next cursor or nil.
+--- The phases of a scan for erased data. Each visits one page after a cursor, and returns the next cursor or nil.
 local PHASES = { scan_orders, key_scanner("\1plugin-data/", visit_key), key_scanner("", visit_key), scan_jobs,
     key_scanner(API_KEYS, visit_api_key) }
 
---- Runs one step of a scan, and returns what it has removed. Unless the scan is complete, the result also has `after`,
---- the cursor for the next step. The last step adds the erasures to this cluster's own list.
+--- Runs one step of a scan that removes the people and API keys in `list`, and returns the numbers of removed items.
+--- Unless the scan is complete, the result also has `after`, the cursor for the next step. The last step adds the
+--- erasures to this cluster's own list.
 ---@param tx Tx
 ---@param list Erasure[]
 ---@param cursor? string

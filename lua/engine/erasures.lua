@@ -9,7 +9,8 @@ local crypto = require "usher.crypto"
 local M = {}
 
 local PREFIX, PURGE, PURGE_DUE = "\1erased/", "\1purge", "\1purge-due"
--- A purge ends the replay window, so the erasures of half a day share one.
+-- How long an automatic purge of erased data from the nodes' files is delayed. A purge discards the log entries that
+-- the debugger replays, so all erasures within this time share one purge.
 local PURGE_DELAY_MS = 12 * 3600 * 1000
 local DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 
@@ -18,33 +19,34 @@ local DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 ---@field hash string
 ---@field time? integer When the erasure was first made, or nil for a new one.
 
---- Returns the hash under which the list names a customer ID, a lower-case address, an order's ID or a key's hash.
+--- Returns the hash that stands for `text` in the list of erasures. `text` is a customer ID, a lower-case email
+--- address, an order ID or the hash of an API key.
 ---@param text string
 ---@return string
 function M.hash(text) return crypto.hex(crypto.sha256(text):sub(1, 16)) end
 
 local function key_of(erasure) return PREFIX .. erasure.kind .. "/" .. erasure.hash end
 
---- Schedules an automatic purge, unless one is scheduled already.
+--- Schedules a purge, which removes erased data from the nodes' files, unless one is scheduled already.
 ---@param tx Tx
 function M.schedule_purge(tx)
     if not tx:get(PURGE_DUE) then tx:set(PURGE_DUE, tx.now + PURGE_DELAY_MS) end
 end
 
---- Makes every node purge its files up to the current log entry.
+--- Makes every node remove the data that was erased up to the current log entry from its files (a purge).
 ---@param tx Tx
 function M.request_purge(tx)
     tx:set(PURGE, tx.index)
     if tx:get(PURGE_DUE) then tx:set(PURGE_DUE, nil) end
 end
 
---- Requests the automatic purge if its time has come.
+--- Requests the scheduled purge of erased data from the nodes' files, if its time has come.
 ---@param tx Tx
 function M.purge_if_due(tx)
     if (tx:get(PURGE_DUE) or math.huge) <= tx.now then M.request_purge(tx) end
 end
 
---- Adds an erasure to the list.
+--- Records that a customer, email address, order or API key was erased, so that this can be repeated after a restore.
 ---@param tx Tx
 ---@param erasure Erasure
 function M.record(tx, erasure)
@@ -53,12 +55,12 @@ function M.record(tx, erasure)
     if erasure.kind ~= "key" then M.schedule_purge(tx) end
 end
 
---- Adds the erasure of a customer to the list. `tx:forget` calls this.
+--- Adds a customer ID to the stored list of erasures. `tx:forget` calls this.
 ---@param tx Tx
 ---@param customer string
 function M.record_customer(tx, customer) M.record(tx, { kind = "customer", hash = M.hash(customer) }) end
 
---- Returns whether this cluster's data already reflects an earlier erasure.
+--- Returns whether this cluster has already carried out `erasure`, an entry of an exported list of erasures.
 ---@param tx Tx
 ---@param erasure Erasure
 ---@return boolean

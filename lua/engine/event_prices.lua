@@ -78,7 +78,8 @@ function M.charges(tx, event)
     return out
 end
 
---- Returns the lowest and the highest price of a standard ticket, including all charges, or nil if there are no prices.
+--- Returns the lowest and the highest price of a ticket without a type, including all charges, or nil if there are no
+--- prices.
 ---@param tx Tx
 ---@param event Event
 ---@return integer|nil lowest

@@ -1,5 +1,6 @@
---- Pays for orders with gift cards, and returns refunds to them. The ledger moves a card's payment along when an order
---- is split, and decides which payment a refund returns, so this module only needs to know the card of each payment:
+--- Pays for orders with gift cards, and credits refunds back to the cards. The ledger moves a card's payment along when
+--- an order is split, and decides which payment a refund returns, so this module only needs to know the card of each
+--- payment:
 ---   \1code-payment:ENTRY  { code = CODE, amount = the part that has not been refunded }
 ---   \1code-payments       the number of payments, which makes their references unique
 local code_data = require "engine.code_data"

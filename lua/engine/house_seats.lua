@@ -2,14 +2,15 @@
 ---
 --- The internal key `house/EVENT` maps the label of each house seat to that lead time in milliseconds. The time is
 --- relative, so the release moves if the event is rescheduled. A seat stops being a house seat when it is unblocked.
---- `house-run/PRODUCTION` has the same form, and holds the house seats that new dates of a production get.
+--- `house-run/PRODUCTION` has the same form, and holds the house seats for performances that are added to the
+--- production later.
 local M = {}
 
 local PREFIX = "\1house/" -- src/policy/engine/tick.c looks for this prefix.
 local RUN_PREFIX = "\1house-run/"
 local REASON = "house seat"
 local KEYS_PER_PAGE = 500
-local EVENTS_PER_TICK = 16 -- It is small, because releasing seats may also start offers to a waiting list.
+local EVENTS_PER_TICK = 16 -- Few events are handled at a time, because freed seats may cause waiting-list offers.
 local USED_MAX = 50 -- The share of the transaction's budget, in percent, after which a tick ends.
 
 local function is_house_seat(seat) return seat ~= nil and seat.status == "blocked" and seat.reason == REASON end
@@ -53,8 +54,8 @@ function M.keep(tx, event, labels, before_ms)
     return skipped
 end
 
---- Returns whether house seats can still be blocked at an event. The event must not be cancelled, and the release time,
---- `before_ms` before its start, must be in the future.
+--- Returns whether seats can still be withheld from sale at an event as house seats. The event must not be cancelled,
+--- and the release time, `before_ms` before its start, must be in the future.
 ---@param tx Tx
 ---@param event Event
 ---@param before_ms integer
@@ -63,7 +64,8 @@ function M.can_keep(tx, event, before_ms)
     return event.starts_at ~= nil and event.starts_at - before_ms > tx.now and not event.attributes.cancelled
 end
 
---- Changes which seats are blocked as house seats on dates that are added to a production later.
+--- Sets which seats will be blocked until shortly before the start (house seats) at performances that are added to the
+--- production later.
 ---@param tx Tx
 ---@param production_id string
 ---@param labels string[] The seats to change. An empty list removes all of them.
@@ -74,7 +76,8 @@ function M.set_for_run(tx, production_id, labels, before_ms)
     tx:set(RUN_PREFIX .. production_id, next(seats) and seats or nil)
 end
 
---- Blocks a production's house seats at its new dates, except where their release time has passed.
+--- At the newly added performances `events`, blocks the seats that the production withholds until shortly before the
+--- start (house seats). It skips seats whose release time has passed.
 ---@param tx Tx
 ---@param production_id string
 ---@param events Event[]
@@ -91,7 +94,8 @@ function M.keep_at_new_dates(tx, production_id, events)
     end
 end
 
---- Unblocks the event's house seats for which `is_chosen` returns true, and returns how many it unblocked.
+--- Unblocks those of the event's house seats (seats withheld until shortly before the start) for which `is_chosen`
+--- returns true. Returns how many it unblocked.
 ---@param tx Tx
 ---@param event Event
 ---@param is_chosen fun(label: string, before_ms: integer): boolean
@@ -106,8 +110,8 @@ function M.release(tx, event, is_chosen)
     return #chosen
 end
 
---- Puts one event's house seats on sale if their release time has come. `key` is the event's entry in the key-value
---- data. Returns true if any seats were due.
+--- Puts one event's withheld seats (house seats) on sale if their release time has come. `key` is the event's entry in
+--- the key-value data. Returns true if any seats were due.
 local function release_key(tx, key)
     local event = tx:event(key:sub(#PREFIX + 1))
     if not event then return tx:set(key, nil) end

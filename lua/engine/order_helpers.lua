@@ -66,7 +66,8 @@ end
 --- also loads on older nodes that lack the module. The field is nil on those nodes.
 M.productions = require "engine.productions"
 
---- The option `--email` of `forget`. It is defined here so that a policy's copy of the command lacks it on older nodes.
+--- The option `--email` of `forget`. It is defined here and not in the command's file, because a policy's copy of that
+--- file may run on older nodes that do not support the option. The field is nil on those nodes.
 M.FORGET_EMAIL = { "email", "string", meta = "ADDRESS", runs = "usher:forget-email",
     help = "erase the person who has this email address" }
 

@@ -11,8 +11,8 @@ local policy = require "engine.policy"
 local M = {}
 
 local PREFIX = "\1picture:"
-local BYTES_MAX = 512 * 1024 -- Every node keeps every picture in memory.
-local SIDE_PIXELS_MAX = 4096 -- A small file can describe a picture that exhausts the memory of a phone.
+local BYTES_MAX = 512 * 1024 -- A picture's size is limited, because every node keeps all pictures in memory.
+local SIDE_PIXELS_MAX = 4096 -- Even a small file can decode to a picture too large for a phone's memory.
 local PART_BYTES = 30000 -- One part fits in a key-value entry even if JSON escapes every character of its base64 form.
 
 --- Reads an unsigned integer from a string. `high` and `low` are the positions of its most and least significant bytes,

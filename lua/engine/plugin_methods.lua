@@ -7,7 +7,7 @@ local function set_of(names)
 end
 
 return {
-    --- Every plugin has these methods. They only read, or change what belongs to the plugin.
+    --- Every plugin has these methods. Each either is read-only or changes only the plugin's own data.
     ---@type table<string, true>
     granted = set_of [[
         attempt best chart chart_plan charts code_applied codes count each_order enqueue event events events_by_start

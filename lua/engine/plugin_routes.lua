@@ -123,6 +123,7 @@ function M.read_routes(routes)
     return compiled
 end
 
+--- Returns whether a request's URL path matches a plugin's route.
 local function has_path(route, path)
     if route.pattern then return path:find(route.pattern) ~= nil end
     return route.path == path

@@ -60,6 +60,7 @@ local function read_text(path, value, bytes_max)
     return text
 end
 
+--- Returns an optional boolean field of a price list, and rejects a value of any other type.
 local function read_flag(path, value)
     if value ~= nil and type(value) ~= "boolean" then reject(path, "must be true or false") end
     return value

@@ -16,7 +16,7 @@ local ENDS, ENDED, LATEST = "\1production-ends:", "\1production-ended:", "\1prod
 local TIME_MAX = 999999999999999 -- The end time under which a production without dates is indexed.
 local DURATION_MINUTES_DEFAULT, DURATION_MINUTES_MAX = 180, 1e9 -- As in src/policy/objects/event_time.c.
 
---- The maximum number of dates in one production. One transaction must be able to change all of them.
+--- The maximum number of performances in one production. One transaction must be able to change all of them.
 M.DATES_MAX = 500
 
 ---@class Production
@@ -75,7 +75,7 @@ function M.of_event(tx, event)
     return production and tx:get(DATE .. id .. ":" .. event.id) and production or nil
 end
 
---- Returns the dates of a production that the current user may see, in the order of their start.
+--- Returns a production's events, sorted by start time. It omits events that the current user may not see.
 ---@param tx Tx
 ---@param id string
 ---@return Event[]
@@ -114,12 +114,12 @@ function M.save(tx, production)
     tx:set(RECORD .. production.id, production)
 end
 
---- Returns whether a production has at least one date.
+--- Returns whether a production has at least one performance.
 ---@param production Production
 ---@return boolean
 function M.has_dates(production) return production.ends_at ~= TIME_MAX end
 
---- Deletes a production whose dates have been removed.
+--- Deletes a production. Its events must already have been removed.
 ---@param tx Tx
 ---@param production Production
 function M.delete(tx, production)
@@ -129,7 +129,7 @@ function M.delete(tx, production)
     if M.latest(tx) == production.id then tx:set(LATEST, nil) end
 end
 
---- Records that an event is a date of the production if `linked` is true, and removes that record if it is nil.
+--- Records that an event is a performance of the production if `linked` is true, and removes that record if it is nil.
 function M.link(tx, production, event_id, linked) tx:set(DATE .. production.id .. ":" .. event_id, linked) end
 
 --- Iterates over the productions that have not ended, sorted by their last date. If `past` is true, it iterates over

@@ -7,12 +7,14 @@ local house_seats = require "engine.house_seats"
 
 local M = {}
 
---- How long a removal can be undone. Online refunds wait as long (usher/payments/refunds.lua).
+--- How long a removed event can be restored. Online refunds for its orders are delayed for the same time
+--- (usher/payments/refunds.lua).
 M.WINDOW_MS = 7 * 86400000
 
 local RECORD, PART, ATTRIBUTES = "\1removed/", "\1removed-part/", "\1removed-attributes/"
 local PART_ITEMS = 100
---- Longer attributes might not fit into the record once they are quoted, so they get a key of their own.
+--- If a removed event's attributes are longer than this, they are stored under a separate key. Quoted as a JSON string,
+--- they might not fit into the event's record.
 local QUOTED_BYTES_MAX = 16000
 
 ---@class Removal
@@ -36,7 +38,7 @@ local QUOTED_BYTES_MAX = 16000
 
 local function part_prefix(id) return PART .. id .. "\1" end
 
---- Returns the removal of an event if it can still be undone.
+--- Returns the record that was stored when the event `id` was removed, or nil if the event cannot be restored any more.
 ---@param tx Tx
 ---@param id string
 ---@return Removal|nil
@@ -49,7 +51,7 @@ end
 ---@param removal Removal
 function M.put(tx, removal) tx:set(RECORD .. removal.event, removal) end
 
---- Deletes a removal with the parts that are left of it.
+--- Deletes the record of a removed event, including the batches of its orders and seats that were not restored.
 ---@param tx Tx
 ---@param id string
 function M.delete(tx, id)
@@ -64,7 +66,8 @@ end
 ---@return string
 function M.attributes(tx, removal) return removal.attributes or json.encode(tx:get(ATTRIBUTES .. removal.event)) end
 
---- Deletes the next part of a removal and returns it, or returns nil if none is left.
+--- Returns the next batch of orders or blocked seats that was saved for the removed event `id`, and deletes it from the
+--- store. Returns nil if none is left.
 ---@param tx Tx
 ---@param id string
 ---@return RemovalPart|nil
@@ -76,17 +79,20 @@ function M.take_part(tx, id)
     return part
 end
 
+--- Stores `part`, one batch of a removed event's orders or blocked seats, under the next number.
 local function add_part(tx, removal, part)
     removal.parts, part.at = removal.parts + 1, tx.now
     tx:set(("%s%08d"):format(part_prefix(removal.event), removal.parts), part)
 end
 
+--- Stores a removed event's list `items` in batches of PART_ITEMS. Each batch has its items in the field `name`.
 local function add_list(tx, removal, name, items)
     for first = 1, #items, PART_ITEMS do
         add_part(tx, removal, { [name] = table.move(items, first, math.min(first + PART_ITEMS - 1, #items), 1, {}) })
     end
 end
 
+--- Returns an event's blocked seats, each with its label, the reason and any time for its automatic release.
 local function blocked_seats(tx, event)
     local blocked, house = {}, house_seats.of(tx, event)
     for _, row in ipairs(event.counts.blocked > 0 and event:rows() or {}) do
@@ -120,7 +126,7 @@ function M.begin(tx, event)
         tx:set(ATTRIBUTES .. event.id, json.decode(text))
     end
     add_list(tx, removal, "blocked", blocked_seats(tx, event))
-    tx:attempt(function() -- Attributes at their size limit must not prevent the removal.
+    tx:attempt(function() -- If the attributes have no room for `removed_until`, remove the event anyway.
         local mark = ('{"removed_until":%d}'):format(tx.now + M.WINDOW_MS)
         tx:event_set(event, { attributes = helpers.merge_text(text, mark) })
     end)

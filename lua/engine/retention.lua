@@ -18,7 +18,8 @@ local USED_MAX = 10 -- The share of the transaction's budget, in percent, that o
 
 local function has_ended(event, cutoff) return (productions.ends_at(event) or math.huge) <= cutoff end
 
---- Returns whether all events of an order had ended by `cutoff`. For a removed event, the order's last change counts.
+--- Returns whether all events of an order had ended by `cutoff`. If an event has been removed, the time of the order's
+--- last change is used as its end.
 local function is_past(order, cutoff)
     for _, place in ipairs(order.seats) do
         local exists, ended = pcall(function() return has_ended(place.event, cutoff) end)
@@ -35,7 +36,8 @@ local function has_personal_data(tx, order)
     return addresses.is_in(order.customer)
 end
 
---- Erases the past orders after the order `after`. Returns the last order visited, or nil at the end.
+--- Erases the personal data of orders whose events ended by `cutoff`, starting after the order ID `after`. Returns the
+--- ID of the last order visited, or nil if no orders remain.
 local function sweep_orders(tx, after, cutoff)
     local stop = tx:used() + USED_MAX
     after = after and tx:order(after) and after -- If that order has been deleted, the sweep starts again.
@@ -63,7 +65,8 @@ local function sweep_waiting_lists(tx, cutoff)
     end)
 end
 
---- Continues the sweep, and requests a purge if one is due.
+--- Continues the daily pass that erases the contact details of past events. It also requests the purge of erased data
+--- from the nodes' files if that is due.
 ---@param tx Tx
 ---@param keep_ms integer How long after the end of an event contact details are kept, or 0 for no limit.
 function M.tick(tx, keep_ms)

@@ -549,7 +549,8 @@ function M.alternative(tx, ask, denial)
             numbered = numbered and place.seat ~= nil
             one_type = one_type and place.type == ask.gains[1].type
         end
-        -- Drop the rule's suggestion if it has another number of seats, because mixed ticket types cannot be mapped.
+        -- If the request mixes ticket types, drop a rule's suggestion that has more or fewer seats than were requested,
+        -- because it would be unclear which seat gets which type.
         if not one_type and type(denial.alternative) == "table" and #denial.alternative ~= #ask.gains then
             denial.alternative = nil
         end

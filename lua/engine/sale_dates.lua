@@ -118,8 +118,8 @@ function M.state(tx, event, production)
     return sale or { state = M.availability(event) > 0 and "on_sale" or "sold_out" }
 end
 
---- Returns whether the codes open every presale of an event, whose sale state must be "presale". The production and
---- each `window` rule can require a code of their own.
+--- Returns whether `codes` let a buyer into the presale of an event. Call it only while the event's sale state is
+--- "presale". The production and each `window` rule can require different codes, and all of them must be satisfied.
 ---@param tx Tx
 ---@param event Event
 ---@param codes string[]
@@ -144,7 +144,7 @@ local MESSAGES = {
     scheduled = "the sale has not begun",
 }
 
---- Returns the rejection for a restricted sale.
+--- Returns the rejection for an event that is not on general sale. `sale.state` says why, such as "presale".
 local function denial_for(event, sale)
     local message = MESSAGES[sale.state]
     if sale.at then message = ("%s; the general sale starts on %s"):format(message, M.local_time(event, sale.at)) end

@@ -8,8 +8,8 @@ local deny = require("engine.policy").deny
 
 local M = {}
 
---- If an order has more tickets than this, its scans do not record the door, so that its `tickets` field stays within
---- the size limit.
+--- If an order has more tickets than this, its scans do not record the name of the entrance, so that its `tickets`
+--- field stays within the size limit.
 local TICKETS_WITH_DOOR_MAX = 500
 
 local PROBLEMS = {

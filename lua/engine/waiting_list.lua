@@ -192,7 +192,7 @@ function M.forget(tx, customer)
 end
 
 -- Returns the choices of seats or standing tickets that could be offered to a waiting customer, best first. The second
--- result is true if there is no choice only because too few places are free.
+-- result is true if the list is empty and the only reason is that too few places are free.
 local function choices_for(tx, event, wait)
     local settings = tx:settings(event)
     local best = settings.best or {}

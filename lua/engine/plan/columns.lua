@@ -189,7 +189,7 @@ local function assign_by_name(layout, taken)
         if role == "hall" and not chosen_halls or role == "section" and column ~= best.section then
             assign(layout, role, column)
         elseif role and column ~= best[role] and not layout.at.level and (words.key(name) == "rang"
-            or words.key(name) == "tier") then -- If another column has their usual role, both mean a level.
+            or words.key(name) == "tier") then -- Either header means a level if another column has its usual role.
             assign(layout, "level", column)
             layout.guessed[column] = "level"
         end

@@ -24,8 +24,8 @@ local function find_layout(lines, mapping)
         return layout
     end
     if grid.looks_typed(lines) then return nil end
-    -- Accept the first line as a header with only one known name if that name is for the seat or label column, and the
-    -- line does not look like a row of a grid.
+    -- A header normally needs two known column names. One is enough if it is in the first line, names the seat or label
+    -- column, and that line does not look like a row of a grid.
     local first = lines[1]
     layout = lines[2] and first[#first] ~= "" and not table.concat(first):find "%d"
         and columns.of_header(first, mapping, 1)

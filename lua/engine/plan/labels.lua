@@ -187,7 +187,7 @@ local function choose_form(rows, taken)
     for _, form in ipairs(forms) do
         if is_unique(rows, form, taken) then return form end
     end
-    return forms[#forms] -- It can collide only with labels that the plan gives. tx:chart_put() rejects that.
+    return forms[#forms] -- Only the plan's own labels can collide with this format. tx:chart_put() rejects that.
 end
 
 --- Generates a unique label, such as "A12", for each seat from its row name and seat number.

@@ -26,6 +26,7 @@ local function integer(bytes, offset, size)
     return value >= 0 and math.min(value, 1 << 53) or 1 << 53
 end
 
+--- Returns whether the four bytes at `offset`, which counts from 0, are the given signature of a ZIP record.
 local function has_signature(bytes, offset, signature)
     return offset >= 0 and bytes:sub(offset + 1, offset + 4) == signature
 end
