@@ -6,7 +6,7 @@
 local cell = require("usher.csv").cell
 local money = require "usher.money"
 
-local HOUR = 2 -- In UTC. For local time, pass a zone to date() below, such as "Europe/Helsinki".
+local HOUR = 2 -- The report's hour, in UTC. For local time, pass a zone such as "Europe/Helsinki" to date() below.
 
 local COLUMNS = { "event", "status", "free", "held", "booked", "blocked", "orders", "revenue", "currency",
     "revenue_decimal" }
@@ -79,7 +79,7 @@ local function send(day)
     return { sent = url }
 end
 
-local written -- The date of the last report. After a failure, the timer tries again a minute later.
+local written -- The date of the last report that was written to a file. A failed write is retried a minute later.
 every("1m", function()
     local today = date(now())
     if today.hour ~= HOUR then return end
@@ -87,7 +87,7 @@ every("1m", function()
         assert(write(today.date))
         written = today.date
     end
-    -- The date of the last delivery is a replicated key, so that it survives a change of leader.
+    -- The replicated key report/sent holds the date of the last report sent, so a new leader does not resend it.
     if stored_value "report/url" and stored_value "report/sent" ~= today.date then
         assert(send(today.date))
         assert(usher.set("report/sent", today.date))
