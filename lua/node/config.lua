@@ -206,7 +206,8 @@ local function merge(declared, running, fresh, takes, prefix, out)
     end
 end
 
---- Returns the profile that a node runs with after it has reloaded options.part from `fresh`. Fills `out` like `merge`.
+--- Returns the running profile, updated with the settings or the scripts (as options.part says) of the newly read
+--- profile `fresh`. It lists the changed keys in `out.reloaded`, and those that need a restart in `out.need_restart`.
 local function reloaded_profile(fresh, options, out)
     local running = assert(load("return " .. options.running, "=profile", "t", {}))()
     local function takes(key)

@@ -1,7 +1,8 @@
 --- The checks of `doctor` that compare the members' profiles and secrets.
 local M = {}
 
---- The parts of a profile that members compare, the most specific first. Older versions report only the last one.
+--- The hashes by which `doctor` compares the members' profiles, the most specific first. Older versions of Usher report
+--- only `profile_hash`.
 local PARTS = {
     { key = "users_hash", what = "users or passwords", action = "run `reload` on it" },
     { key = "limits_hash", what = "limits for guests", action = "run `reload` on it" },
@@ -25,6 +26,7 @@ local function differing(members, key)
     end
 end
 
+--- Returns the row of the `doctor` report that says whether all members run the same configuration profile.
 local function check_profiles(members)
     for _, part in ipairs(PARTS) do
         local first, other = differing(members, part.key)
@@ -37,7 +39,8 @@ local function check_profiles(members)
     return row("profile", "ok", "the same profiles everywhere")
 end
 
---- Describes how far a rotation of the secret has got. `total` includes the members that have not reported.
+--- Returns the `doctor` row about the progress of replacing the cluster secret. `total` is the number of all members,
+--- including those that have not reported their status.
 local function check_secrets(members, total)
     local reporting, with_two = 0, {}
     for _, member in ipairs(members) do
@@ -61,7 +64,7 @@ local function check_secrets(members, total)
     return row("secret", "warn", text, "finish this step of the rotation on every node (docs/guides/rotate.md)")
 end
 
---- Appends the row `profile`, and the row `secret` if the profile has a secret.
+--- Appends the row `profile` to the `doctor` report, and also the row `secret` if the profile has a cluster secret.
 ---@param node table The functions that C provides to built-in commands.
 ---@param members table[] The members that have recently reported their status.
 ---@param total integer The number of all members.

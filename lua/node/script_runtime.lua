@@ -30,6 +30,7 @@ local function raise_rejection(message, code, hint)
     error({ code = code or "INTERNAL", message = message, hint = hint }, 0)
 end
 
+--- Converts a Lua value to the text of a command argument. A table becomes JSON.
 local function to_argument(value)
     if type(value) == "table" then return json.encode(value) end
     return tostring(value)

@@ -196,6 +196,7 @@ local function command_words(command, id)
     return words
 end
 
+--- Packs the results of one command of a batch into a table.
 local function to_outcome(response, message, code, hint)
     return { response = response, message = message, code = code, hint = hint }
 end

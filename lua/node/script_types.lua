@@ -351,7 +351,7 @@ function exit(status) end
 ---@field args? ScriptArgument[] The positional arguments.
 ---@field options? ScriptArgument[] The options.
 
---- A command of a batch that was rejected.
+--- Describes one rejected command within a batch.
 ---@class BatchFailure
 ---@field position integer The command's position in the batch.
 ---@field code string The error code.
