@@ -136,7 +136,7 @@ local function applies(tx, job, order)
     if job.kind == "offer" then return order.status == "held" and order.expires_at > tx.now end
     if order.status ~= "booked" then return false end
     if job.kind ~= "reminder" then return true end
-    if job.start_index ~= M.start_index(tx, job.event) then return false end -- The event was moved since.
+    if job.start_index ~= M.start_index(tx, job.event) then return false end -- It was rescheduled meanwhile.
     local event, settings = tx:event(job.event), tx.plugin.settings
     if not (settings.remind and event and event.starts_at and event.starts_at > tx.now) then return false end
     local wait_ms = event.starts_at - settings.remind_before - tx.now

@@ -6,7 +6,7 @@ local triggers = require "triggers"
 local M = {}
 
 local DELAY_MS = 2 * 60 * 1000 -- A manager has this long to correct a mistyped date before any mail is sent.
-local STEP_ORDERS = 200 -- This bounds how long one step delays other requests.
+local STEP_ORDERS = 200 -- The most orders per transaction, which bounds how long other requests wait.
 local STEP_PERCENT = 30 -- A step ends once it has used this much of the transaction's budget.
 
 --- The latest change of an event's start. requests.delete_outdated deletes it when the event has started.

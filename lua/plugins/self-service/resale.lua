@@ -49,7 +49,7 @@ function M.is_sold_out(tx, order)
     return false
 end
 
---- Returns whether some tickets of this order are on offer.
+--- Returns whether some tickets of this order are on offer for resale.
 ---@param tx Tx
 ---@param order Order
 ---@return boolean
@@ -114,7 +114,7 @@ end
 
 -- ---- Following the next buyer ----
 
---- Ends an offer by refunding the seller.
+--- Ends a resale offer by refunding the ticket's seller.
 local function refund_seller(tx, key, offer)
     delete_offer(tx, key, offer)
     local order = tx:order(offer.order)

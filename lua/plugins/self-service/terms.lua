@@ -40,7 +40,7 @@ local function list_places(tx, order)
     return list
 end
 
---- Returns `count` tickets of a place, in the form that `tx` methods accept.
+--- Returns `count` tickets for the seat or standing area `place`, in the form that `tx` methods accept.
 ---@param place Place
 ---@param count integer
 ---@return SeatLike
