@@ -1,11 +1,11 @@
--- A hall with seats for wheelchair users and their companions, and a sales channel for a charity.
+-- A hall with seats for wheelchair users and their companions, and with seats that are set aside for a charity.
 local rules = require "usher.rules"
 
 -- The wheelchair ticket is discounted, so it is valid only for accessible seats.
 local wheelchair_ticket = rule {
     name = "wheelchair-ticket",
     check = function(_, ask)
-        for _, place in ipairs(ask.seats) do -- Not only `gains`: a move may change a kept seat's ticket type.
+        for _, place in ipairs(ask.seats) do -- Check old seats too: a move may change their ticket types.
             if place.type == "wheelchair" and not place.accessible then
                 return nil, { seat = place.label, message = "SEAT is not an accessible seat",
                     hint = "wheelchair tickets are only for accessible seats" }

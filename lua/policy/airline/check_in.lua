@@ -1,7 +1,7 @@
 --- The command `check-in ORDER` assigns seats to a booking's passengers, adjacent ones if possible. Check-in is open
 --- from 24 hours until 45 minutes before departure. For an order with several flights, it checks in those that are
 --- open. If a cabin is full, the passengers are denied boarding, and the order is left unchanged for the staff.
--- Times before departure. Check-in closes when the sale does: see the window rule in policy.lua.
+-- How long before departure check-in opens and closes. It closes with the sale: see the window rule in policy.lua.
 local OPENS_MS, CLOSES_MS = 24 * 60 * 60 * 1000, 45 * 60 * 1000
 
 --- Returns cabin.count free seats in a cabin, adjacent ones if possible. Denies boarding if there are too few.
@@ -21,7 +21,7 @@ end
 
 local function key_of(place) return place.event.id .. ":" .. place.category end -- Identifies a flight's cabin.
 
---- Returns the order's passengers without a seat, counted per cabin regardless of their ticket types.
+--- Counts the order's passengers who have no seat yet. Returns { event, category, label, count } for each cabin.
 local function cabins_of(order)
     local cabins = {}
     for _, place in ipairs(order.seats) do
@@ -42,7 +42,7 @@ local function is_open(tx, event)
     return left <= OPENS_MS and left > CLOSES_MS
 end
 
---- Returns the chosen seats for each cabin whose check-in is open. Rejects the request if none is open.
+--- Chooses seats for the order's unseated passengers, by cabin. Rejects the request if none of them can check in now.
 local function seats_by_cabin(tx, order)
     local free, any = {}, false
     for key, cabin in pairs(cabins_of(order)) do
@@ -55,7 +55,7 @@ local function seats_by_cabin(tx, order)
     return free
 end
 
---- Replaces a booking's unassigned cabin places with specific seats.
+--- Implements `check-in`, which assigns seats to the passengers of a booking who so far have only a place in a cabin.
 local function check_in(tx, req)
     local order, all = req.order, {}
     if order.status ~= "booked" then

@@ -9,7 +9,7 @@ return policy {
         rules.overbook({ ECONOMY = 110, BUSINESS = 102 }, { seats = true }),
         rules.max_per_customer(9, { exempt = { "groups" } }),
         rules.window { from = "-330d", to = "-45m" },
-        -- Only `check-in` may assign seats, because it ensures that they are in the passenger's cabin.
+        -- Only the command `check-in` may assign seats, because it picks them in the cabin that was booked.
         rule {
             name = "check-in-only",
             seat = function(_, ask) return ask.command == "check-in" end,

@@ -2,8 +2,8 @@
 local rules = require "usher.rules"
 local scores = require "usher.scores"
 
--- Children need an adult in the same order. The rule also applies to `confirm`, because the hold may have released the
--- adult's seat.
+-- Children need an adult in the same order. The rule also applies to `confirm`, because the customer may have released
+-- the adult's seat from the hold.
 local with_adult = rule {
     name = "with-adult", on = { "take", "reseat", "confirm" },
     check = function(_, ask)
@@ -23,12 +23,12 @@ return policy {
     hold_ttl = "10m", hold_max = "20m",
     rules = {
         rules.max_per_customer(8),
-        -- A party may leave a single free seat only if it cannot avoid that anywhere in the cinema.
+        -- An order may leave an isolated free seat at an aisle, or if no other choice of seats would avoid one.
         rules.no_orphans { aisles = true, feasible = "event" },
         with_adult,
     },
     price = rules.price_zones { default = { 1200, child = 800 }, lounge = { 1800, child = 1400 } },
-    best = { score = scores.focal { y = 6 } }, -- The middle of the sixth row.
+    best = { score = scores.focal { y = 6 } }, -- Prefer the seats closest to the middle of the sixth row.
     rulesets = {
         matinee = { price = rules.price_zones { default = { 800, child = 500 }, lounge = 1200 } },
     },

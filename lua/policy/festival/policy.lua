@@ -1,7 +1,7 @@
--- A festival with standing areas and day tickets. Camping requires a ticket for the field.
+-- A festival with standing areas and day tickets. Camping requires an admission ticket (category "field").
 local rules = require "usher.rules"
 
--- Returns the number of camping places minus the number of field tickets among `places`.
+-- Returns the number of camping places minus the number of admission tickets (category "field") in `places`.
 local function tents_without_ticket(places, event)
     local n = 0
     for _, place in ipairs(places) do
@@ -11,15 +11,15 @@ local function tents_without_ticket(places, event)
     return n
 end
 
--- Returns how many places of a category the customer already has. For a booking, only booked places count, because held
--- ones may still be released.
+-- Returns how many places of a category the customer has already held or booked. If the request `ask` is a booking,
+-- held places do not count, because they may still be released.
 local function count(tx, ask, category)
     local held, booked = tx:count(ask.event, ask.customer, category)
     return ask.after == "booked" and booked or held + booked
 end
 
--- Each camping place needs a field ticket, in any of the customer's orders. A customer who is short of tickets after a
--- cancellation may still make any request that does not increase the shortfall.
+-- A customer needs one admission ticket (category "field") per camping place, counted over all of their orders. If a
+-- cancellation has left them too few tickets, they may still make any request that does not increase the shortfall.
 local camp_with_ticket = rule {
     name = "camp-with-ticket", on = { "take", "reseat", "confirm" },
     check = function(tx, ask)

@@ -1,5 +1,5 @@
---- The command `reserve EVENT CUSTOMER GUESTS` books the smallest free table that seats all guests. Each event is one
---- evening.
+--- Returns the seats of the smallest free table that fits the number of `guests`, or nil. The command `reserve EVENT
+--- CUSTOMER GUESTS` books that table. Each event is one evening at the restaurant.
 local function free_table(event, guests)
     for _, seats in ipairs(event:tables { free = true, min = guests }) do
         if seats[1].table ~= "bar" then return seats end -- Bar stools are booked individually.

@@ -13,12 +13,12 @@ end
 return policy {
     name = "school", hold_ttl = "2d", hold_max = "14d", -- Schools need days to confirm.
     rules = { rule {
-        name = "with-teacher", on = { "take", "reseat", "confirm" }, -- A hold may have released its teacher.
+        name = "with-teacher", on = { "take", "reseat", "confirm" }, -- A held teacher's seat can be released.
         message = "a class needs at least one teacher", hint = "add one: A1=teacher",
         check = function(_, ask) return count(ask, "student") == 0 or count(ask, "teacher") > 0 end,
     } },
     price = rules.price_zones { default = { 900, student = 500, teacher = 900 } },
-    charges = function(_, ask) -- This function runs again whenever the party changes.
+    charges = function(_, ask) -- The discount is recalculated whenever the order's tickets change.
         local free = math.min(count(ask, "student") // 15, count(ask, "teacher"))
         return free > 0 and { { text = "Free for teachers", price = -900 * free } } or {}
     end,

@@ -2,7 +2,7 @@
 -- owners. Seats that are not confirmed by the deadline automatically go to the waiting list.
 --
 -- Passes are for customers who want no fixed seat. `season-pass ANN-2027 --matches 10` creates one, and `book 7 ann A1
--- --code ANN-2027` then books a free seat at one of those matches. A cancelled booking returns its match to the pass.
+-- --code ANN-2027` then uses it to book a seat at no charge. If that booking is cancelled, the pass regains one match.
 local codes = require "usher.codes"
 local rules = require "usher.rules"
 
@@ -16,17 +16,17 @@ local function seats_of(order, old, new)
     return seats
 end
 
---- Holds each customer's seats from the old event in the new one. It stops early and returns `next` if half the budget
---- is used.
+--- Implements `renewals`: for each booking at the event `req.old`, it holds the same seats at `req.new`. Once half of
+--- the transaction's budget is used, it stops and returns `next`, the order after which to continue.
 local function renew(tx, req)
     local held = 0
     if req["until"] <= tx.now then deny { code = "BADARG", message = "--until must be in the future" } end
     for order in tx:each_order { event = req.old, status = "booked", after = req.after } do
         local seats = seats_of(order, req.old, req.new)
-        if #seats > 0 then -- The hold exceeds hold_max, so bypass the rules. They still apply to `confirm`.
+        if #seats > 0 then -- Skip the rules, so that the hold can outlast hold_max. They still apply to `confirm`.
             local new = tx:take { customer = order.customer, seats = seats, hold = req["until"] - tx.now,
                 rules = false }
-            -- A node script can send an email.
+            -- Notify the node scripts, so that one of them can email the customer about the renewal.
             tx:emit("renewal", { order = new.id, customer = new.customer, price = new.price })
             held = held + 1
         end
@@ -39,7 +39,7 @@ return policy {
     name = "season",
     rules = { rules.max_per_customer(8) },
     price = rules.price_zones { default = { 45000, junior = 20000 } },
-    codes = {}, -- Accept the codes that commands store.
+    codes = {}, -- This empty table enables the passes that `season-pass` creates.
     commands = { command {
         name = "season-pass", group = "orders", access = "operator",
         summary = "Create a pass for one seat at each of several matches",

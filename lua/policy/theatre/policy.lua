@@ -7,7 +7,7 @@ return policy {
     hold_ttl = "15m", hold_max = "30m", late_confirm = true,
     rules = {
         rules.max_per_customer(6, { exempt = { "box-office" } }),
-        -- A single free seat is allowed at an aisle, or if the party cannot avoid one in that section.
+        -- An order may leave an isolated free seat at an aisle, or if no other seats in its section would avoid one.
         rules.no_orphans { aisles = true, feasible = "block" },
         rules.window { to = "-0s" }, -- The sale ends when the play starts.
     },

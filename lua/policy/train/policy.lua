@@ -3,7 +3,7 @@
 local rules = require "usher.rules"
 
 -- Passengers must have the same seats on all legs, even after a move. The rule also applies to `confirm`, because the
--- hold may have released a seat on one leg.
+-- customer may have released a held seat on one leg.
 local same_seat = rule {
     name = "same-seat", on = { "take", "reseat", "confirm" },
     check = function(_, ask)

@@ -1,6 +1,6 @@
 --- The command `ride TRAIN FROM TO CUSTOMER COUNT` holds seats between two stops, which are numbered from 1. Leg 1 of
---- train ICE7 is the event ICE7-1. It prefers seats that are already sold on the adjacent legs, so that other seats
---- stay free for long journeys.
+--- train ICE7 is the event ICE7-1. The command prefers seats that are already taken on the legs just before and after
+--- the journey, so that other seats stay free for long journeys.
 local scores = require "usher.scores"
 
 --- Holds the same seats on every leg of a journey.

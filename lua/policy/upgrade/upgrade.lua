@@ -1,6 +1,6 @@
 --- The command `upgrade` moves a booking to the best adjacent seats of a more expensive category, and reprices it.
 
---- Returns the order's event and the ticket type of each place, with false for none.
+--- Returns the order's event, and a list with the type of each of its tickets (false for a ticket without a type).
 local function tickets_of(order)
     local event, types = nil, {}
     for _, place in ipairs(order.seats) do

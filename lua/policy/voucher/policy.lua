@@ -1,4 +1,4 @@
--- Vouchers and gift cards. Usher counts the uses of each code, whatever happens to the orders that use it. Staff add
+-- Vouchers and gift cards. Usher keeps each code's use count correct as orders are changed or cancelled. Staff add
 -- further codes with `set-code`, or with this policy's shortcut: `voucher SPRING 1000` creates a voucher for one order,
 -- and `hold 1 ann A1 --code SPRING` redeems it.
 local codes = require "usher.codes"
