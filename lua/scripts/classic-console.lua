@@ -96,7 +96,7 @@ end
 --- Returns the newest log entries as data, without formatting them.
 local function get_raw_logs(_, req) return usher.log { limit = req.count } end
 
---- Returns the node's status with the field names that the older console used.
+--- Returns the node's status with the field names of the older Python reservation console.
 local function get_node_status()
     local status, message, code, hint = usher.call("status")
     if not status then return nil, message, code, hint end

@@ -14,7 +14,7 @@ end
 local cinema, why = json.decode(arg[1])
 if type(cinema) ~= "table" then return nil, "the cinema file is not valid JSON: " .. tostring(why), "BADARG" end
 
--- For "2026-05-01+03:00", `first` is the date for the earliest showtime. Both are nil if no date was given.
+-- Splits an argument such as "2026-05-01+03:00" into the earliest showtime's new date and a UTC offset, or gives nils.
 local first, offset = (arg[2] or ""):match "^(%d%d%d%d%-%d%d%-%d%d)([+-]%d%d:%d%d)$"
 local zone = not first and arg[2] or nil
 local added, kept, booked, lapsed = 0, 0, 0, 0
@@ -47,7 +47,7 @@ local function start_of(showtime)
     if type(text) ~= "string" or not pcall(time, text) then
         reject(what .. " is not valid", 'write it as "2027-07-01 19:00"')
     end
-    local is_local = pcall(time, text, "+00:00") -- time() rejects a zone for a text that has its own
+    local is_local = pcall(time, text, "+00:00") -- This call fails if the text already has an offset or zone.
     if not zone or not is_local then return text end
     local exists, ms = pcall(time, text, zone)
     if not exists then reject(("%s does not exist in %s"):format(what, zone), "the clocks go forward at that time") end
@@ -55,7 +55,7 @@ local function start_of(showtime)
     return ("%sT%sZ"):format(utc.date, utc.time)
 end
 
---- Checks the argument and all showtimes, so that a bad time stops the import before anything is added.
+--- Validates the zone or date argument and all showtimes, so that a bad time stops the import before anything is added.
 local function check_input()
     local known, problem = pcall(date, 0, zone)
     if not known then reject(problem) end

@@ -21,8 +21,8 @@ for i, place in ipairs(order.seats) do
     party[i] = place.seat
 end
 
---- Returns the blocks of adjacent free seats in a row that fit the party, closest to the middle first. The party's own
---- seats count as free. Returns nil if there is no such row.
+--- Returns every block of adjacent free seats in the row `name` that has as many seats as the order, closest to the
+--- middle first. The order's own seats count as free. Returns nil if there is no such row.
 local function blocks_in(name)
     local own, row = {}, nil
     for _, seat in ipairs(party) do own[seat] = true end
@@ -44,7 +44,7 @@ local function blocks_in(name)
     return blocks
 end
 
---- Moves the party to `seats`. The `move` command takes FROM TO pairs, and seats that do not change are left out.
+--- Moves the order to `seats`, by calling `move` with a FROM TO pair for each seat that changes.
 local function move_to(seats)
     local words = { id }
     for i, from in ipairs(party) do

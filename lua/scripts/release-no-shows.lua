@@ -1,6 +1,6 @@
 --- Cancels the booked orders of guests who did not arrive, so that the box office can sell their seats:
 ---     usher run lua/scripts/release-no-shows.lua EVENT [@arrived.csv] [--yes [--sure]]
---- An order is kept whole if any of its tickets was checked in with `admit`, or if the list says that it arrived.
+--- An order is kept whole if any of its tickets was checked in, or if the file lists the order as arrived.
 --- The list has one of two forms:
 ---   - One order at the start of each line. Anything after a space, comma or semicolon is ignored.
 ---   - CSV with a column `order`, such as the staff page's door list. If it also has a column `admitted`, only the
@@ -19,7 +19,7 @@ end
 
 -- ---- Reading the list
 
-local HEADER_ROWS_MAX = 30 -- a title may come before the header
+local HEADER_ROWS_MAX = 30 -- The CSV header is sought in this many rows, because titles may precede it.
 local COLUMNS = { order = "order", orderid = "order", admitted = "admitted", checkedin = "admitted",
     arrived = "admitted" }
 local MARKS = { [""] = false, ["-"] = false, no = false, n = false, ["false"] = false,
@@ -42,7 +42,7 @@ local function read_quoted(text, at)
     end
 end
 
---- Splits CSV text into at most `most` rows. A row is a list of cells, and `text` is its first line.
+--- Splits CSV text into at most `most` rows. Each row is a list of cells, and `row.text` is the row's first line.
 local function read_rows(text, separator, most)
     local rows, at = {}, 1
     while at <= #text and #rows < most do
@@ -51,7 +51,7 @@ local function read_rows(text, separator, most)
             local start = text:match('^ *()"', at)
             local quoted, after
             if start then quoted, after = read_quoted(text, start) end
-            -- Text after the closing quote means a stray quote, which may have swallowed whole rows.
+            -- If a multi-line cell has text after its closing quote, a stray quote has probably merged several rows.
             row.damaged = row.damaged or after and not text:find("^ *%f[\0\n" .. separator .. "]", after)
                 and quoted and quoted:find "\n"
             local rest, stop, next_at = text:match("^([^\n" .. separator .. "]*)(.?)()", after or at)
@@ -62,7 +62,7 @@ local function read_rows(text, separator, most)
     return rows
 end
 
---- Returns the positions of the known columns if the row is a header, otherwise nil.
+--- If a CSV row is a header with an order column, returns the positions of the columns in COLUMNS. Otherwise nil.
 local function header_columns(row)
     local columns = {}
     for i, cell in ipairs(row) do
@@ -72,7 +72,7 @@ local function header_columns(row)
     return columns.order and columns or nil
 end
 
---- Returns the separator, the header's row number and its columns, or nil if the list has no header.
+--- Finds the header of CSV text. Returns the separator, the header's row number and the column positions, or nil.
 local function find_header(text)
     for separator in (",;\t|"):gmatch "." do
         for i, row in ipairs(read_rows(text, separator, HEADER_ROWS_MAX)) do
@@ -92,7 +92,7 @@ end
 --- Returns the first word of a line, without any opening quote, or nil if there is none.
 local function first_word(line) return trim(line):match '^"?([^%s,;"]+)' end
 
---- Returns an entry for each row that is not empty. `title` marks rows above the header, which need not be orders.
+--- Parses the list of arrivals into one entry per non-empty row. `title` marks the rows above a CSV header.
 ---@return { order: string?, arrived: boolean?, title: boolean?, text: string }[]
 local function read_list(text)
     local entries = {}
@@ -167,8 +167,8 @@ end
 
 -- ---- Cancelling
 
---- Returns the order's seats at this event as arguments for `cancel`, and the number of people. Seats at other events
---- are kept.
+--- Returns the order's seats at this event as arguments for `cancel`, and the number of tickets that they stand for. If
+--- the order has no seats at other events, the list is empty, which cancels the whole order.
 local function places_here(order)
     local places, people = json.list(), 0
     for _, place in ipairs(order.seats) do
