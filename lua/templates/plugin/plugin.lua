@@ -14,13 +14,13 @@ return plugin {
     jobs = {
         thank = function(ctx, job)
             local order = assert(usher.order { job.data.order })
-            if not order.contact then return end -- The customer has been forgotten since.
+            if not order.contact then return end -- The buyer's details were erased after the job was added.
             assert(mail { to = order.contact.email, subject = ctx.settings.subject, id = job.id,
                 text = ("Thank you for your order %s."):format(order.order) })
             ctx:set("last", { order = order.order, time = now() })
         end,
     },
-    -- Every node serves the routes below /x/my-plugin/.
+    -- Every node serves these HTTP routes, with the path prefix /x/my-plugin/.
     routes = {
         { "GET", "/last", access = "operator", run = function(ctx)
             return { body = ctx:get "last" or {} }
