@@ -40,7 +40,7 @@ function M.tight() return { by = "tight" } end
 ---@return Score score The ranking.
 function M.stretch(before, after)
     local function taken(event, seat)
-        if not event then return 1 end -- There is no leg beyond the end of the route, which counts as occupied.
+        if not event then return 1 end -- At either end of the route, the missing leg counts as occupied.
         local there = event:seat(seat.label)
         return there and there.status ~= "free" and 1 or 0
     end

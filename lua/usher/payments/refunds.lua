@@ -144,8 +144,8 @@ end
 
 -- ---- Refunds that Usher owes ----
 
---- Returns the time until which the removal of the order's event can be undone, or nil if it is not being removed. A
---- refund cannot be taken back, so it waits until then.
+--- If the order was cancelled because its event is being removed, returns the time until which the event can be
+--- restored. Otherwise returns nil. The refund waits until that time, because it cannot be taken back.
 local function removed_until(order)
     for _, place in ipairs(order.status == "cancelled" and order.seats or {}) do
         local time = place.event and place.event.attributes.removed_until
@@ -190,8 +190,8 @@ local function still_owed(provider, ctx, owed, returns)
 end
 
 --- Returns the provider's refund for a refund job, and starts that refund if it does not exist yet. Returns nil if
---- nothing is owed any more. No refund is started while one by staff is pending or after an earlier one by Usher has
---- failed. That other refund is then returned instead.
+--- nothing is owed any more. If a refund that staff started at the provider is pending, or an earlier refund that Usher
+--- started has failed, it returns that refund instead of starting a new one.
 local function find_or_start_refund(provider, ctx, job)
     local owed, obstacle = job.data, nil
     local returns = provider.refunds(ctx, owed.reference)

@@ -9,8 +9,8 @@ local M = { json = json }
 
 --- A test fixture with its own charts, events, orders and clock. `test.house` creates one. Its methods accept command
 --- lines as you would type them in the console. In a command line, `$NAME` stands for the ID of the order that a
---- `house:play` script has named NAME. If there is no such order, `$NAME` stands for the ID of the customer NAME's last
---- order.
+--- `house:play` script has named NAME. If there is no such order, `$NAME` stands for the ID of the newest order that
+--- belongs to the customer called NAME.
 ---@class House
 ---@field now integer The fixture's current time. `house:pass` and `house:at` advance it.
 ---@field policy_version integer The version of the active policy. The default policy is version 0.
@@ -270,7 +270,7 @@ end
 -- ---- Commands -------------------------------------------------------------------------------
 
 --- Replaces the argument `$name` with the ID of the order that has this name in a House:play script, or else with the
---- ID of the customer `name`'s last order. Other arguments are returned unchanged.
+--- ID of the newest order that belongs to the customer of that name. Other arguments are returned unchanged.
 local function expand_order_name(self, word)
     local name = word:match("^%$(.+)$")
     if not name then return word end

@@ -249,7 +249,7 @@ local function run_once(house, options, random, total, most)
         if why then return why, steps end
         if number % 16 == 0 then
             full = almost_full(house) and full + 1 or 0
-            if full == 2 then break end -- Stop once two checks in a row have found almost all seats taken.
+            if full == 2 then break end -- Stop once two consecutive checks have found almost all seats taken.
         end
     end
     total.customers = total.customers + crowd.count

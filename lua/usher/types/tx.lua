@@ -66,7 +66,7 @@ function Tx:events(after, limit) end
 ---@field from? integer Begin at this start time. Backwards, begin before it.
 ---@field after? Event|string Begin after this event instead, to get the next page.
 ---@field ends_after? integer Omit events that have ended by this time. An event lasts for the minutes in its attribute
---- `duration`, or else for three hours.
+--- `duration`, or for three hours if it has no such attribute.
 ---@field backwards? boolean List the latest event first.
 ---@field limit? integer The maximum number of results. The default and the upper limit are 1,000.
 
@@ -441,8 +441,8 @@ function Tx:event_set(event, changes) end
 ---@param event Event The event.
 function Tx:event_remove(event) end
 
---- Books an order again that was cancelled when its event was removed, and withdraws the refunds that are still owed
---- for it. The `take` and `booked` hooks run, but cannot prevent it. It needs feature level 3.
+--- Restores a booking that was cancelled when its event was removed, and withdraws the refunds that are still owed for
+--- that booking. The `take` and `booked` hooks run, but cannot reject the change. The method needs feature level 3.
 ---@param order Order The order. If it is still booked, only its payments change.
 ---@param event Event The event, which has been added again with the same ID.
 ---@param kept integer The non-refundable fees that the cancellation kept.
