@@ -3,8 +3,8 @@ local helpers = require "engine.order_helpers"
 
 --- Returns the values that a command's own completion function suggests for an argument that starts with req.prefix.
 local function complete(tx, req)
-    local words, own = json.list {}, tx:completion(req.name, req.argument)
-    for _, word in ipairs(own and own(tx, req.prefix) or {}) do
+    local words, suggest = json.list {}, tx:completion(req.name, req.argument)
+    for _, word in ipairs(suggest and suggest(tx, req.prefix) or {}) do
         word = tostring(word)
         if word:sub(1, #req.prefix) == req.prefix and #words < helpers.LIST_MAX then words[#words + 1] = word end
     end

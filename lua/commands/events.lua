@@ -107,15 +107,15 @@ end
 --- Returns the event's attributes as JSON, with the fields of `merge` replaced. A null value removes a field.
 local function merged(event, merge)
     if not merge then return nil end
-    local own = event.attributes_text ~= "" and json.decode(event.attributes_text) or {}
+    local attributes = event.attributes_text ~= "" and json.decode(event.attributes_text) or {}
     local changes = json.decode(helpers.object_text(merge, "merge"))
     local given = require("engine.cjson").decode(merge) -- Unlike json, cjson keeps nulls. Older nodes lack it.
     if next(given) == nil then
         deny { code = "BADARG", message = "--merge is empty", hint = "name the attributes to change" }
     end
-    for key in pairs(given) do own[key] = changes[key] end
-    check_time(own, event.attributes)
-    return json.encode(own)
+    for key in pairs(given) do attributes[key] = changes[key] end
+    check_time(attributes, event.attributes)
+    return json.encode(attributes)
 end
 
 --- Returns a true value if `text` is a seating plan rather than a chart ID. IDs never start with a bracket or contain a

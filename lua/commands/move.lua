@@ -25,13 +25,13 @@ local function read_pairs(order, seats)
     local rest, found = helpers.without(order, from)
     local at, got = 0, {}
     for _, place in ipairs(to) do
-        local open = place.count -- A standing area in FROM can match several entries of `found`, one per ticket type.
-        while open > 0 do
+        local left = place.count -- A standing area in FROM can match several entries of `found`, one per ticket type.
+        while left > 0 do
             at = at + 1
             got[at] = { seat = place.seat, area = place.area, event = place.event,
                 count = found[at].count, type = place.type or found[at].type, data = place.data or found[at].data }
             rest[#rest + 1] = got[at]
-            open = open - found[at].count
+            left = left - found[at].count
         end
     end
     return rest, found, got
@@ -55,12 +55,12 @@ end
 
 -- Returns those of `seats` that the order does not have yet.
 local function new_places(order, seats)
-    local has, gains = {}, {}
+    local has, added = {}, {}
     for _, place in ipairs(order.seats) do has[place.seat or place.area] = true end
     for _, place in ipairs(seats) do
-        if not has[place.seat or place.area] then gains[#gains + 1] = place end
+        if not has[place.seat or place.area] then added[#added + 1] = place end
     end
-    return gains
+    return added
 end
 
 -- Returns the nearest block of free seats that the rules would allow in place of `gains`, or nil. `seats` lists all
@@ -85,13 +85,13 @@ end
 
 -- Adds available alternatives to a rejection if one of the new seats is taken. Returns the rejection.
 local function add_alternatives(tx, order, seats, denial)
-    local gains = new_places(order, seats)
-    if type(denial) ~= "table" or denial.code ~= "TAKEN" or denial.alternative or #gains == 0 then return denial end
-    local found = nearest(tx, order, seats, gains)
-        or require("engine.alternatives").find(tx, gains, { customer = order.customer, order = order })
-    if not found then return denial end
+    local added = new_places(order, seats)
+    if type(denial) ~= "table" or denial.code ~= "TAKEN" or denial.alternative or #added == 0 then return denial end
+    local suggested = nearest(tx, order, seats, added)
+        or require("engine.alternatives").find(tx, added, { customer = order.customer, order = order })
+    if not suggested then return denial end
     local words = json.list {}
-    for i, seat in ipairs(found) do words[i] = seat.label .. (gains[i].type and "=" .. gains[i].type or "") end
+    for i, seat in ipairs(suggested) do words[i] = seat.label .. (added[i].type and "=" .. added[i].type or "") end
     denial.alternative, denial.hint = words, "free nearby: " .. table.concat(words, " ")
     denial.offered = { free_nearby = words, hint = denial.hint }
     return denial
@@ -127,9 +127,9 @@ local function set_seats(tx, req)
         deny { code = "EXPIRED", message = "the hold has expired", hint = "hold the seats again" }
     end
     local seats = req.add and with_added(order, req.seats) or req.seats
-    local done, answer = pcall(tx.reseat, tx, order, seats)
-    if done then return answer end
-    error(add_alternatives(tx, order, seats, answer), 0)
+    local done, result = pcall(tx.reseat, tx, order, seats)
+    if done then return result end
+    error(add_alternatives(tx, order, seats, result), 0)
 end
 
 --- Implements `swap`, which exchanges one seat between two orders. Check-ins stay with their orders.

@@ -110,10 +110,10 @@ local function forget(tx, req)
     end
     local replacement = "forgotten-" .. table.concat(name)
     local waited, queued = waiting_list.forget(tx, req.customer), queue.forget(tx, req.customer)
-    local kept = tx:forget_kept(req.customer, replacement)
+    local had_policy_data = tx:forget_kept(req.customer, replacement)
     if #tx:orders { customer = req.customer, limit = 1 } > 0 then
         tx:forget(req.customer, replacement)
-    elseif waited or queued or kept then
+    elseif waited or queued or had_policy_data then
         erasures.record_customer(tx, req.customer)
     else
         deny { code = "NOTFOUND", message = "this customer has no orders and is not on any waiting list or queue",

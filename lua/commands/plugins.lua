@@ -134,11 +134,11 @@ end
 
 --- Rejects a plugin that defines a command with the same name as another installed plugin's.
 local function check_command_names(tx, manifest)
-    local own = {}
-    for _, one in ipairs(manifest.commands) do own[one.name] = true end
+    local new_names = {}
+    for _, one in ipairs(manifest.commands) do new_names[one.name] = true end
     for _, other in ipairs(installed(tx)) do
         for _, one in ipairs(other.name ~= manifest.name and other.manifest.commands or {}) do
-            if own[one.name] then
+            if new_names[one.name] then
                 reject("CONFLICT", ("the plugin %s already defines the command '%s'"):format(other.name, one.name),
                     "rename the command, or remove that plugin")
             end

@@ -140,8 +140,8 @@ local function version_with(tx, req, files)
     local from, to = last, math.max(1, last - VERSIONS_STORED + 1)
     if req.expect then from, to = math.min(req.expect + 1, last), math.max(req.expect, to) end
     for version = from, to, -1 do
-        local kept = content(tx, version)
-        if kept and same_files(files, kept) then return version end
+        local stored_files = content(tx, version)
+        if stored_files and same_files(files, stored_files) then return version end
     end
 end
 

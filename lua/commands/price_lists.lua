@@ -206,8 +206,8 @@ local function preview_charges(list, specs, code)
         if not specs[name] then deny { code = "NOTFOUND", message = "the price list has no such code" } end
         uses[1] = code_uses.new_use(uses, name, specs[name])
     end
-    local all, own = code_uses.discounts(uses, true), lists().charges_of(list)
-    local read, problem = require("engine.charges").read(table.move(own, 1, #own, #all + 1, all))
+    local all, fees_and_taxes = code_uses.discounts(uses, true), lists().charges_of(list)
+    local read, problem = require("engine.charges").read(table.move(fees_and_taxes, 1, #fees_and_taxes, #all + 1, all))
     return read or deny { code = "BADARG", message = "the discount and the charges conflict: " .. problem }
 end
 

@@ -46,9 +46,9 @@ end
 local function take_back_refund(tx, order, at)
     local refunds = tx:order_field(order, "refunds") or {}
     if #refunds == 0 or refunds[#refunds].at ~= at then return 0 end
-    local kept = table.remove(refunds).kept or 0
+    local withheld_fees = table.remove(refunds).kept or 0
     tx:set_order_field(order, "refunds", refunds)
-    return kept
+    return withheld_fees
 end
 
 --- Gives an order for several events back the places that it lost when `event` was removed, and restores its price.
@@ -65,9 +65,9 @@ end
 --- Restores one order with its payments. Cancelling a complimentary ticket records its refund immediately, so a new
 --- payment with the method "comp" is recorded for it.
 local function restore_order(tx, event, order, part)
-    local kept = take_back_refund(tx, order, part.at)
+    local withheld_fees = take_back_refund(tx, order, part.at)
     if part.places then add_places(tx, event, order, part) end
-    tx:reinstate(order, event, kept)
+    tx:reinstate(order, event, withheld_fees)
     for _, entry in ipairs(order.balance > 0 and tx:ledger(order) or {}) do
         if entry.kind == "refund" and entry.method == "comp" and entry.recorded_at == part.at then
             tx:pay(order, { method = "comp", amount = math.min(entry.amount, order.balance) })

@@ -194,8 +194,8 @@ end
 --- Adds the categories of the event that the line names to the completion candidates.
 function by_type.category(items, line)
     local event = event_of(line)
-    local whole = event and usher.event { event }
-    for _, name in ipairs(whole and whole.categories or {}) do items:add(name) end
+    local details = event and usher.event { event }
+    for _, name in ipairs(details and details.categories or {}) do items:add(name) end
 end
 
 -- ---- A line -----------------------------------------------------------------------------------
@@ -230,13 +230,13 @@ end
 --- Adds the possible values of an argument to `items`, if the user may run the command.
 local function candidates(argument, line, items)
     if not node.may(line.command.name) then return end
-    local list = BY_ARGUMENT[line.command.name .. " " .. argument.name] or by_type[argument.type]
+    local add_defaults = BY_ARGUMENT[line.command.name .. " " .. argument.name] or by_type[argument.type]
     if argument.type == "one_of" then
         for _, choice in ipairs(argument.choices or {}) do items:add(choice) end
     end
-    local own = own_words(line.command, argument, items.prefix)
-    for _, text in ipairs(own or {}) do items:add(text) end
-    if list and not own then list(items, line) end
+    local custom_words = own_words(line.command, argument, items.prefix)
+    for _, text in ipairs(custom_words or {}) do items:add(text) end
+    if add_defaults and not custom_words then add_defaults(items, line) end
     if (argument.default or "") ~= "" then items:add(argument.default, "default") end
 end
 

@@ -175,21 +175,21 @@ local DEFAULT = "-- version 0, the default policy, which is active until one is 
 
 --- Implements `policy show`, which returns the source files of a version as one text.
 function verbs.show(req)
-    local ok, why, what = check_count(req, 1, "at most a version")
-    if not ok then return nil, why, what end
+    local ok, message, code = check_count(req, 1, "at most a version")
+    if not ok then return nil, message, code end
     local version = version_of(req.words[1])
     if req.words[1] and not version then return fail("policy show takes a version number") end
-    local files, found, record, hint = stored(version)
-    if not files then return nil, found, record, hint end
-    local parts = { found == 0 and DEFAULT or ("-- version %d by %s, SHA-256 %s"):format(found,
+    local files, number, record, hint = stored(version)
+    if not files then return nil, number, record, hint end
+    local parts = { number == 0 and DEFAULT or ("-- version %d by %s, SHA-256 %s"):format(number,
         record.author ~= "" and record.author or "an unnamed user", record.sha256) }
-    local only = req.only or (found == 0 and "policy.lua") or nil
+    local only = req.only or (number == 0 and "policy.lua") or nil
     for _, name in ipairs(names_of(files, {})) do
         if not only or only == name then
             parts[#parts + 1] = ("-- %s\n%s"):format(name, (files[name]:gsub("\n$", "")))
         end
     end
-    if #parts == 1 then return fail(("version %d has no file %s"):format(found, req.only), "NOTFOUND") end
+    if #parts == 1 then return fail(("version %d has no file %s"):format(number, req.only), "NOTFOUND") end
     return table.concat(parts, "\n")
 end
 
@@ -203,8 +203,8 @@ end
 
 --- Implements `policy diff`, which compares two versions, or the current policy with a version or a bundle.
 function verbs.diff(req)
-    local ok, why, what = check_count(req, 2, "a bundle or one or two versions")
-    if not ok then return nil, why, what end
+    local ok, message, what = check_count(req, 2, "a bundle or one or two versions")
+    if not ok then return nil, message, what end
     if not req.words[1] then return fail("policy diff takes a bundle or one or two versions") end
     local first, second = req.words[1], req.words[2]
     local a, from, code, hint = policy_of(version_of(first))
@@ -248,8 +248,8 @@ end
 
 --- Implements `policy rollback`, which deploys an earlier version again.
 function verbs.rollback(req)
-    local ok, why, what = check_count(req, 1, "at most a version")
-    if not ok then return nil, why, what end
+    local ok, message, code = check_count(req, 1, "at most a version")
+    if not ok then return nil, message, code end
     local version = version_of(req.words[1])
     if req.words[1] and not version then return fail("policy rollback takes a version number") end
     return done(usher.rollback_policy { version, expect = req.expect, author = req.author, request = req.request })
@@ -315,8 +315,8 @@ end
 
 --- Implements `policy profile`, which lists the lines that use the most instructions in the recorded requests.
 function verbs.profile(req, ctx)
-    local ok, why, what = check_count(req, 1, "at most one bundle or version")
-    if not ok then return nil, why, what end
+    local ok, message, what = check_count(req, 1, "at most one bundle or version")
+    if not ok then return nil, message, what end
     local report, files, code, hint = replay(req, ctx)
     if not report then return nil, files, code, hint end
     local total, lines = 0, json.list()
