@@ -386,16 +386,16 @@ function M.confirm(line)
     local definition = command_of(command)
     if not definition or help_of(line) then return nil, line end
     local words = M.words(command)
-    local own
-    for _, argument in ipairs(definition.args) do own = own or argument.name == "yes" end
+    local defines_yes
+    for _, argument in ipairs(definition.args) do defines_yes = defines_yes or argument.name == "yes" end
     local danger = DANGEROUS[definition.name]
     for i = 2, #words do
-        if words[i] == "--yes" and not own then
+        if words[i] == "--yes" and not defines_yes then
             local plain = line:gsub("%s+%-%-yes%f[%s\0]", "", 1)
             return nil, plain
         end
     end
-    if own then return nil, line end
+    if defines_yes then return nil, line end
     return confirmation_prompt(danger, words), line
 end
 

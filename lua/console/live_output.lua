@@ -23,9 +23,9 @@ end
 local function fit(lines, available, columns)
     if #lines <= available then return lines end
     local out = table.move(lines, 1, available - 2, 1, {})
-    local sign = ("... %d more lines: make the window taller, or see `seats EVENT --full`")
+    local notice = ("... %d more lines: make the window taller, or see `seats EVENT --full`")
         :format(#lines - available + 1)
-    out[#out + 1] = width.short(sign, columns)
+    out[#out + 1] = width.short(notice, columns)
     out[#out + 1] = lines[#lines]
     return out
 end

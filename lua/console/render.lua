@@ -212,8 +212,8 @@ local function format_object(context, value, wanted)
         end
     end
     for _, name in ipairs(columns) do widest = math.max(widest, width_of(name)) end
-    local follow = not context.piped and suggest_next_command(value)
-    if follow then widest = math.max(widest, 4) end
+    local suggestion = not context.piped and suggest_next_command(value)
+    if suggestion then widest = math.max(widest, 4) end
     local free = value.order and value.price == 0 -- The price is hidden for an order that costs nothing.
     local below = {}
     for _, name in ipairs(columns) do
@@ -234,7 +234,7 @@ local function format_object(context, value, wanted)
         local inner = columns_of(value[name], name == "areas" and AREA_COLUMNS or nil)
         lines[#lines + 1] = "  " .. grid(context, value[name], inner):gsub("\n", "\n  ")
     end
-    if follow then field(context, lines, "next", widest, follow) end
+    if suggestion then field(context, lines, "next", widest, suggestion) end
     return table.concat(lines, "\n")
 end
 
