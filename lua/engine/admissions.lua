@@ -19,11 +19,11 @@ end
 ---@param order Order
 ---@return table<string, table>
 function M.read(tx, order)
-    local kept, out = {}, {}
-    for _, row in ipairs(tx:order_field(order, "check_ins")) do kept[row.place] = row end
-    if not next(kept) then return out end
+    local stored, out = {}, {}
+    for _, row in ipairs(tx:order_field(order, "check_ins")) do stored[row.place] = row end
+    if not next(stored) then return out end
     for _, place in ipairs(order.seats) do
-        local one = kept[M.key(place)]
+        local one = stored[M.key(place)]
         if one then
             out[M.key(place)] = { at = one.at, door = one.door, count = math.min(one.count or 1, place.count) }
         end

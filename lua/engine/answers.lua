@@ -225,9 +225,9 @@ function M.by_place(tx, ask)
     local stored = ask.order and stored_for(ask.order, tickets) or {}
     local given = (given_for(ask, asked) or {}).tickets or {}
     for i, place in ipairs(tickets) do
-        local key, own = M.key_of(place), asked.ticket[place.event]
+        local key, of_event = M.key_of(place), asked.ticket[place.event]
         out[key] = out[key] or {}
-        table.insert(out[key], with_defaults(merged(stored[i], given[i], own, "ticket " .. i), own))
+        table.insert(out[key], with_defaults(merged(stored[i], given[i], of_event, "ticket " .. i), of_event))
     end
     return out
 end

@@ -51,26 +51,26 @@ end
 --- Returns the table of globals for the files of a policy or plugin other than its main file. It includes placeholders
 --- for the standard functions that the sandbox omits.
 local function module_environment(globals, chunks, loaded, try_require)
-    local own, lock = copy_of(globals), chunks.lock
+    local env, lock = copy_of(globals), chunks.lock
     for name in next, MISSING_LIBRARIES do
-        own[name] = lock(setmetatable(name == "debug" and copy_of(DEBUG) or {}, { __index = function(_, key)
+        env[name] = lock(setmetatable(name == "debug" and copy_of(DEBUG) or {}, { __index = function(_, key)
             return failing("there is no global '%s' in the sandbox, so %s.%s cannot be called", name, name, key)
         end }))
     end
     for _, name in ipairs(MISSING_FUNCTIONS) do
-        own[name] = own[name] or failing("there is no global '%s' in the sandbox", name)
+        env[name] = env[name] or failing("there is no global '%s' in the sandbox", name)
     end
-    own.require = chunks.raising(function(name)
-        if MISSING_LIBRARIES[name] then return true, own[name] end
+    env.require = chunks.raising(function(name)
+        if MISSING_LIBRARIES[name] then return true, env[name] end
         return try_require(name)
     end)
-    own.xpcall = late_xpcall
-    own.package = lock { config = "/\n;\n?\n!\n-\n", path = "", cpath = "", loaded = loaded, preload = lock {},
+    env.xpcall = late_xpcall
+    env.package = lock { config = "/\n;\n?\n!\n-\n", path = "", cpath = "", loaded = loaded, preload = lock {},
         searchpath = failing "there is no package.searchpath in the sandbox" }
     -- Some libraries add missing functions to `_G`, so each policy or plugin gets a separate, writable `_G` table.
-    local writable = copy_of(own)
-    own._G, writable._G = writable, writable
-    return lock(setmetatable(own, { __index = function(_, name)
+    local writable = copy_of(env)
+    env._G, writable._G = writable, writable
+    return lock(setmetatable(env, { __index = function(_, name)
         local added = rawget(writable, name)
         if added == nil and not ABSENT[name] then raise_unknown_global(globals, name) end
         return added

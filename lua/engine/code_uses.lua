@@ -377,9 +377,9 @@ local function split(tx, order, _, part)
         use.tickets = nil
         if use.purchase then add_part(tx, use, 1) end
         if use.purchase and use.amount then
-            local own = find_use(uses, use.code)
-            use.amount = math.min(discount_of(part, use), own.amount)
-            own.amount = own.amount - use.amount
+            local original_use = find_use(uses, use.code)
+            use.amount = math.min(discount_of(part, use), original_use.amount)
+            original_use.amount = original_use.amount - use.amount
         end
     end
     save(tx, order, uses)

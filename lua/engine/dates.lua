@@ -36,7 +36,7 @@ end
 ---@return fun(date: string|table, zone?: string): integer ms_of
 ---@return fun(ms?: number, zone?: string): Date date_of
 function M.new(options)
-    local author = 2 + (options.depth or 0)
+    local user_level = 2 + (options.depth or 0)
 
     -- Validates a time zone name and returns it, or returns nil for UTC. An unknown zone raises an error at stack
     -- `level`.
@@ -55,15 +55,15 @@ function M.new(options)
         local seconds, utc, ms = seconds_of(date)
         if not seconds or (utc and zone ~= nil and zone ~= "UTC") then
             error((options.time or "time") .. ' takes "2026-05-01 10:00" (seconds may follow) or { year =, month =, '
-                .. 'day = }, and a zone: "Europe/Helsinki"', author)
+                .. 'day = }, and a zone: "Europe/Helsinki"', user_level)
         end
-        local rules = zone_named(zone, author)
-        if not rules then return seconds * 1000 + (ms or 0) end
-        local moment = time_zone.utc(rules, seconds)
+        local zone_name = zone_named(zone, user_level)
+        if not zone_name then return seconds * 1000 + (ms or 0) end
+        local moment = time_zone.utc(zone_name, seconds)
         if not moment then
             local year, month, day = calendar.date(seconds // 86400)
             error(("%04d-%02d-%02d %02d:%02d does not exist in %s: the clocks go forward then"):format(year, month,
-                day, seconds // 3600 % 24, seconds // 60 % 60, zone), author)
+                day, seconds // 3600 % 24, seconds // 60 % 60, zone), user_level)
         end
         return moment * 1000 + (ms or 0)
     end
@@ -71,10 +71,10 @@ function M.new(options)
     local function date_of(ms, zone)
         if ms == nil and options.now then ms = options.now() end
         if type(ms) ~= "number" or math.abs(ms) > 1e15 then
-            error((options.date or "date") .. " expects milliseconds since 1970 and an optional zone", author)
+            error((options.date or "date") .. " expects milliseconds since 1970 and an optional zone", user_level)
         end
-        local rules, seconds = zone_named(zone, author), math.floor(ms // 1000)
-        if rules then seconds = seconds + time_zone.offset(rules, seconds) end
+        local zone_name, seconds = zone_named(zone, user_level), math.floor(ms // 1000)
+        if zone_name then seconds = seconds + time_zone.offset(zone_name, seconds) end
         local days = seconds // 86400
         local year, month, day = calendar.date(days)
         local hour, minute, second = seconds // 3600 % 24, seconds // 60 % 60, seconds % 60

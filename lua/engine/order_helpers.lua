@@ -102,14 +102,14 @@ function M.or_null(tx, text) return text ~= "" and text or tx:raw("null") end
 ---@param changes string The changes, as JSON text.
 ---@return string
 function M.merge_text(text, changes)
-    local own, new = text and json.decode(text) or {}, json.decode(changes)
+    local object, new = text and json.decode(text) or {}, json.decode(changes)
     local given = require("engine.cjson").decode(changes) -- Unlike json, cjson keeps null members.
     if next(given) == nil then
         deny { code = "BADARG", message = "--merge is empty", hint = "name the members to change" }
     end
-    if type(own) ~= "table" then own = {} end
-    for key in pairs(given) do own[key] = new[key] end
-    return next(own) == nil and "{}" or json.encode(own)
+    if type(object) ~= "table" then object = {} end
+    for key in pairs(given) do object[key] = new[key] end
+    return next(object) == nil and "{}" or json.encode(object)
 end
 
 --- Returns the order's new metadata. The option `metadata` replaces all of it, and `merge` changes some members.
@@ -147,17 +147,17 @@ function M.without(order, given)
     local left, places, found = {}, order.seats, {}
     for i, place in ipairs(places) do left[i] = place.count end
     for _, want in ipairs(given) do
-        local open = want.count
+        local unmatched = want.count
         for i, place in ipairs(places) do
             local same = key_of(place) == key_of(want)
                 or (want.type == nil and place.event == want.event and place.label == want.label)
-            if same and open > 0 and left[i] > 0 then
-                local n = math.min(open, left[i])
-                left[i], open = left[i] - n, open - n
+            if same and unmatched > 0 and left[i] > 0 then
+                local n = math.min(unmatched, left[i])
+                left[i], unmatched = left[i] - n, unmatched - n
                 found[#found + 1] = spec_of(place, n)
             end
         end
-        if open > 0 then
+        if unmatched > 0 then
             deny { code = "NOTFOUND", message = "SEAT is not part of this order", seat = want.label,
                 hint = "its seats are: " .. M.words(places) }
         end

@@ -92,18 +92,18 @@ local SHARED_FIELDS = { now = true, index = true, dry_run = true, policy = true,
 --- declares.
 local function new_tx(record)
     local tx, name = M.native.tx, record.name
-    local own = {}
-    for method in pairs(methods.granted) do own[method] = M.native.method(method) end
+    local members = {}
+    for method in pairs(methods.granted) do members[method] = M.native.method(method) end
     for _, method in ipairs(record.manifest.needs.tx) do
-        own[method] = methods.declared[method] and M.native.method(method) or nil
+        members[method] = methods.declared[method] and M.native.method(method) or nil
     end
-    add_data_methods(own, name, tx)
-    function own.settings(_, event) return copy(tx:settings(event)) end
-    own.plugin = M.native.chunks.lock(setmetatable({ name = name, settings = record.settings },
+    add_data_methods(members, name, tx)
+    function members.settings(_, event) return copy(tx:settings(event)) end
+    members.plugin = M.native.chunks.lock(setmetatable({ name = name, settings = record.settings },
         { __index = function(_, key)
             error(key == "secrets" and OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)
         end }))
-    return M.native.new_tx(name, setmetatable(own, { __index = function(_, key)
+    return M.native.new_tx(name, setmetatable(members, { __index = function(_, key)
         if SHARED_FIELDS[key] then return tx[key] end
         if key == "user" then return copy(tx.user) end
         if key == "secrets" then error(OUTSIDE:format "a secret", 2) end

@@ -471,8 +471,8 @@ local function candidates(tx, ask, denial)
     local named = denial.rule == "accessible" and denial.seat and ask.event:seat(denial.seat)
     if named and named.accessible then return tx:near(ask.gains[1].seat, #ask.gains, options) end
     local list = alternatives.near(tx, ask.gains, options)
-    local own = type(denial.alternative) == "table" and resolve_seats(ask, denial.alternative)
-    if own and keeps_access(ask, own) then table.insert(list, 1, own) end
+    local suggested = type(denial.alternative) == "table" and resolve_seats(ask, denial.alternative)
+    if suggested and keeps_access(ask, suggested) then table.insert(list, 1, suggested) end
     return list
 end
 
@@ -481,10 +481,10 @@ local function has_price(tx, ask)
     for _, place in ipairs(ask.seats) do
         local price = tx:settings(place.event).price
         if price then
-            local ok, each = pcall(price, tx, ask, place)
-            if not ok and type(each) ~= "table" then error(each, 0) end
-            each = ok and math.tointeger(each)
-            if not each or each < 0 then return false end
+            local ok, amount = pcall(price, tx, ask, place)
+            if not ok and type(amount) ~= "table" then error(amount, 0) end
+            amount = ok and math.tointeger(amount)
+            if not amount or amount < 0 then return false end
         end
     end
     return true
@@ -497,8 +497,8 @@ local function allowed(tx, ask, seats)
         if type(seat) ~= "userdata" or seat --[[@as Seat]].status ~= "free" then return false end
     end
     if #seats == 0 or same_seats(seats, ask.gains) then return false end
-    local one = ask_with_seats(ask, seats)
-    return M.judge(tx, one) == nil and has_price(tx, one)
+    local alternative_ask = ask_with_seats(ask, seats)
+    return M.judge(tx, alternative_ask) == nil and has_price(tx, alternative_ask)
 end
 
 --- Adds alternative seats, given as command arguments, to a rejection and its hint.

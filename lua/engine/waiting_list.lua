@@ -73,9 +73,9 @@ end
 -- Adds the entry number `number` to the range that the customer index covers. If an older version of Usher has added
 -- unindexed entries since the last indexed one, the range restarts at `number`.
 local function extend_indexed_range(tx, number)
-    local known, kept = indexed_range(tx), tx:get "waitc"
-    if kept == nil or type(kept) == "table" and kept.to == known.to then
-        tx:set("waitc", { from = known.to == number and known.from or number, to = number + 1 })
+    local range, stored = indexed_range(tx), tx:get "waitc"
+    if stored == nil or type(stored) == "table" and stored.to == range.to then
+        tx:set("waitc", { from = range.to == number and range.from or number, to = number + 1 })
     end
 end
 
@@ -85,9 +85,9 @@ local NEXT, NUMBER_MAX = "\1wait", 100000000000
 -- data. The key holds the counter if it is unset, still has the value that this module wrote, or was advanced by an
 -- older version of Usher.
 local function next_number(tx, event)
-    local own, count = tx:get(NEXT) or 0, tx:get "wait"
-    if count == nil or count == own then return own, true end
-    if math.type(count) ~= "integer" or count < own or count > NUMBER_MAX then return own, false end
+    local private_count, count = tx:get(NEXT) or 0, tx:get "wait"
+    if count == nil or count == private_count then return private_count, true end
+    if math.type(count) ~= "integer" or count < private_count or count > NUMBER_MAX then return private_count, false end
     return count, indexed_range(tx).to == count or tx:get(key_of(event, count - 1)) ~= nil
 end
 
@@ -166,8 +166,8 @@ end
 
 --- Removes the entry `wait` from its waiting list and from the index by customer.
 function M.leave(tx, wait)
-    local own = index_key(wait.key:match "^wait:(.*):", wait.customer)
-    if tx:get(own) == wait.key then tx:set(own, nil) end
+    local customer_key = index_key(wait.key:match "^wait:(.*):", wait.customer)
+    if tx:get(customer_key) == wait.key then tx:set(customer_key, nil) end
     tx:set(wait.key, nil)
 end
 
@@ -182,11 +182,11 @@ end
 function M.forget(tx, customer)
     local found = false
     helpers.each_event(tx, function(event)
-        local wait, own = find_entry(tx, event, customer), index_key(event.id, customer)
+        local wait, customer_key = find_entry(tx, event, customer), index_key(event.id, customer)
         if wait then M.leave(tx, wait) end
-        local left = tx:get(own) -- An older version may have left a stale index key.
-        if left then tx:set(own, nil) end
-        found = found or wait ~= nil or left ~= nil
+        local stale = tx:get(customer_key) -- An older version may have left a stale index key.
+        if stale then tx:set(customer_key, nil) end
+        found = found or wait ~= nil or stale ~= nil
     end)
     return found
 end

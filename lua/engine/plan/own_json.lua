@@ -183,8 +183,8 @@ local function read_row(source, i, section, notes)
     if type(row.name) == "number" then row.name = tostring(whole(row.name)) end
     row.name = need(row.name, "string", "row %d: name", i)
     row.category = optional(row.category, "string", "row %s: category", row.name) or "default"
-    local own = optional(row.section, "string", "row %s: section", row.name)
-    local out = { name = row.name, section = own or section or "main", where = ("row %d"):format(i) }
+    local row_section = optional(row.section, "string", "row %s: section", row.name)
+    local out = { name = row.name, section = row_section or section or "main", where = ("row %d"):format(i) }
     row.seats = whole(row.seats)
     if math.type(row.seats) == "integer" then
         notes:count(row.seats)

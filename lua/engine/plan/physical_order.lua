@@ -100,7 +100,7 @@ end
 --- Links each seat to at most two nearby seats, and returns the resulting chains. Each chain is a list of indices into
 --- `seats`, from one end to the other.
 local function chains_of(seats)
-    local links, usual = near_links(seats)
+    local links, median_gap = near_links(seats)
     local joined, root = {}, {}
     for i = 1, #seats do joined[i], root[i] = {}, i end
     local function find(i)
@@ -112,28 +112,28 @@ local function chains_of(seats)
     end
     for _, link in ipairs(links) do
         local a, b = link[1], link[2]
-        if link[3] <= AISLE * usual and #joined[a] < 2 and #joined[b] < 2 and find(a) ~= find(b) then
+        if link[3] <= AISLE * median_gap and #joined[a] < 2 and #joined[b] < 2 and find(a) ~= find(b) then
             table.insert(joined[a], b)
             table.insert(joined[b], a)
             root[find(a)] = find(b)
         end
     end
-    local pieces, seen = {}, {}
+    local chains, seen = {}, {}
     for i = 1, #seats do
         if not seen[i] and #joined[i] < 2 then
-            local piece, at = {}, i
+            local chain, at = {}, i
             while at do
-                seen[at], piece[#piece + 1] = true, at
+                seen[at], chain[#chain + 1] = true, at
                 local next_one
                 for _, k in ipairs(joined[at]) do
                     if not seen[k] then next_one = k end
                 end
                 at = next_one
             end
-            pieces[#pieces + 1] = piece
+            chains[#chains + 1] = chain
         end
     end
-    return pieces
+    return chains
 end
 
 --- Joins the chains of seats in `pieces` into one list of seats. It starts with the first chain, and always continues
