@@ -71,9 +71,9 @@ end
 -- Returns the definitions of the command's arguments whose names are in the space-separated string `names`. It skips
 -- names that the command lacks, because a policy may have replaced the command with one that has fewer arguments.
 local function select_arguments(command, names)
-    local own, selected = {}, {}
-    for _, argument in ipairs(command.args) do own[argument.name] = argument end
-    for name in names:gmatch "%S+" do selected[#selected + 1] = own[name] or COMMON_ARGUMENTS[name] end
+    local by_name, selected = {}, {}
+    for _, argument in ipairs(command.args) do by_name[argument.name] = argument end
+    for name in names:gmatch "%S+" do selected[#selected + 1] = by_name[name] or COMMON_ARGUMENTS[name] end
     return selected
 end
 
