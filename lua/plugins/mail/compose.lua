@@ -34,9 +34,9 @@ end
 local function translator(tag, settings)
     local texts, language = own_texts(settings), (tag or ""):lower():match "^%a*"
     if not (WORDS[language] or texts[language]) then language = settings.language end
-    local own, shipped = texts[language] or {}, WORDS[language] or WORDS[settings.language]
+    local venue_texts, shipped = texts[language] or {}, WORDS[language] or WORDS[settings.language]
     return language, function(key, values)
-        local text = own[key] or shipped[key]
+        local text = venue_texts[key] or shipped[key]
         return text and (text:gsub("{([%w_]+)}", values or {}))
     end
 end

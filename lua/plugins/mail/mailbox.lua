@@ -72,9 +72,9 @@ function M.route(ctx)
     if not M.is_enabled(ctx) then return { status = 404, body = "Only the demo has a mailbox." } end
     local mails, template = {}, html.template(MAIL)
     for i, key in ipairs(ctx:keys(PREFIX)) do
-        local kept = ctx:get(key)
-        mails[#mails + 1] = kept and ('<details name="mail"%s>%s</details>'):format(i == 1 and " open" or "",
-            template { subject = kept.subject, to = kept.to, body = html.raw(kept.body) })
+        local stored = ctx:get(key)
+        mails[#mails + 1] = stored and ('<details name="mail"%s>%s</details>'):format(i == 1 and " open" or "",
+            template { subject = stored.subject, to = stored.to, body = html.raw(stored.body) })
     end
     return { html = html.template(PAGE) { mails = html.raw(table.concat(mails)) } }
 end
