@@ -24,15 +24,15 @@ end
 --- Returns every block of adjacent free seats in the row `name` that has as many seats as the order, closest to the
 --- middle first. The order's own seats count as free. Returns nil if there is no such row.
 local function blocks_in(name)
-    local own, row = {}, nil
-    for _, seat in ipairs(party) do own[seat] = true end
+    local in_order, row = {}, nil
+    for _, seat in ipairs(party) do in_order[seat] = true end
     for _, one in ipairs(assert(usher.seats { event, full = true, linearizable = true }).rows) do
         if one.row == name then row = one.seats end
     end
     if not row then return nil end
     local blocks, free = {}, {} -- `free` is the run of free seats that ends at the current seat.
     for i, seat in ipairs(row) do
-        if seat.status == "free" or own[seat.seat] then free[#free + 1] = seat.seat else free = {} end
+        if seat.status == "free" or in_order[seat.seat] then free[#free + 1] = seat.seat else free = {} end
         if #free >= #party then
             local block = table.move(free, #free - #party + 1, #free, 1, {})
             block.off, block.last = math.abs(2 * i - #party - #row), i
