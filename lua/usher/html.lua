@@ -113,11 +113,11 @@ end
 
 --- Parses a template into a list of nodes. A node is a string of HTML, a value, or a section with nodes of its own.
 local function compile(source)
-    local open, position, line, at = { { line = 1 } }, { state = "text" }, 1, 1
+    local sections, position, line, at = { { line = 1 } }, { state = "text" }, 1, 1
     local function fail(message, ...) error(("html.template: line %d: " .. message):format(line, ...), 4) end
     while true do
         local start = source:find("{{", at, true)
-        local literal, nodes = source:sub(at, (start or 0) - 1), open[#open]
+        local literal, nodes = source:sub(at, (start or 0) - 1), sections[#sections]
         nodes[#nodes + 1], line = literal, line + select(2, literal:gsub("\n", ""))
         local offset = 1
         while offset do offset = states[position.state](position, literal, offset) end
@@ -134,18 +134,18 @@ local function compile(source)
         elseif kind == "/" then
             if nodes.name ~= name then fail("{{/%s}} does not close an open section", name) end
             if nodes.place ~= place then fail("the section %s must end in the part of a tag where it starts", name) end
-            open[#open], position.prefix = nil, nodes.prefix or position.prefix
+            sections[#sections], position.prefix = nil, nodes.prefix or position.prefix
         elseif kind then
-            open[#open + 1] = { name = name, line = line, inverted = kind == "^", place = place,
+            sections[#sections + 1] = { name = name, line = line, inverted = kind == "^", place = place,
                 prefix = position.prefix }
-            nodes[#nodes + 1] = open[#open]
+            nodes[#nodes + 1] = sections[#sections]
         elseif not tag:find "^!" then
             fail("{{%s}} is not a valid tag; to insert HTML, pass html.raw(text) to {{name}}", tag)
         end
     end
-    line = open[#open].line
-    if #open > 1 then fail("the section %s is not closed", open[#open].name) end
-    return open[1]
+    line = sections[#sections].line
+    if #sections > 1 then fail("the section %s is not closed", sections[#sections].name) end
+    return sections[1]
 end
 
 -- ---- Rendering ----

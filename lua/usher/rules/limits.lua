@@ -235,15 +235,15 @@ end
 -- Returns the net number of places that the request `ask` adds to each standing area, as a list of { area =, count = }.
 -- `of` maps categories to areas. A numbered seat counts toward the area of its category, if `of` has one.
 local function added_per_area(ask, of)
-    local list, known = {}, {}
+    local list, by_area = {}, {}
     local function add(places, sign)
         for _, place in ipairs(places) do
             local area = place.event == ask.event and (place.area or of[place.category])
             ---@type table|false|nil
-            local sum = area and known[area.name]
+            local sum = area and by_area[area.name]
             if area and not sum then
                 sum = { area = area, count = 0 }
-                list[#list + 1], known[area.name] = sum, sum
+                list[#list + 1], by_area[area.name] = sum, sum
             end
             if sum then sum.count = sum.count + sign * place.count end
         end

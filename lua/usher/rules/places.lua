@@ -152,25 +152,25 @@ function M.channels(list)
     for i, spec in ipairs(list) do channels[i] = parse_channel(i, spec) end
     -- Returns whether the request may take the seat or area `place`. `has(channel, place)` tests whether a channel
     -- contains that place.
-    local function open(tx, ask, place, has)
-        local kept = false
+    local function may_take(tx, ask, place, has)
+        local is_in_channel = false
         for _, channel in ipairs(channels) do
             if has(channel, place) then
                 if has_access(channel, ask) or (channel.release and tx.now >= channel.release(place.event)) then
                     return true
                 end
-                kept = true
+                is_in_channel = true
             end
         end
-        return not kept
+        return not is_in_channel
     end
     local MESSAGE, HINT = "SEAT is reserved for another sales channel", "enter its access code with --code"
     return rule {
         name = "channels", exempt = exempt, message = MESSAGE, hint = HINT,
-        seat = function(tx, ask, seat) return open(tx, ask, seat, has_seat) end,
+        seat = function(tx, ask, seat) return may_take(tx, ask, seat, has_seat) end,
         check = function(tx, ask)
             for _, place in ipairs(ask.gains) do
-                if place.area and not open(tx, ask, place.area, has_area) then
+                if place.area and not may_take(tx, ask, place.area, has_area) then
                     return nil, { seat = place.area, message = MESSAGE, hint = HINT }
                 end
             end
@@ -239,13 +239,13 @@ function M.section_order(spec)
             if not given.sections then names[#names + 1] = section.name end
         end
         local size = ask.count or math.max(#common.seats(ask.gains), 1)
-        local open, before = {}, true
+        local open, earlier_are_full = {}, true
         for _, name in ipairs(names) do
             local section = by_name[name]
-            open[name] = before
-            if section and before then
+            open[name] = earlier_are_full
+            if section and earlier_are_full then
                 local taken = section.held + section.booked
-                before = taken * 100 >= given.at * (taken + section.free)
+                earlier_are_full = taken * 100 >= given.at * (taken + section.free)
                     or #tx:near(section.first, size, { most = 1, section = true, far = true, any = true }) == 0
             end
         end

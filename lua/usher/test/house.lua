@@ -137,15 +137,15 @@ local function add_events(self, options, taken, blocked)
     end
     table.sort(list, function(a, b) return a.id < b.id end)
     -- Initial orders use the default policy, so that the rules under test cannot reject them.
-    local free = load_vm(nil, 0)
+    local default_vm = load_vm(nil, 0)
     for _, one in ipairs(list) do
         if add_event(self, one.id, one.event, options) == "house" then
-            for _, run in ipairs(taken) do run_setup(self, free, "book", one.id, "taken", table.unpack(run)) end
+            for _, run in ipairs(taken) do run_setup(self, default_vm, "book", one.id, "taken", table.unpack(run)) end
             if #blocked > 0 then run_setup(self, self.vm, "block", one.id, table.unpack(blocked)) end
         end
     end
     for _, line in ipairs(options.orders or {}) do
-        local ok, code, message = self:raw(line, nil, free)
+        local ok, code, message = self:raw(line, nil, default_vm)
         if not ok then words.fail(("test.house: orders: %s: %s %s"):format(line, code, message)) end
     end
 end
@@ -332,9 +332,9 @@ end
 local function run_dry(self, line, options)
     local list = type(line) == "table" and { table.unpack(line) } or words.split(line)
     list[#list + 1] = "--dry-run"
-    local ok, a, b, c, d = self:raw(list, user_of(options))
-    if ok then return (json.decode(a)) end
-    return nil, decode_rejection(a, b, c, d)
+    local ok, result, message, hint, fields = self:raw(list, user_of(options))
+    if ok then return (json.decode(result)) end
+    return nil, decode_rejection(result, message, hint, fields)
 end
 
 --- Runs a command as a dry run and reports the result of each rule.
@@ -433,20 +433,20 @@ local TEXTS = { message = true, hint = true }
 --- Describes the first field of `want` that `got` does not match. Returns nil if all of them match.
 local function first_mismatch(want, got)
     for _, key in ipairs(sorted(want)) do
-        local value, is = want[key], got[key]
+        local value, actual = want[key], got[key]
         local ok
         if key == "user" then
             ok = true
         elseif key == "seats" or key == "alternative" then
-            ok = is ~= nil and same_labels(value, is)
+            ok = actual ~= nil and same_labels(value, actual)
         elseif TEXTS[key] then
-            ok = type(is) == "string" and is:find(value, 1, true) ~= nil
+            ok = type(actual) == "string" and actual:find(value, 1, true) ~= nil
         else
-            ok = matches(value, is)
+            ok = matches(value, actual)
         end
         if not ok then
-            local shown = is
-            if key == "seats" and is then shown = table.concat(labels_of(is), " ") end
+            local shown = actual
+            if key == "seats" and actual then shown = table.concat(labels_of(actual), " ") end
             return ("%s is %s, not %s"):format(key, shown == nil and "absent" or show(shown), show(value))
         end
     end

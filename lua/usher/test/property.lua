@@ -338,9 +338,9 @@ function M.run(options)
         total.houses = total.houses + 1
         local why, steps = run_once(house, run, random, total, most)
         if why then
-            local small = shrink(house, steps, options.holds, 2000)
-            local again = replay(house, small, options.holds) or why
-            words.fail(report(house, options.name and " '" .. options.name .. "'" or "", small, again,
+            local shrunk = shrink(house, steps, options.holds, 2000)
+            local shrunk_reason = replay(house, shrunk, options.holds) or why
+            words.fail(report(house, options.name and " '" .. options.name .. "'" or "", shrunk, shrunk_reason,
                 total.steps))
         end
     end
