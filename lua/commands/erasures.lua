@@ -34,7 +34,8 @@ local function erasures_of(tx, text)
     return erasures
 end
 
---- Implements `erase-step`.
+--- Implements `erase-step`, which runs one transaction of a scan that removes the listed people and API keys. With
+--- --purge, the last step also makes the nodes remove the erased data from their files.
 local function step(tx, req)
     if tx.feature_level < 3 then
         deny { code = "CONFLICT", message = "this is not possible while a node runs an older version",

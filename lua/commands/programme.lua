@@ -90,8 +90,8 @@ local function months_of(tx, iterate, ends_after, can_seek)
     return months
 end
 
---- Rejects --code where it would make guessing cheaper than `hold` does: for many events at once, or for anonymous
---- callers outside the shop, whose attempts are not counted.
+--- Rejects the option --code in the two cases where it would make presale codes easy to guess. Without --event, it
+--- would test a code at many events at once. For anonymous callers outside the shop, wrong guesses are not counted.
 local function check_code_option(tx, req)
     if not req.event then deny { code = "BADARG", message = "--code needs --event" } end
     if tx.user.access == "public" and not tx.user.guest then

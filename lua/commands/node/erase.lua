@@ -6,7 +6,8 @@ local ERASURES_PER_SCAN = 1000
 local COUNTS = { "orders", "waiting", "values", "jobs", "keys" }
 local POLL_SECONDS, PURGE_TIMEOUT_MS = 0.1, 60000
 
---- Runs `erase-step` and returns its response, or raises its error.
+--- Runs `erase-step` and returns its response, or raises its error. It repeats the step if the response has `already`,
+--- because the response to a retried request lacks the cursor.
 local function step(arguments)
     while true do
         local response, message, code, hint = usher.call("usher:erase-step", arguments)
@@ -44,7 +45,7 @@ local function spellings_of(address)
     return spellings
 end
 
---- Implements `forget-email`, and thereby `forget --email`.
+--- Implements `forget-email` and `forget --email`, which erase the data of the person with an email address.
 local function forget_email(_, req)
     if not (req.email or ""):find "^[^%s@]+@[^%s@]+%.[^%s@]+$" then
         return nil, "--email must be an email address such as ann@example.org", "BADARG"
@@ -58,7 +59,7 @@ local function forget_email(_, req)
     return totals
 end
 
---- Implements `apply-erasures`.
+--- Implements `apply-erasures`, which repeats a saved list of erasures, for example after a backup has been restored.
 local function apply_erasures(_, req)
     local list = json.decode(req.erasures)
     if type(list) ~= "table" or not json.is_list(list) then
