@@ -196,7 +196,7 @@ local function sections_of(rows)
     return list
 end
 
---- Draws the whole map.
+--- Draws an event's whole seat map as lines of text.
 ---@param context { width: integer, colour: boolean, piped?: boolean }
 ---@param value table the response of `seats EVENT --full`
 ---@param changed table<string, boolean>? the seats to highlight
