@@ -141,7 +141,7 @@ function M.update_locks(tx, attempt, retry_ms)
     end
 end
 
---- Ends an open attempt without a payment.
+--- Ends an open payment attempt for which no money has arrived.
 ---@param attempt Attempt
 ---@param status "failed"|"expired"
 function M.close(tx, attempt, status)

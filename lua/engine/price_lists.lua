@@ -41,7 +41,7 @@ end
 
 -- ---- What a list charges ----------------------------------------------------------
 
---- Returns a list's entry for a ticket type, or nil.
+--- Returns a price list's entry for a ticket type, or nil.
 ---@param list StoredPriceList
 ---@param kind? string
 ---@return table|nil

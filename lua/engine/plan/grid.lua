@@ -150,7 +150,8 @@ local function names_rows(drawn, column, kinds)
 end
 
 --- Returns whether most numbers in neighbouring cells differ by at most two, as seat numbers do. This distinguishes a
---- grid from a table without a header, whose neighbouring cells hold unrelated numbers.
+--- grid from a table without a header, whose neighbouring cells hold unrelated numbers. Some line must also have at
+--- least three numbers, or a cell that is neither a number nor a gap.
 local function is_consecutive(drawn, from, kinds)
     local near, far, widest = 0, 0, 0
     for _, line in ipairs(drawn) do

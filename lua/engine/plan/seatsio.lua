@@ -33,8 +33,8 @@ local function text_of(value)
     return (type(value) == "string" or type(value) == "number") and words.normalize(tostring(value)) or ""
 end
 
---- Returns all objects, sorted by label, so that the report's grouping does not matter. Of several objects with the
---- same label, only the first is kept.
+--- Returns all objects of a seats.io report, such as seats and tables, sorted by label, so that the report's grouping
+--- does not matter. Of several objects with the same label, only the first is kept.
 local function objects_of(source, notes)
     local out, seen = {}, {}
     local function add(list, where)
