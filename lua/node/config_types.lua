@@ -221,7 +221,7 @@ function M.check_keys(path, value, keys)
     return out
 end
 
---- Returns the type of a table with fixed keys.
+--- Returns the configuration type for a table with fixed keys.
 ---@param keys ConfigKey[]
 ---@return ConfigType
 function M.record(keys)
