@@ -25,8 +25,8 @@ local function send(ctx, job)
     if mailbox.is_enabled(ctx) then return mailbox.keep(ctx, message) end
     local sent, problem, code = mail(message)
     if sent then return end
-    -- The relay's reply may contain the buyer's address. Remove it, because `forget` does not erase the error messages
-    -- of jobs.
+    -- The relay's reply may contain the buyer's address. Remove it, because `forget CUSTOMER` does not erase the error
+    -- messages of jobs.
     problem = ("order %s: %s"):format(job.data.order, (tostring(problem):gsub("%S+@%S+", "[address]")))
     if PERMANENT_ERRORS[code] then return job:give_up(problem) end
     return nil, problem
