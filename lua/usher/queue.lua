@@ -128,7 +128,7 @@ function M.forget(tx, customer)
     return found
 end
 
---- Creates a queue.
+--- Creates a virtual waiting room, and returns its rule and commands.
 ---@param spec { opens: integer|string, rate: integer, window?: integer|string, exempt?: string[] } `opens` is the time
 --- when admission starts, such as `"-30d"`. `rate` is the number of customers admitted per minute. `window` is how long
 --- an admitted customer may buy, and defaults to `"15m"`.

@@ -34,7 +34,7 @@ local House = {}
 
 local REQUEST_OPTIONS = { body = true, form = true, headers = true, user = true }
 
---- Returns the body of a request and its header lines.
+--- Returns the body and the header lines of the HTTP request that the options of House:request describe.
 local function encode_request(options)
     local body, headers, lines = options.body or "", {}, {}
     if options.form then
