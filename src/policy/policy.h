@@ -24,7 +24,7 @@ struct policy_options {
     const char *lua_dir; /* Folder of Lua files that override compiled-in ones, or NULL. */
     /* Time zone of events that do not specify one, or NULL. The string must outlive the VM. */
     const char *venue_zone;
-    /* How long after their events orders keep their contact details, or 0 for no limit. */
+    /* How long an order keeps its contact details after its event, or 0 for no limit. */
     uint64_t keep_contacts_ms;
     bool in_spec; /* Makes `print` write to standard output, and gives every error a traceback. */
 };
@@ -64,16 +64,17 @@ uint32_t policy_version(const struct policy *p);
 /* Returns the active policy's name, or "" if it has none. The string is valid until the next
  * policy_load(). */
 const char *policy_name(const struct policy *p);
-/* Returns true, once, if the active policy has filled the VM's memory with live data, such as a
- * table that grows with every request. The caller should then reload the bundle to free that
- * data. */
+/* Returns true if the active policy has filled the VM's memory with live data, such as a table that
+ * grows with every request. Each occurrence is reported only once. The caller should then reload
+ * the policy to free that data. */
 bool policy_exhausted(struct policy *p);
 
 /* Loads the enabled plugins of `s`, including their commands. Does nothing if `reload` is false and
  * the installed plugins have not changed since the last load (see plugins_generation()). Returns
  * whether it loaded them. Plugins stay loaded when the policy changes. */
 bool policy_load_plugins(struct policy *p, const struct store *s, bool reload);
-/* Returns the value that plugins_generation() had when the VM's plugins were loaded. */
+/* Returns the hash that identifies the set of installed plugins (see plugins_generation()), as it
+ * was when this VM loaded its plugins. */
 uint64_t policy_plugins_generation(const struct policy *p);
 /* Returns the name of the first enabled plugin that failed to load and sets *why, or returns NULL.
  * The hooks and rules of such a plugin fail, so that nothing is sold without them. */

@@ -101,8 +101,8 @@ static bool read_value(struct store *s, struct direct_call *d, enum argument_rol
     switch (role) {
     case ROLE_EVENT:
         d->event = store_event(s, v->text);
-        /* Leave closed events to the Lua command, because the user may not be allowed to see
-         * them. */
+        /* Fall back to the Lua command if the event is closed, because the user may not be allowed
+         * to see that event. */
         return d->event != NULL && d->event->open;
     case ROLE_CUSTOMER: d->order.customer = v->text; return true;
     case ROLE_SEATS: return add_seat(s, d, v);
@@ -165,6 +165,8 @@ static bool is_taken_error(lua_State *L)
     return taken;
 }
 
+/* Runs a simple `book` or `hold` without its Lua command. Returns false, with the store unchanged,
+ * if the Lua command must handle the call. */
 bool direct_take(lua_State *L)
 {
     struct direct_call d;

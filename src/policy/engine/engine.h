@@ -34,8 +34,8 @@ struct policy_engine {
 
     /* Lua registry references. */
     int builtin_commands; /* Tables of the built-in commands, by name. */
-    int serve;            /* The function serve() of engine/waiting_list.lua. */
-    int release_due;      /* The function release_due() of engine/house_seats.lua. */
+    int serve;            /* Registry reference to serve() of engine/waiting_list.lua. */
+    int release_due;      /* Registry reference to release_due() of engine/house_seats.lua. */
 
     struct loading *loading;                 /* Set while policy_load() is running. */
     struct plugins_loading *plugins_loading; /* Set while plugins_load() is running. */
@@ -92,22 +92,25 @@ int engine_catch_errors(lua_State *L, lua_CFunction f);
 
 /* ---- The fast path for `book` and `hold` (direct_take.c) ------------------------------------- */
 
-/* Executes the current call and writes its response, or raises its rejection. Returns false, with
- * the store unchanged, if the command's Lua `run` function must handle the call. [-0, +0] */
+/* The fast path for a simple `book` or `hold`. It executes the current call and writes the
+ * response, or raises the rejection. Returns false, with the store unchanged, if the command's Lua
+ * `run` function must handle the call instead. [-0, +0] */
 bool direct_take(lua_State *L);
 
 /* ---- Guests (guest_request.c) ---------------------------------------------------------------- */
 
-/* Returns whether the current call is a guest's and must run through engine/guests.lua. Raises a
- * rejection if the command's `guest` declaration does not allow the call. [-0, +0] */
+/* Returns whether the current call comes from a guest of the shop and must run through
+ * engine/guests.lua. Raises a rejection if the command's `guest` declaration does not allow the
+ * call. [-0, +0] */
 bool guest_request_begin(lua_State *L);
-/* tx:guest_forms() returns {guest=, definition=} for each command that has a form in the shop. */
+/* tx:guest_forms() returns a list with {guest=, definition=} for each command that the shop shows
+ * to guests as a web form. */
 int tx_guest_forms(lua_State *L);
 
 /* ---- Waiting lists (waiting_list.c); none of these raises ------------------------------------ */
 
-/* Serves the waiting lists of the events at which the current call released seats. This is a
- * separate Lua run: if it fails, only its own effects are undone. */
+/* Offers the seats that the current call has released to the waiting lists of their events. This is
+ * a separate Lua run, so a failure undoes only the waiting lists' changes and not the call's. */
 void waiting_serve(struct policy *p);
 /* Selects an unfinished round (a pass over one waiting list), rotating among the events. Returns
  * false if there is none. */

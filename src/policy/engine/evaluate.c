@@ -118,6 +118,8 @@ static void clear_response(struct policy_response *out)
     out->wrote = false;
 }
 
+/* Runs one command against the store and fills `out`. Its effects are undone if it fails or is a
+ * dry run. */
 void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
                      const struct policy_user *user, uint64_t now_ms, uint64_t index,
                      struct policy_response *out)
@@ -215,6 +217,8 @@ static int find_again(lua_State *L)
     return 0;
 }
 
+/* Rebuilds the response to a repeated request from `r`, the stored result of the original
+ * request. */
 void policy_repeat_response(struct policy *p, struct store *s, const struct call *call,
                             const struct result *r, uint64_t index, struct policy_response *out)
 {

@@ -112,6 +112,8 @@ static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t
     return 1;
 }
 
+/* Expires up to `most` holds that are due, and continues one partly served waiting list. Returns
+ * the number of transactions, each of which is passed to `cb`. */
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_transaction_cb *cb, void *arg)
 {

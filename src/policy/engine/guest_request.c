@@ -8,6 +8,8 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
+/* Returns whether the current call is from a shop guest and must run through engine/guests.lua.
+ * Raises a rejection if guests may not make the call. */
 bool guest_request_begin(lua_State *L)
 {
     const struct policy *p = vm_of(L);
@@ -26,6 +28,8 @@ bool guest_request_begin(lua_State *L)
     return true;
 }
 
+/* Implements tx:guest_forms(), which lists the commands that the shop shows to guests as web
+ * forms. */
 int tx_guest_forms(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -67,6 +71,7 @@ static int normalize_contact(lua_State *L)
     return 0;
 }
 
+/* Validates a shop guest's contact details, and appends their normalized JSON to `out`. */
 int policy_check_contact(struct policy *p, struct span json, struct buf *out, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);

@@ -206,6 +206,8 @@ static int note_random(lua_State *L, uint64_t *out)
     return t->random(L, out);
 }
 
+/* Starts recording the Lua lines that the next request executes. Returns NULL if memory runs
+ * out. */
 struct line_trace *line_trace_start(struct policy *p, const struct line_trace_options *o)
 {
     struct line_trace *t = mem_alloc(sizeof *t);
@@ -224,6 +226,7 @@ struct line_trace *line_trace_start(struct policy *p, const struct line_trace_op
     return t;
 }
 
+/* Completes the debugger's trace of a request, and returns it as JSON. Call it only once. */
 struct span line_trace_json(struct line_trace *t)
 {
     struct buf *out = &t->json;

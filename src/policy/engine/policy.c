@@ -209,6 +209,7 @@ int policy_load(struct policy *p, uint32_t version, struct span bundle, struct e
     return rc;
 }
 
+/* Loads the enabled plugins if they have changed or `reload` is true. Returns whether it did. */
 bool policy_load_plugins(struct policy *p, const struct store *s, bool reload)
 {
     struct policy_engine *engine = engine_of(p);
@@ -251,6 +252,8 @@ const char *policy_broken_plugin(const struct policy *p, const struct error **wh
     return p->plugins.broken[0] != 0 ? p->plugins.broken : NULL;
 }
 
+/* Moves the name of the plugin that caused the latest error to `out`. Returns false if there is
+ * none. */
 bool policy_failed_plugin(struct policy *p, char out[PLUGIN_NAME_BYTES_MAX + 1])
 {
     memcpy(out, p->plugins.failed, sizeof p->plugins.failed);
@@ -258,6 +261,8 @@ bool policy_failed_plugin(struct policy *p, char out[PLUGIN_NAME_BYTES_MAX + 1])
     return out[0] != 0;
 }
 
+/* Returns true if the policy has hit its memory limit since the last check, and live data still
+ * fills more than half of its memory. */
 bool policy_exhausted(struct policy *p)
 {
     struct policy_engine *engine = engine_of(p);
@@ -270,6 +275,8 @@ bool policy_exhausted(struct policy *p)
     return p->sb.memory_bytes > p->sb.memory_max / 2;
 }
 
+/* Moves the last error that had no client to report to, such as a hook's, into `e`. Returns false
+ * if there is none. */
 bool policy_failed(struct policy *p, struct error *e)
 {
     struct error *unreported_error = &engine_of(p)->unreported_error;
@@ -392,6 +399,7 @@ void policy_reseed(struct policy *p, const uint64_t seed[2])
     p->pregenerated.count = 0;
 }
 
+/* Registers `busy` to be called every few milliseconds while the policy's Lua code runs. */
 void policy_when_busy(struct policy *p, void (*busy)(void *arg), void *arg)
 {
     p->sb.busy = busy;

@@ -82,6 +82,8 @@ static void name_exhausting_plugin(struct policy *p, struct error *e)
     }
 }
 
+/* Runs `f` in the policy VM's coroutine with a budget of instructions. Returns 0 or an error
+ * code. */
 int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);
@@ -115,6 +117,8 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     return ERR_INTERNAL;
 }
 
+/* Runs `f`, which calls a policy's or plugin's hook outside of any client request. If it fails,
+ * undoes its effects and saves the error for policy_failed(). */
 void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn)
 {
     struct policy_engine *engine = engine_of(p);
@@ -140,6 +144,7 @@ void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t t
 
 /* ---- Beginning and ending a call ------------------------------------------------------------- */
 
+/* Initializes the policy VM's per-call state before a command or background work runs. */
 void engine_begin(struct policy *p, struct store *s, const struct call *call,
                   const struct policy_user *user, uint64_t now_ms, uint64_t index,
                   struct policy_response *out)
@@ -212,6 +217,7 @@ static int handle_status(lua_State *L, int status, lua_KContext k)
     return 0;
 }
 
+/* Calls `f` in protected mode, and turns any error that it raises into the response. */
 int engine_catch_errors(lua_State *L, lua_CFunction f)
 {
     int handler = 0;

@@ -12,7 +12,8 @@
 #include "policy/vm/vm_values.h"
 
 #define WAIT_PREFIX        "wait:"
-/* The prefix of the keys under which lua/engine/house_seats.lua stores its data. */
+/* The prefix of the keys under which lua/engine/house_seats.lua records the seats that the venue
+ * withholds from sale. */
 #define HOUSE_SEATS_PREFIX POLICY_INTERNAL_PREFIX "house/"
 /* The key under which lua/engine/erasures.lua stores the time of the next automatic purge. */
 #define PURGE_DUE_KEY      POLICY_INTERNAL_PREFIX "purge-due"
@@ -64,6 +65,7 @@ static int release_house_seats(lua_State *L)
 
 static int house_seats_entry(lua_State *L) { return engine_catch_errors(L, release_house_seats); }
 
+/* Returns whether the periodic tick may have personal data to erase or purge. */
 static bool has_retention_work(const struct policy *p, const struct store *s)
 {
     return p->keep_contacts_ms > 0 || has_keys(s, PURGE_DUE_KEY);
@@ -89,9 +91,9 @@ struct tick_args {
     void *arg;
 };
 
-/* Runs one transaction of the once-a-minute work. If `ev` is NULL, it calls the `tick` hooks and
- * releases the house seats that are due. Otherwise it serves that event's waiting list. Returns
- * whether there is time for another transaction. */
+/* Runs one transaction of the once-a-minute work. If `ev` is NULL, it calls the `tick` hooks, and
+ * puts seats that the venue has withheld on sale if they are due. Otherwise it serves the waiting
+ * list of the event `ev`. Returns whether there is time for another transaction. */
 static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
                                  const struct event *ev)
 {
@@ -133,8 +135,8 @@ static bool save_cursor(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Finds the event of the next waiting list and advances the cursor past all keys of that list.
- * Returns false if there are no more lists. */
+/* Sets *event to the ID of the next event that has a waiting list, and advances the tick's cursor
+ * past all keys of that list. Returns false if there are no more lists. */
 static bool next_list(struct policy_engine *engine, const struct store *s, struct span *event)
 {
     const size_t skip = sizeof(WAIT_PREFIX) - 1;

@@ -78,6 +78,7 @@ static void save_error(struct policy *p, const struct error *e)
     error_prefix(unreported_error, "serving a waiting list");
 }
 
+/* Offers the seats that the current call has freed to the waiting lists of their events. */
 void waiting_serve(struct policy *p)
 {
     bool any = false;
@@ -89,18 +90,19 @@ void waiting_serve(struct policy *p)
     }
     struct error e;
     error_clear(&e);
-    p->call = NULL; /* The request's codes and user must not apply to the waiting customers. */
+    p->call = NULL; /* Hide the request's codes and user from the waiting list's rules. */
     p->user = NULL;
     tx_invalidate_user(p);
     size_t mark = store_tx_mark(p->store);
     if (engine_run(p, serve_entry, engine_of(p)->budget, &e) != 0) {
-        store_tx_undo_to(p->store, mark); /* The request keeps its own effects (W2). */
+        store_tx_undo_to(p->store, mark); /* Undo only the waiting list's changes. */
         save_error(p, &e);
     }
 }
 
 /* ---- Rounds ---- */
 
+/* Returns whether some waiting list is partly served, so that policy_expire() must continue it. */
 bool policy_waiting_due(const struct store *s)
 {
     bool any = false;
@@ -162,6 +164,7 @@ static int continue_round_entry(lua_State *L)
     return 0;
 }
 
+/* Continues serving the partly served waiting list that waiting_find_round() selected. */
 void waiting_continue_round(struct policy *p)
 {
     struct error e;

@@ -79,6 +79,7 @@ static void read_attributes(struct span json, struct time_attributes *out)
     json_scan_free(&s);
 }
 
+/* Computes an event's start, end and time zone from its JSON `attributes`. See event_time.h. */
 void event_time_read(struct span attributes, const char *venue_zone, struct event_time *out)
 {
     struct time_attributes given = { 0 };

@@ -8,17 +8,20 @@
 struct event_time {
     bool known;       /* The event has a valid `start`. The other fields are set only then. */
     int64_t start_ms; /* Milliseconds since 1970. */
-    int64_t end_ms;   /* The start plus the attribute `duration` in minutes, or plus three hours. */
+    int64_t end_ms;   /* The start plus `duration` minutes, or plus 3 hours if that is not set. */
     /* The name of the event's time zone, or "" if the event has none or the zone cannot be
      * loaded. */
     char zone[TIME_ZONE_NAME_BYTES];
     int32_t offset_s; /* The zone's offset at the start, in seconds east of UTC. */
 };
 
-/* Computes an event's start time and time zone from its `attributes`, a JSON object or empty. The
- * event's zone is the attribute `zone`, or else the zone that `start` names, or else `venue_zone`,
- * which may be NULL. A `start` without an offset is interpreted in the zone of the attribute
- * `zone`, or else in UTC. An unknown zone is ignored, because older versions stored any value. */
+/* Computes an event's start time and time zone from its `attributes`, which is a JSON object or
+ * empty.
+ *
+ * The event's zone is the first of these that is set: the attribute `zone`, the zone that `start`
+ * names, and `venue_zone` (which may be NULL). A `start` without an offset is interpreted in the
+ * attribute `zone`, or in UTC if that attribute is not set. An unknown zone is ignored, because
+ * older versions stored any value. */
 void event_time_read(struct span attributes, const char *venue_zone, struct event_time *out);
 
 #endif

@@ -38,8 +38,8 @@ static struct object *push_object(lua_State *L, enum object_kind kind, size_t id
     return o;
 }
 
-/* Pushes the object cache. At its first use in a call, an oversized cache is replaced with an empty
- * one. [-0, +1] */
+/* Pushes the table that caches Lua objects. If the cache has grown too large, the first use in each
+ * call replaces it with an empty table. [-0, +1] */
 static void push_cache(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -108,6 +108,7 @@ void object_push_place(lua_State *L, const struct place *place, struct span type
     object_push_ticket(L, place, type, data, SPAN_EMPTY);
 }
 
+/* Pushes a place object with the ticket's type, custom JSON data and checkout answers. */
 void object_push_ticket(lua_State *L, const struct place *place, struct span type, struct span data,
                         struct span answers)
 {
@@ -157,6 +158,7 @@ void object_push_json(lua_State *L, const struct buf *text)
     lua_setiuservalue(L, -2, 1);
 }
 
+/* Pushes a Lua object that refers to nothing in the store, such as `tx`. */
 void object_push_singleton(lua_State *L, enum object_kind kind)
 {
     (void)push_object(L, kind, 0, 0);
@@ -259,6 +261,8 @@ const struct order *object_order(lua_State *L, int index)
     return vm_order(L, span_make(o->id, o->id_len));
 }
 
+/* Gets the event and number of the seat, area or place object at stack index `index`. Returns false
+ * for any other value. */
 bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number)
 {
     static const enum object_kind kinds[] = { OBJECT_SEAT, OBJECT_PLACE, OBJECT_AREA };
@@ -275,6 +279,8 @@ bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number)
     return true;
 }
 
+/* Gets the event and seat number of the Lua object at `index`. Returns false unless it is a
+ * seat. */
 bool object_seat(lua_State *L, int index, uint32_t *event, uint32_t *seat)
 {
     return object_place(L, index, event, seat) && !(*seat & PLACE_AREA);

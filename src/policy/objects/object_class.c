@@ -134,6 +134,7 @@ void object_push_field_numbers(lua_State *L)
     }
 }
 
+/* Creates the metatable for one kind of Lua object, and pops the value to use as its __index. */
 void object_class_open(lua_State *L, enum object_kind kind)
 {
     lua_createtable(L, 0, 8);
@@ -158,6 +159,7 @@ void object_class_open(lua_State *L, enum object_kind kind)
     vm_of(L)->objects.classes[kind] = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
+/* Creates the metatables of the policy's Lua objects (events, seats, orders and so on). */
 void object_classes_open(lua_State *L)
 {
     for (int kind = OBJECT_EVENT; kind < OBJECT_KINDS; kind++) {

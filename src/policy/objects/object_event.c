@@ -42,6 +42,7 @@ static void push_time_field(lua_State *L, const struct event *ev, int field)
     }
 }
 
+/* Pushes a field of the Lua object for an event. Returns false if the field is nil. */
 bool event_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);
@@ -90,6 +91,7 @@ bool row_field(lua_State *L, const struct object *o, int field)
     }
 }
 
+/* Implements row[i] in Lua, which returns the row's ith seat or nil. */
 int row_index(lua_State *L)
 {
     const struct object *o = object_check(L, 1, OBJECT_ROW);

@@ -115,6 +115,8 @@ const luaL_Reg seat_methods[] = { { "next", seat_next }, { NULL, NULL } };
 
 /* ---- Places --------------------------------------------------------------------------- */
 
+/* Pushes a field of the Lua object for a place (a seat or part of a standing area in an order).
+ * Returns false if the field is nil. */
 bool place_field(lua_State *L, int index, const struct object *o, int field)
 {
     bool area = (o->number & PLACE_AREA) != 0;

@@ -149,8 +149,9 @@ int event_sections(lua_State *L)
     return 1;
 }
 
-/* event:samples() returns one example place for each category, in chart order. It prefers the first
- * free seat, then the first seat, then an area. */
+/* Implements event:samples(), which returns one example place for each seat category, in chart
+ * order. The example is the category's first free seat. If none is free, it is the first seat, and
+ * if the category has no seats, it is a standing area. */
 int event_samples(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);

@@ -99,7 +99,8 @@ static const struct event *find_in_order(lua_State *L, const struct order *o, st
     return found;
 }
 
-/* Returns the event that all of the order's places share, or NULL if there is no single event. */
+/* Returns the event that all of the order's places belong to, or NULL if they do not all belong to
+ * the same event. */
 static const struct event *only_event(lua_State *L, const struct order *o)
 {
     for (uint32_t i = 1; i < o->places_count; i++) {
@@ -178,8 +179,8 @@ static void append_range(lua_State *L, struct place_list *list, const struct eve
     }
 }
 
-/* Appends the places that one parsed seat argument names. Unless it names an event, they are looked
- * up in `ev` or the order `o`. */
+/* Appends to `list` the places that the parsed seat argument `w` denotes. If the argument names no
+ * event, its label is looked up in the event `ev` or, if `ev` is NULL, in the order `o`. */
 static void append_seat_argument(lua_State *L, struct place_list *list, const struct seat_word *w,
                                  const struct event *ev, const struct order *o)
 {
@@ -203,6 +204,8 @@ static void append_seat_argument(lua_State *L, struct place_list *list, const st
     append_place(L, list, &p, w->type, w->data);
 }
 
+/* Appends to `list` the places that the seat argument `word` denotes in the event `ev` or the order
+ * `o`. `plain` means that `word` is a bare label. */
 void places_resolve(lua_State *L, struct place_list *list, struct span word, bool plain,
                     const struct event *ev, const struct order *o)
 {
@@ -319,7 +322,8 @@ static struct span push_json_text(lua_State *L)
     return vm_to_span(L, -1);
 }
 
-/* Replaces the table {seat=|area=, event=, type=, count=, data=} on top with a place object. */
+/* Replaces the table {seat=|area=, event=, type=, count=, data=} on top of the stack with a place
+ * object. */
 static void place_of_table(lua_State *L, const struct event *ev)
 {
     static const char *const names[] = { "seat", "area", "event", "type", "count", "data", NULL };
@@ -557,6 +561,7 @@ static void drop_empty(struct places *out)
     out->count = n;
 }
 
+/* Returns the places in `all` that are not in `other`, in a userdata that is left on the stack. */
 struct places *places_minus(lua_State *L, const struct places *all, const struct places *other)
 {
     struct places *out = places_new(L, all->count);

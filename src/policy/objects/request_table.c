@@ -203,6 +203,7 @@ static int count_names(const struct call *call)
     return n;
 }
 
+/* Pushes `req`, the table of the current command's arguments by name. */
 void request_table_push(lua_State *L)
 {
     const struct policy *p = vm_of(L);

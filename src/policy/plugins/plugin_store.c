@@ -12,6 +12,8 @@
 #include "policy/policy.h"
 #include "sandbox/lua_json.h"
 
+/* Returns a hash that changes whenever a plugin is installed, changed or removed, or 0 if none was
+ * ever installed. */
 uint64_t plugins_generation(const struct store *s)
 {
     struct span text;
@@ -63,6 +65,7 @@ static void add_part(luaL_Buffer *out, struct span json)
     }
 }
 
+/* Pushes a table {path = contents} with the files of one stored revision of a plugin. */
 void plugin_push_files(lua_State *L, const struct store *s, struct span name, int64_t revision)
 {
     char prefix[KV_KEY_BYTES_MAX];
@@ -119,6 +122,8 @@ static bool is_spec(const char *name)
     return end != NULL && strcmp(end, "_spec") == 0;
 }
 
+/* Returns whether the binary contains the plugin `name`. If so, appends the plugin's files to
+ * `bundle`, unless `bundle` is NULL. */
 bool plugin_shipped(struct span name, struct buf *bundle)
 {
     char folder[ID_BYTES_MAX], path[ID_BYTES_MAX * 2];

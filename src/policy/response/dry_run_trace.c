@@ -9,6 +9,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
+/* Starts an empty list in which a dry run collects the result of each rule. */
 int trace_begin(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -18,6 +19,7 @@ int trace_begin(lua_State *L)
     return 0;
 }
 
+/* Appends a dry run's details, including the result of each rule, to an open JSON object. */
 void trace_put(lua_State *L, struct buf *out)
 {
     struct policy *p = vm_of(L);
@@ -39,6 +41,7 @@ static size_t append_text(char *out, size_t cap, size_t n, struct span text)
     return n + len;
 }
 
+/* Formats the results of the rules in a dry run as one line in `out`, and returns its length. */
 size_t trace_text(lua_State *L, char *out, size_t cap)
 {
     size_t n = 0;

@@ -151,8 +151,9 @@ static void add_hint(struct error *e, const char *more)
                old[0] != 0 ? "; " : "", more);
 }
 
-/* Adds the rule's name and the policy version to the hint, and in a dry run each rule's result.
- * RESP clients get only one line for a rejection, so they cannot read these from its fields. */
+/* Adds the rule's name and the policy version to an error's hint. In a dry run, it also adds each
+ * rule's result. RESP clients get only one line of text for a rejection, so they cannot read these
+ * details from the rejection's JSON fields. */
 static void add_rule_hint(lua_State *L, struct error *e)
 {
     char text[ERROR_HINT_BYTES / 2];
@@ -173,6 +174,8 @@ static void add_rule_hint(lua_State *L, struct error *e)
     }
 }
 
+/* Converts the Lua error value in argument 1 into the response. A table is a rejection, and any
+ * other value is reported as a bug. */
 int response_put_error(lua_State *L)
 {
     struct policy_response *out = vm_of(L)->out;

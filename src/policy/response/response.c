@@ -17,6 +17,7 @@ static void record_order_id(struct policy *p, struct span *to, int slot, struct 
     *to = span_make(p->response_ids[slot], id.len);
 }
 
+/* Appends an order's key values to `facts`, from which C code reads them without parsing JSON. */
 void response_put_order_facts(struct buf *facts, const struct order *o)
 {
     uint64_t seats = 0;
@@ -148,8 +149,8 @@ static void add_trace(lua_State *L, struct buf *json, bool object)
     buf_put(json, "}", 1);
 }
 
-/* Returns whether this call has determined which of the request's discount and presale codes had an
- * effect. If so, the response lists them. */
+/* Returns whether the current call has tested which of the request's discount and presale codes had
+ * an effect. If so, the response lists the applied and the ignored codes. */
 static bool has_code_effects(const struct policy *p) { return p->code_effects.epoch == p->epoch; }
 
 /* Appends the member `name`: the request's codes that had an effect if `applied` is true, and the
@@ -176,6 +177,7 @@ static void put_codes(lua_State *L, const char *name, bool applied)
     buf_put(out, "]", 1);
 }
 
+/* Encodes a command's return value, which is at stack index `index`, as the JSON response. */
 void response_put(lua_State *L, int index)
 {
     struct policy *p = vm_of(L);
@@ -221,6 +223,7 @@ void response_put(lua_State *L, int index)
     }
 }
 
+/* Writes the order with this ID as the response to the current call. */
 void response_put_order(lua_State *L, struct span id)
 {
     struct policy *p = vm_of(L);

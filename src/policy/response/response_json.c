@@ -309,6 +309,8 @@ void render_order_unclosed(struct buf *out, struct store *s, const struct order 
     render_order_as_of(out, s, o, index, ledger_count(s));
 }
 
+/* Appends an order as JSON without the closing brace. The amounts paid and owed are those after the
+ * ledger entry `last_entry`. */
 void render_order_as_of(struct buf *out, struct store *s, const struct order *o, uint64_t index,
                         uint32_t last_entry)
 {
@@ -372,7 +374,8 @@ static void put_area_counts(struct buf *out, struct store *s, const struct event
     }
 }
 
-/* Appends an event's start, time zone and UTC offset as JSON members, as far as they are known. */
+/* Appends an event's start time, time zone and UTC offset as JSON members. Unknown values are
+ * omitted. */
 static void put_event_time(struct buf *out, const struct event *ev, const char *venue_zone)
 {
     struct event_time time;
@@ -443,6 +446,7 @@ static void render_place(struct buf *out, const struct event *ev, uint32_t numbe
     }
 }
 
+/* Appends the Lua object at stack index `index` as JSON. Returns false if it has no JSON form. */
 bool render_object_at(lua_State *L, int index, struct buf *out, uint64_t log_index)
 {
     const struct object *o = lua_touserdata(L, index);

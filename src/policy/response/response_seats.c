@@ -124,6 +124,8 @@ static void put_rows(struct buf *out, struct store *s, const struct event *ev)
     buf_put(out, "]", 1);
 }
 
+/* Implements tx:seats_view(event[, full[, own]]), which returns the state of an event's seats as
+ * JSON. */
 int tx_seats_view(lua_State *L)
 {
     object_check_tx(L);

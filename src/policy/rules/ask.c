@@ -63,6 +63,7 @@ static void set_places(lua_State *L, const struct places *p, const char *name)
     } /* Otherwise, the `ask` table creates an empty list when a rule first reads the field. */
 }
 
+/* Pushes the Lua table that describes the request `ask` to rules and price functions. */
 void rules_push_ask(lua_State *L, const struct ask *ask)
 {
     struct policy *p = vm_of(L);

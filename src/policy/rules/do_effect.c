@@ -33,11 +33,14 @@ static void record_places(struct policy *p, const struct place *places, uint32_t
     }
 }
 
+/* Remembers that seats were freed at the order's events, so that their waiting lists are served. */
 void freed_record_order(struct policy *p, const struct order *o)
 {
     record_places(p, o->places, o->places_count);
 }
 
+/* Remembers the events at which the effect `f` may free seats, so that their waiting lists are
+ * served afterwards. */
 void freed_record_effect(struct policy *p, const struct effect *f)
 {
     if (f->kind == EFFECT_FINISH || f->kind == EFFECT_RESEAT) {
@@ -188,6 +191,7 @@ static void reject_if_being_paid(lua_State *L, const struct effect *f, struct sp
     }
 }
 
+/* Applies a change to the store for Lua code, or raises the store's rejection. */
 void do_effect(lua_State *L, const struct effect *f)
 {
     const struct policy *p = vm_of(L);

@@ -5,10 +5,12 @@
 #include <lauxlib.h>
 #include <string.h>
 
-/* Maximum number of rulesets whose hook runs for one order. An order may span more events than
- * this, but they rarely have that many different rulesets. */
+/* The maximum number of distinct rulesets whose hooks run for one order. An order may span more
+ * events than this, but its events rarely use that many different rulesets. */
 #define ORDER_HOOKS_MAX 8
 
+/* Calls the `tx` method `f`. If it or a hook that it runs raises an error, undoes the effects of
+ * both. */
 int hooks_atomic(lua_State *L, lua_CFunction f)
 {
     struct policy *p = vm_of(L);
@@ -40,6 +42,7 @@ static void push_removed_places(lua_State *L, int order, const struct places *re
     }
 }
 
+/* Remembers that the order `to` was split off the order `from` without running the `split` hook. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to)
 {
     struct unhooked_split *split = &p->unhooked_split;
@@ -141,6 +144,7 @@ static size_t collect_rulesets(const struct policy *p, const struct store *s, en
     return n;
 }
 
+/* Returns whether a plugin, or the ruleset of one of the order's events, defines `hook`. */
 bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
                  const struct order *o)
 {
@@ -172,7 +176,7 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
         push_removed_places(L, order, removed);
         list = lua_gettop(L);
     }
-    /* Turn 0 is the policy, and is skipped if none of its rulesets has the hook. */
+    /* Start with the policy (number 0), unless none of its rulesets has the hook. */
     for (size_t turn = n > 0 ? 0 : first + (first == 0); turn <= last; turn++) {
         /* Every hook but the last gets a copy of the list, because it may modify the list. */
         if (list != 0 && turn < last) {
@@ -192,6 +196,8 @@ static void run_turns(lua_State *L, enum hook hook, int order, const struct plac
     lua_settop(L, top);
 }
 
+/* Runs the policy's and the plugins' `hook` for the order at stack index `order`. `removed` lists
+ * the places that the order lost, and `other` is the stack index of an extra argument, or 0. */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other)
 {
     const struct policy *p = vm_of(L);
@@ -202,11 +208,14 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *rem
     run_turns(L, hook, order, removed, other, 0, p->plugins.hooks_count[hook]);
 }
 
+/* Runs an order hook of only the policy (if `turn` is 0) or of the nth plugin that has the hook. */
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)
 {
     run_turns(L, hook, lua_absindex(L, order), NULL, 0, turn, turn);
 }
 
+/* Makes the limited-use discount codes that the order at stack index `order` no longer needs
+ * available again. */
 void hooks_free_codes(lua_State *L, int order)
 {
     const struct policy *p = vm_of(L);
@@ -236,6 +245,8 @@ static int run_one_participant(lua_State *L)
     return 0;
 }
 
+/* Runs the policy's and the plugins' `hook` for an order. A hook that fails is undone and ignored,
+ * so it cannot reject the request. */
 void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struct places *removed)
 {
     struct policy *p = vm_of(L);
@@ -256,6 +267,8 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
     }
 }
 
+/* Pushes the function of a hook that belongs to no order, such as `tick`. `turn` is 0 for the
+ * policy's function and n for the nth plugin's. Returns false if there is no such function. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn)
 {
     int own = vm_of(L)->active.sets[0].hooks[hook];

@@ -16,6 +16,7 @@ static lua_Integer integer_field(lua_State *L, const char *name)
     return value;
 }
 
+/* Appends the charges (fees, taxes and discounts) in the Lua list at `index` to `out`. */
 void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
 {
     index = lua_absindex(L, index);
@@ -43,6 +44,7 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
     lua_pop(L, 1);
 }
 
+/* Pushes an order's charges (fees, taxes and discounts) as a Lua list of tables. */
 void charges_push(lua_State *L, const struct charges *c)
 {
     lua_createtable(L, (int)c->count, 0);
@@ -71,6 +73,8 @@ void charges_push(lua_State *L, const struct charges *c)
     }
 }
 
+/* A Lua function that takes a list of charges and a list of ticket prices. It returns the order's
+ * total, and a list with the amount of each charge. */
 int charges_order_total(lua_State *L)
 {
     struct charges c = { .count = 0 };
@@ -108,6 +112,7 @@ static bool has_charges(const struct ruleset *set)
     return set->charges != NULL || set->charges_function != LUA_NOREF;
 }
 
+/* Returns whether any of the places belongs to an event that has charges, such as fees or taxes. */
 bool charges_apply(lua_State *L, const struct places *seats)
 {
     bool any = false;
@@ -135,8 +140,8 @@ static bool events_share_charges(lua_State *L, const struct ask *ask, const stru
     return shared;
 }
 
-/* Returns the ruleset whose charges apply to all places together, or NULL if each event is charged
- * separately. */
+/* Returns the ruleset whose charges (fees, taxes and discounts) apply to the request as a whole.
+ * Returns NULL if the charges must be computed separately for each of the request's events. */
 static const struct ruleset *shared_ruleset(lua_State *L, const struct ask *ask)
 {
     const struct places *seats = ask->seats;
@@ -176,8 +181,8 @@ static void call_charges_function(lua_State *L, const struct ask *ask, const str
     lua_settop(L, top);
 }
 
-/* Appends a ruleset's charges for `event` to `out`, from its fixed list or by calling its
- * function. */
+/* Appends a ruleset's charges for `event` to `out`. They come from the ruleset's fixed list, or
+ * from calling its `charges` function. */
 static void add_charges(lua_State *L, const struct ask *ask, const struct ruleset *set,
                         uint32_t event, struct charges *out)
 {
@@ -194,7 +199,7 @@ static void add_charges(lua_State *L, const struct ask *ask, const struct rulese
     }
 }
 
-/* Returns whether place `i` is the first one of its event in the list. */
+/* Returns whether no earlier place in the list belongs to the same event as place `i`. */
 static bool is_first_of_event(const struct places *seats, uint32_t i)
 {
     uint32_t k = 0;
@@ -217,6 +222,8 @@ static void check_feature_level(lua_State *L, const struct charges *c)
     }
 }
 
+/* Determines the charges (fees, taxes and discounts) for the request `ask`, whose seats are already
+ * priced. */
 void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
 {
     const struct places *seats = ask->seats;
@@ -249,6 +256,8 @@ static int find_entry(lua_State *L)
     return 0;
 }
 
+/* Determines a request's charges like charges_find(), but pushes the rejection, or nil, instead of
+ * raising it. */
 void charges_try(lua_State *L, const struct ask *ask, struct charges *out)
 {
     struct ask copy = *ask;
@@ -262,7 +271,7 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out)
     }
     if (lua_pcall(L, lua_gettop(L) - top - 1, 0, 0) == LUA_OK) {
         lua_pushnil(L);
-        /* This is not a rejection, but a script error or an exhausted budget. */
+        /* An error value that is not a table is a script error or an exhausted budget. */
     } else if (lua_type(L, -1) != LUA_TTABLE) {
         lua_error(L);
     }

@@ -30,6 +30,8 @@ static int64_t entry_bytes(struct span key, size_t value_bytes)
     return value_bytes > 0 ? (int64_t)(key.len + value_bytes + PLUGIN_ENTRY_BYTES) : 0;
 }
 
+/* Updates the recorded size of a plugin's data before `key` gets a value of `value_bytes` bytes.
+ * Rejects the request if the plugin would exceed its quota. */
 void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes)
 {
     struct span name = owner_of(key), stored;

@@ -16,9 +16,9 @@
 
 /* ---- Attributing the budget to rules ---- */
 
-/* Adds the instructions used since the last call to the cost of the running rule. If the rule is
- * not in the list of costs and the list is full, the rule replaces the cheapest entry, but only if
- * it has used more instructions than that entry. */
+/* Adds the instructions that were used since this function last ran to the cost of the running
+ * rule. If the rule is not in the list of costs and the list is full, the rule replaces the
+ * cheapest entry, but only if the rule has used more instructions than that entry. */
 static void charge_running_rule(struct policy *p)
 {
     struct rule_costs *c = &p->rule_state.costs;
@@ -59,6 +59,8 @@ static int begin_rule(lua_State *L)
     return 0;
 }
 
+/* Returns the rule that has used the most instructions in this run, or NULL if no rule has used a
+ * quarter of them. */
 const struct rule_cost *rules_costliest(struct policy *p)
 {
     const struct rule_costs *c = &p->rule_state.costs;
@@ -92,6 +94,7 @@ static int ref_function(lua_State *L, const char *name)
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
+/* Connects the C code to engine/rule_runner.lua, whose module table is on top of the stack. */
 void rules_open(lua_State *L)
 {
     struct rule_state *rule_state = &vm_of(L)->rule_state;
@@ -108,6 +111,7 @@ void rules_open(lua_State *L)
     rule_state->charges = ref_function(L, "charges");
 }
 
+/* Calls a Lua function with `*depth` incremented, and restores `*depth` even after an error. */
 void rules_call_nested(lua_State *L, int args, int results, int *depth)
 {
     ++*depth;
@@ -118,6 +122,7 @@ void rules_call_nested(lua_State *L, int args, int results, int *depth)
     }
 }
 
+/* Calls a rule, price or score function like lua_call(). The function cannot change the state. */
 void rules_call(lua_State *L, int args, int results)
 {
     struct policy *p = vm_of(L);
@@ -138,6 +143,8 @@ void rules_call(lua_State *L, int args, int results)
     }
 }
 
+/* Sets `*judge` to whether any of the places' events has rules for requests of the kind `verb`, and
+ * `*price` to whether any has a price function or charges. */
 void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *judge,
                       bool *price)
 {
@@ -154,6 +161,7 @@ void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, 
     }
 }
 
+/* Returns true if the places include a standing area, and all such areas may be overbooked. */
 bool rules_overbook(lua_State *L, const struct places *seats)
 {
     bool any = false;
@@ -170,6 +178,8 @@ bool rules_overbook(lua_State *L, const struct places *seats)
 
 /* ---- Evaluating rules ------------------------------------------------------------------------ */
 
+/* Evaluates the rules for the request table at stack index `ask`, and pushes the rejection or nil.
+ * If `traced` is true, a dry run reports each rule's result. */
 void rules_try(lua_State *L, int ask, bool traced)
 {
     struct policy *p = vm_of(L);
@@ -185,6 +195,8 @@ void rules_try(lua_State *L, int ask, bool traced)
     rules_call(L, 3, 1);
 }
 
+/* Evaluates the rules for the request table at stack index `ask`. If a rule rejects the request,
+ * looks for alternative seats and raises the rejection. */
 void rules_enforce(lua_State *L, int ask)
 {
     struct policy *p = vm_of(L);
@@ -202,6 +214,8 @@ void rules_enforce(lua_State *L, int ask)
     lua_pop(L, 1);
 }
 
+/* Evaluates the `seat` rules for one seat. Pushes whether the seat is allowed and, if it is not,
+ * the name of the rule that rejects it. */
 void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat)
 {
     struct policy *p = vm_of(L);
@@ -274,6 +288,8 @@ static void add_ask_methods(lua_State *L, int ask)
     rules_call(L, 2, 0);
 }
 
+/* Sets each place's price by calling the price function of its event, and returns the total. `ask`
+ * is the stack index of the table that describes the request. */
 int64_t rules_price(lua_State *L, int ask, struct places *seats)
 {
     int64_t total = 0;
@@ -300,6 +316,7 @@ static int price_entry(lua_State *L)
     return 0;
 }
 
+/* Prices the places like rules_price(), but pushes the rejection, or nil, instead of raising it. */
 void rules_try_price(lua_State *L, int ask, struct places *seats)
 {
     ask = lua_absindex(L, ask);
@@ -308,7 +325,7 @@ void rules_try_price(lua_State *L, int ask, struct places *seats)
     lua_pushlightuserdata(L, seats);
     if (lua_pcall(L, 2, 0, 0) == LUA_OK) {
         lua_pushnil(L);
-        /* This is not a rejection, but a script error or an exhausted budget. */
+        /* An error value that is not a table is a script error or an exhausted budget. */
     } else if (lua_type(L, -1) != LUA_TTABLE) {
         lua_error(L);
     }

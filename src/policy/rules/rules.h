@@ -22,7 +22,7 @@ struct ask {
     const struct places *leaves; /* The places that the request releases, or NULL. */
     uint64_t until_ms;           /* The expiry time if the request is for a hold, or 0. */
     uint32_t count;              /* The party size while tx:best has not chosen seats yet. */
-    /* For VERB_WAIT, the event at which `size` places are wanted. */
+    /* For a request to join a waiting list (VERB_WAIT): the event, and the number of places. */
     const struct event *wait_event;
     lua_Integer size;
     /* The request is a swap between two orders. The swap has already been applied, and none of its
@@ -30,7 +30,7 @@ struct ask {
     bool exchange;
 };
 
-/* Pushes the Lua table for `ask`. [-0, +1] */
+/* Pushes the Lua table that describes the request `ask` to rules and price functions. [-0, +1] */
 void rules_push_ask(lua_State *L, const struct ask *ask);
 
 /* ---- Rules and prices (rules.c) -------------------------------------------------------------- */
@@ -54,11 +54,12 @@ static inline void rules_reset_costs(struct policy *p)
  * least a quarter of them. */
 const struct rule_cost *rules_costliest(struct policy *p);
 
-/* Sets `*judge` if any event of the places has rules for `verb`, and `*price` if any has a price
- * function or charges. */
+/* Sets `*judge` to whether any of the places' events has rules for requests of the kind `verb`.
+ * Sets `*price` to whether any of those events has a price function or charges. */
 void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *judge,
                       bool *price);
-/* Returns true if the places include areas and the ruleset of each of them allows overbooking. */
+/* Returns true if the places include at least one standing area, and every such area belongs to an
+ * event whose ruleset allows overbooking. */
 bool rules_overbook(lua_State *L, const struct places *seats);
 
 /* Evaluates the rules and pushes the rejection, or nil. If `traced` is true, a dry run reports each
@@ -135,10 +136,10 @@ static inline bool hooks_exist(const struct policy *p, enum hook hook)
  * Orders without one skip all Lua code. Returns false if `o` is NULL. Does not raise. */
 bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
                  const struct order *o);
-/* Makes limited-use discount and presale codes available again after an order has lost places
- * (lua/engine/code_uses.lua). This normally happens inside the order's hook. If a hook's failure
- * does not undo the change to the order, call this function before that hook, so that the codes are
- * freed even if it fails. [-0, +0] */
+/* Frees the uses of limited discount and presale codes that an order no longer needs because it has
+ * lost places (lua/engine/code_uses.lua). This normally happens inside the order's hook, and is
+ * undone if that hook fails. If the order loses its places even when the hook fails, call this
+ * function before running the hook. [-0, +0] */
 void hooks_free_codes(lua_State *L, int order);
 /* Records that the order `to` was split off the order `from` without running the split hook. If the
  * same call then releases or cancels `to`, the release or cancel hook receives `from` as the order

@@ -23,6 +23,7 @@ static const struct order *booked_order(const struct store *s, struct span id)
     return o != NULL && o->status == ORDER_BOOKED && tickets_enabled(s, o) ? o : NULL;
 }
 
+/* Returns whether the effect `f` may change the tickets of a booked order that has ticket codes. */
 bool tickets_affected_by(const struct store *s, const struct effect *f)
 {
     bool changes = f->kind == EFFECT_RESEAT || f->kind == EFFECT_FINISH ||
@@ -71,9 +72,9 @@ static void save_tickets(lua_State *L, struct span id, const struct tickets *all
     lua_pop(L, 3);
 }
 
-/* Creates (if `present` is true) or deletes the index keys for the booked order `id`. There is one
- * key for each other order that issued some of its tickets, so that a ticket can be found from its
- * code (T3). Does nothing if the order is not booked. [-0, +0] */
+/* Creates the index keys for the booked order `id`, or deletes them if `present` is false. There is
+ * one key for each other order that issued some of this order's tickets, so that a ticket can be
+ * found from its code. Does nothing if the order is not booked. [-0, +0] */
 static void set_holder_keys(lua_State *L, struct span id, bool present)
 {
     const struct order *o = booked_order(vm_store(L), id);
@@ -175,7 +176,8 @@ static int change_entry(lua_State *L)
     const struct effect *f = change->f;
     /* Copy the IDs, because effects can move orders in memory. */
     vm_push_span(L, f->id);
-    vm_push_span(L, f->kind != EFFECT_REINSTATE ? f->id2 : SPAN_EMPTY); /* That is an event's ID. */
+    /* For EFFECT_REINSTATE, f->id2 is the ID of an event and not of an order. */
+    vm_push_span(L, f->kind != EFFECT_REINSTATE ? f->id2 : SPAN_EMPTY);
     struct span id = vm_to_span(L, 2), id2 = vm_to_span(L, 3);
     prepare_order(L, id, f);
     prepare_order(L, id2, f);
@@ -190,6 +192,8 @@ static int change_entry(lua_State *L)
     return 0;
 }
 
+/* Applies the effect `f` by calling `apply`, and updates the order's ticket codes. An error undoes
+ * both. */
 void tickets_apply_effect(lua_State *L, const struct effect *f,
                           void (*apply)(lua_State *L, const struct effect *f))
 {
@@ -203,6 +207,7 @@ void tickets_apply_effect(lua_State *L, const struct effect *f,
     }
 }
 
+/* Implements tx:reissue(order), which replaces all ticket codes of a booked order. */
 int tx_reissue(lua_State *L)
 {
     object_check_tx(L);

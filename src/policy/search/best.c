@@ -108,8 +108,8 @@ static void read_seats(struct search *s, int64_t category)
     }
 }
 
-/* Determines which kinds of rules apply. If there are `seat` rules, it pushes their `ask` argument,
- * the Lua object that describes the request. */
+/* Determines which kinds of rules apply to the search. If some rule has a `seat` function, this
+ * also pushes the table that describes the request to that function. */
 static void read_rules(struct search *s)
 {
     lua_State *L = s->L;

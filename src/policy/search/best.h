@@ -6,7 +6,8 @@
 #include "policy/rules/rules.h"
 #include "policy/search/best_order.h"
 
-/* The most events in one search. All of them get the same seats, as for the legs of a journey. */
+/* The maximum number of events in one search. The party gets the same seats at every event, as on
+ * the legs of a train journey. */
 #define BEST_EVENTS_MAX 32
 
 /* The flags of a seat. SEAT_OK: it may be chosen. SEAT_OPEN: it is free. SEAT_CHECKED: the `seat`
@@ -49,7 +50,7 @@ struct search {
     bool limit_reached;
     int block_rejections;    /* Stack index of {rule name = number of blocks rejected}. */
     int seat_rejections;     /* Stack index of {rule name = number of seats rejected}. */
-    int denial;              /* Stack index of the first block's rejection. */
+    int denial;              /* Stack index of the rejection of the first rejected block. */
     unsigned rejected;       /* Number of blocks rejected. */
     struct best_order order; /* The order in which blocks of seats are tried. */
     /* The candidate blocks of the current search stage, best first. It is not used for BEST_FRONT,
@@ -62,8 +63,8 @@ struct search {
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains);
 /* Pushes the current candidate as a list of seats. [-0, +1] */
 void best_push_block(const struct search *s);
-/* Evaluates the candidate s->block, or only scores it if there is a score function. Returns true if
- * the search is over. */
+/* Evaluates the candidate block of seats in s->block. If the search has a score function, it only
+ * computes the block's score and saves the block for later. Returns true if the search is over. */
 bool best_try(struct search *s);
 /* Finishes one tier (stage) of the search. If there is a score function, this evaluates the
  * collected candidates from the highest score down. `ended` means that the search is already over.

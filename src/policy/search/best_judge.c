@@ -41,6 +41,8 @@ static struct places *add_kept_places(const struct search *s, struct places *blo
     return p;
 }
 
+/* Returns the description of the request that the rules would receive if the search's candidate
+ * were taken. `seats` is all places of the resulting order, and `gains` is the added places. */
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains)
 {
     struct ask ask = { .verb = s->verb,
@@ -82,8 +84,8 @@ static void push_member(lua_State *L, const char *name)
     lua_rawget(L, -2);
 }
 
-/* Counts the rejection on top of the stack under its rule's name, and saves it if it is the
- * first. */
+/* Counts the rejection on top of the stack under the name of the rule that raised it. The search's
+ * first rejection is also saved. */
 static void count_rejection(struct search *s)
 {
     lua_State *L = s->L;
@@ -157,6 +159,7 @@ static bool evaluate_block(struct search *s)
     return ok;
 }
 
+/* Pushes the seat search's current candidate block as a Lua list of seats. */
 void best_push_block(const struct search *s)
 {
     lua_State *L = s->L;
@@ -194,6 +197,8 @@ static void score_block(struct search *s)
     lua_rawseti(L, s->scored, (lua_Integer)lua_rawlen(L, s->scored) + 1);
 }
 
+/* Evaluates the current candidate block of seats, or only scores it if the search has a score
+ * function. Returns true if the search is over. */
 bool best_try(struct search *s)
 {
     if (s->tried >= s->tries_max) {
@@ -228,6 +233,8 @@ static void read_block(const struct search *s)
     lua_pop(L, 1);
 }
 
+/* Finishes one stage of the seat search. With a score function, it evaluates the stage's candidates
+ * from the highest score down. Returns true if a block was found or `ended` is true. */
 bool best_finish_tier(struct search *s, bool ended)
 {
     lua_State *L = s->L;

@@ -6,6 +6,8 @@
 #include "base/heap.h"
 #include "policy/vm/vm_values.h"
 
+/* Returns the rank of the `n` adjacent seats from `start` within their row. Blocks that are closer
+ * to the row's middle get a lower, better rank. */
 uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
 {
     /* Twice the middle position, so that it is an integer. */
@@ -56,6 +58,8 @@ static double focal_key(const struct best_order *o, const struct chart *c, uint3
     return sum;
 }
 
+/* Computes the sort keys of a candidate block: the `n` seats from `start` in row `r`, which lie in
+ * a run of `run_len` free seats. */
 void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uint32_t start,
               uint32_t n, uint32_t run_len, struct best_block *out)
 {
@@ -115,6 +119,7 @@ static enum best_by read_by(lua_State *L)
     return BEST_FRONT;
 }
 
+/* Reads a built-in ranking of seats, {by=, x=, y=}, from the Lua table at `index`. */
 void best_order_read(lua_State *L, int index, struct best_order *out)
 {
     static const char *const names[] = { "by", "x", "y", NULL };

@@ -81,7 +81,8 @@ static bool next_run(struct search *s, const struct chart_row *row, uint32_t min
 
 /* ---- Tiers 1 and 2: one contiguous block ----------------------------------------------------- */
 
-/* Returns true if a seat is free or is released by the request. `arg` is the struct search. */
+/* Returns true if a seat is free, or is one of the seats that the request gives up. `arg` is the
+ * struct search. */
 static bool is_open(const void *arg, uint32_t seat)
 {
     return (((const struct search *)arg)->seat[seat] & SEAT_OPEN) != 0;
@@ -92,8 +93,8 @@ static bool is_open(const void *arg, uint32_t seat)
  * every block. */
 enum singles { SINGLES_NEVER, SINGLES_AT_ENDS, SINGLES_INSIDE, SINGLES_ANYWHERE, SINGLES_EITHER };
 
-/* Returns whether the isolated free seats that the block of seats [a, b) would leave, if any, are
- * of the kind that `singles` selects. */
+/* Returns whether the block of seats [a, b) passes the filter `singles`. The filter specifies
+ * whether, and where, a block may leave an isolated free seat next to it. */
 static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t a, uint32_t b,
                        enum singles singles)
 {
@@ -200,8 +201,9 @@ static bool try_blocks(struct search *s, enum singles singles)
 
 /* ---- Tiers 3 and 4: a split party ------------------------------------------------------------ */
 
-/* Returns the first seat for a group of `n` in the run [at, end). It uses the end of the run that
- * is nearer to the row's middle, so that the remaining seats stay together. */
+/* Returns the first seat for a group of `n` people in the run of free seats [at, end). The group is
+ * placed at the end of the run that is nearer to the row's middle, so that the remaining free seats
+ * stay together. */
 static uint32_t part_start(const struct chart_row *row, uint32_t at, uint32_t end, uint32_t n)
 {
     return best_row_key(row, at, n) <= best_row_key(row, end - n, n) ? at : end - n;
@@ -235,8 +237,9 @@ static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t
     return seated;
 }
 
-/* Tries to split a party of four or more over consecutive rows, and returns true if the search is
- * over. `sections` allows crossing sections, and `tidy` avoids leaving single free seats. */
+/* Tries to split a party of four or more people over consecutive rows, and returns true if the
+ * search is over. If `sections` is true, the rows may be in different sections. If `tidy` is true,
+ * no isolated free seat may be left. */
 static bool try_parts(struct search *s, bool sections, bool tidy)
 {
     uint32_t rows = chart_rows(s->chart);
@@ -285,6 +288,9 @@ static bool try_with_singles(struct search *s)
     return try_blocks(s, SINGLES_AT_ENDS) || try_blocks(s, SINGLES_INSIDE);
 }
 
+/* Runs the stages of the search for the best seats, and returns true if the search is over.
+ * `orphans` is 1 to allow leaving isolated free seats, 0 to forbid that, or -1 to avoid it if
+ * possible. */
 bool best_search(struct search *s, int orphans)
 {
     bool done;

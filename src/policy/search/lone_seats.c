@@ -132,8 +132,9 @@ static struct places *read_list(lua_State *L, const char *name)
     return p;
 }
 
-/* tx:single(ask[, aisles]) returns a free seat that the request would isolate, or nil. With
- * `aisles`, seats at an aisle or the end of a row do not count. */
+/* Implements tx:single(ask[, aisles]). Returns a free seat that the request `ask` would leave
+ * without a free neighbor, or nil. If `aisles` is true, seats at an aisle or at the end of a row do
+ * not count. */
 int tx_single(lua_State *L)
 {
     static const struct places none = { 0 };

@@ -18,8 +18,8 @@ static inline bool has_aisle_after(const struct chart *c, uint32_t left)
     return (chart_seat_flags(c, left) & CHART_AISLE_AFTER) != 0;
 }
 
-/* Returns whether a free seat has no free neighbor and, if so, whether it is at an aisle or row end
- * or between two unavailable seats. */
+/* Classifies a seat. If it is free and has no free neighbor, the result says whether it is at an
+ * aisle or row end, or between two unavailable seats. */
 static inline enum single classify_single(const struct chart *c, const struct chart_row *row,
                                           uint32_t seat, seat_is_open_cb open, const void *arg)
 {

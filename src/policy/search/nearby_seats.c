@@ -36,7 +36,7 @@ struct near {
     uint32_t found;
 };
 
-/* Returns true if a seat is free or is released by the request. */
+/* Returns true if a seat is free, or is one of the seats that the request gives up. */
 static bool is_open(const void *arg, uint32_t seat)
 {
     const struct near *n = arg;

@@ -161,6 +161,8 @@ static int store_gc(lua_State *L)
     return 0;
 }
 
+/* Converts a command's arguments, the Lua list of strings at `index`, to an array of `*count`
+ * spans. */
 struct span *house_check_words(lua_State *L, int index, size_t *count)
 {
     luaL_checktype(L, index, LUA_TTABLE);
@@ -185,6 +187,8 @@ struct user_box {
     const char *roles[ROLES_MAX + 1];
 };
 
+/* Converts a policy test's user table at `index` to a struct. If the value is nil, the user is an
+ * admin. */
 struct policy_user *house_check_user(lua_State *L, int index)
 {
     struct user_box *u = lua_newuserdatauv(L, sizeof *u, 0);
@@ -319,6 +323,7 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
     }
 }
 
+/* Pushes a command's response or rejection for a policy test, and returns the number of values. */
 int house_push_response(lua_State *L, const struct policy_response *a)
 {
     lua_pushboolean(L, a->code == 0);
@@ -722,6 +727,7 @@ static int core_reveal(lua_State *L)
     return 1;
 }
 
+/* Registers a metatable that has these methods and is its own __index. */
 void house_new_class(lua_State *L, const char *name, const luaL_Reg *methods)
 {
     luaL_newmetatable(L, name);

@@ -16,7 +16,8 @@ static bool has_prefix(struct span name, const char *prefix)
     return name.len >= strlen(prefix) && memcmp(name.data, prefix, strlen(prefix)) == 0;
 }
 
-/* Gives the user a staff role in place of the access level, unless `role` is not a user's role. */
+/* Replaces the user's access level with the staff role `role`. Does nothing if `role` is not a
+ * staff role that a user can have. */
 static void set_staff_role(struct policy_user *user, int role)
 {
     if (role > STAFF_UNSET && role != STAFF_NONE) {
@@ -45,6 +46,8 @@ static bool visit_key(void *arg, const struct kv *kv)
     return false;
 }
 
+/* Returns the permissions with which to replay a request of the user `name`, because the log stores
+ * only the name. */
 struct policy_user recorded_user(const struct rehearse_options *o, const struct store *s,
                                  struct span name)
 {

@@ -97,7 +97,8 @@ static void rehearse_one(struct rehearsal *h, const struct recorded_request *r)
     report_decision(&h->report, r->argv, r->time_ms, r->index, &was, &now);
 }
 
-/* Rehearses a request, unless --last skips it or its state could not be rebuilt. */
+/* Replays one recorded request under the candidate policy. The request is skipped if the option
+ * --last excludes it, or if the state that it originally saw could not be rebuilt. */
 static void rehearse_unless_skipped(struct rehearsal *h, const struct recorded_request *r)
 {
     if (h->skip > 0) {
@@ -176,6 +177,8 @@ static bool ran_out_of_memory(const struct rehearsal *h, const struct buf *json)
     return json->failed || h->report.examples.failed || h->reader.no_memory;
 }
 
+/* Replays the recorded requests in `entries` under a candidate policy, and appends a JSON report of
+ * the outcomes that differ. */
 int rehearse(struct store *s, struct span entries, const struct rehearse_options *o,
              struct buf *json, struct error *e)
 {

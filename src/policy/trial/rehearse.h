@@ -29,7 +29,7 @@ struct rehearse_options {
     struct span refusals;   /* Recorded rejections, in any order. */
     const char *venue_zone; /* See policy_options. */
     const atomic_bool *stop;
-    void (*pace)(void *arg); /* Called before each request unless it is NULL. It may sleep. */
+    void (*pace)(void *arg); /* Optional. Runs before each request, and may sleep. */
     void *arg;
 };
 

@@ -104,6 +104,8 @@ static void apply_release(struct outcome_reader *o, const struct effect *f)
     }
 }
 
+/* Adds the seats, money and hold expiry from a transaction's encoded effects to the summary
+ * `out`. */
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out)
 {
     struct reader r;
@@ -137,6 +139,7 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
     }
 }
 
+/* Records in `out` that a replayed request was rejected, and by which rule. */
 void outcome_set_rejection(struct outcome *out, int code, const char *message, struct span rule)
 {
     out->code = code;

@@ -130,6 +130,8 @@ static bool compare_decisions(struct report *r, const struct outcome *was,
     return true;
 }
 
+/* Adds one replayed request to the report, given its recorded outcome `was` and its outcome `now`
+ * under the candidate policy. */
 void report_decision(struct report *r, struct span argv, uint64_t time_ms, uint64_t index,
                      const struct outcome *was, const struct outcome *now)
 {

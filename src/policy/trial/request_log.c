@@ -30,6 +30,8 @@ struct request_log {
     struct buf scratch;
 };
 
+/* Decodes a recorded request's arguments into `out`. Returns their number, or 0 if they are
+ * malformed. */
 size_t recorded_arguments(const struct recorded_request *r, struct span out[RECORDED_ARGUMENTS_MAX])
 {
     struct reader in;
@@ -78,7 +80,8 @@ static bool read_rejections(struct request_log *log)
     return !log->rejections.failed;
 }
 
-/* Returns the next rejection if it happened before the next transaction, and otherwise NULL. */
+/* Returns the next recorded rejection if it happened before the log's next transaction, and
+ * otherwise NULL. */
 static const struct rejection_record *due_rejection(const struct request_log *log)
 {
     const struct rejection_record *r = (const void *)log->rejections.data;
@@ -117,7 +120,7 @@ static void yield_rejection(struct request_log *log, const struct rejection_reco
 
 /* ---- Entries ---- */
 
-/* Reads the header of the next entry that the store does not have yet. */
+/* Reads the header of the next log entry that has not been applied to the store yet. */
 static int read_entry(struct request_log *log, struct error *e)
 {
     log->position = 0;
@@ -235,6 +238,8 @@ struct request_log *request_log_open(const struct request_log_options *o)
     return log;
 }
 
+/* Sets `out` to the next recorded request, and advances the store to the state that the request
+ * saw. Returns false at the end or after an error. */
 bool request_log_next(struct request_log *log, struct recorded_request *out, struct error *e)
 {
     if (log->group == REJECTION_GROUP) {

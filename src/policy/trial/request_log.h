@@ -11,10 +11,10 @@
 /* One recorded request. Its spans point into the data that request_log_open() received. */
 struct recorded_request {
     uint64_t index, time_ms;
-    /* True if the request is a transaction of log entry `index`, and false if it is a rejection
-     * from a file. */
+    /* True if the request is a transaction of log entry `index`. False if it is a rejected request,
+     * which was recorded in a separate file. */
     bool logged;
-    /* Numbers the requests that have the same values of `index` and `logged`, starting at 1. */
+    /* The request's position, counted from 1, among those with the same `index` and `logged`. */
     uint32_t number;
     int code; /* 0 if the request was accepted. */
     /* `argv` is encoded as in struct entry_tx. It is empty for internal work such as an expiry. */
@@ -31,8 +31,8 @@ struct request_log_options {
      * already applied are skipped. */
     struct span entries;
     struct span rejections; /* The recorded rejections, in any order. */
-    /* Called after an entry has been applied, unless it is NULL. This is when a leader would load a
-     * new policy or new plugins. */
+    /* An optional callback that runs after each log entry has been applied. This is when a leader
+     * would load a new policy or new plugins. */
     void (*entry_applied)(void *arg);
     void *arg;
 };

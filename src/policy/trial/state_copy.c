@@ -23,6 +23,7 @@ void state_copy_close(struct state_copy *c)
     store_free(c->store);
 }
 
+/* Loads the newest policy and plugins from the copied store, unless they are already loaded. */
 int state_copy_load_policy(struct state_copy *c, struct error *e)
 {
     struct policy_record newest;
@@ -162,6 +163,7 @@ static void run_write(struct state_copy *c, const struct policy_user *user, uint
     store_group_commit(c->store);
 }
 
+/* Runs a command on a private copy of the state, and stores the outcome in c->response. */
 void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
                     const struct policy_user *user, uint64_t now_ms)
 {

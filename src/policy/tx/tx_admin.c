@@ -153,7 +153,8 @@ static int tx_forget(lua_State *L)
     lua_Integer n = 0;
     store_orders(s, &filter, count_one, &n);
     do_effect(L, &f);
-    /* The erasure is recorded here, so that a policy's own commands and plugins are covered too. */
+    /* Record the erasure here instead of in the calling command, so that it is also recorded when a
+     * policy's own command or a plugin calls this method. */
     vm_push_builtin_function(L, "engine.erasures", "record_customer");
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
     lua_pushvalue(L, 2);

@@ -284,9 +284,10 @@ static int tx_job_list(lua_State *L)
     return push_scratch(L);
 }
 
-/* tx:job_change(queue, action, ...) drops, retries, pauses or resumes jobs. "drop" and "retry" take
- * a job ID, or a state and a number of jobs. "pause" and "resume" take no further arguments, and
- * their `queue` may also be an owner, or "" for all queues. */
+/* Implements tx:job_change(queue, action, ...), which drops, retries, pauses or resumes jobs.
+ * "drop" and "retry" take a job ID, or a state and a number of jobs. "pause" and "resume" take no
+ * further arguments. For these two, `queue` may also name an owner (the policy or a plugin) to
+ * select all of its queues, or be "" to select every queue. */
 static int tx_job_change(lua_State *L)
 {
     static const char *const names[] = { "drop", "retry", "pause", "resume", NULL };

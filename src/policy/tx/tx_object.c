@@ -19,7 +19,7 @@ static void push_user(lua_State *L)
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->user_table.ref);
         return;
     }
-    /* While acting for a waiting customer, the command runs as an anonymous client. */
+    /* While a command acts for a customer on a waiting list, it runs as an anonymous client. */
     const struct policy_user *user = p->with_codes ? NULL : p->user;
     int anonymous_access = p->with_codes ? ACCESS_CLIENT : ACCESS_ADMIN;
     lua_createtable(L, 0, 3);
@@ -103,6 +103,7 @@ static int tx_index(lua_State *L)
     return 1;
 }
 
+/* Creates the `tx` object with its methods. `more` lists the methods that the engine implements. */
 void tx_open(lua_State *L, const luaL_Reg *more)
 {
     static const luaL_Reg search_methods[] = {
@@ -165,7 +166,7 @@ static int tx_attempt(lua_State *L)
     return lua_gettop(L);
 }
 
-/* tx:used() returns the percentage of the budget that has been used. */
+/* tx:used() returns the percentage of the call's instruction budget that has been used. */
 static int tx_used(lua_State *L)
 {
     object_check_tx(L);

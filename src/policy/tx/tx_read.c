@@ -34,7 +34,7 @@ static int tx_order(lua_State *L)
     return 1;
 }
 
-/* Implements tx:chart(id), which returns a summary of the chart, or nil. */
+/* Implements tx:chart(id), which returns a summary of the seating chart, or nil. */
 static int tx_chart(lua_State *L)
 {
     object_check_tx(L);

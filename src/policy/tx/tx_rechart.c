@@ -213,9 +213,10 @@ static uint32_t push_changes(lua_State *L, const struct event *ev, const struct 
     return lost;
 }
 
-/* tx:event_rechart(event, chart) returns {kept=, moved=, renamed=, lost=}, and replaces the chart
- * unless seats would be lost. It returns nil while any node runs a version that cannot read the
- * effect. */
+/* Implements tx:event_rechart(event, chart), which replaces an event's seating chart and returns
+ * {kept=, moved=, renamed=, lost=}. If an occupied seat has no match in the new chart, the seat is
+ * listed in `lost` and nothing changes. Returns nil while any node runs a version that cannot read
+ * the effect. */
 int tx_event_rechart(lua_State *L)
 {
     object_check_tx(L);

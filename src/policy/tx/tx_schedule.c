@@ -48,7 +48,8 @@ static int compare_entries(const void *a, const void *b)
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-/* Returns the sorted entries of all events, and sets *count to their number. */
+/* Returns an array with one entry per event, sorted by start time, and sets *count to its
+ * length. */
 static const struct schedule_entry *current_schedule(lua_State *L, size_t *count)
 {
     const struct store *s = vm_store(L);

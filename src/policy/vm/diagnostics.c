@@ -13,6 +13,7 @@
 #define PRINTED_BYTES_MAX (64 * 1024)
 #define FRAMES_MAX        16
 
+/* Decides whether to collect printed text, tracebacks and rule costs for the next call. */
 void diagnostics_begin(struct policy *p)
 {
     struct diagnostics *d = &p->diagnostics;
@@ -42,6 +43,7 @@ static struct rule_total *total_of(struct diagnostics *d, const struct rule_cost
     return total;
 }
 
+/* Stops collecting diagnostics. If the call was sampled, adds its rules' costs to the metrics. */
 void diagnostics_end(struct policy *p)
 {
     struct diagnostics *d = &p->diagnostics;
@@ -78,6 +80,7 @@ void diagnostics_print(struct policy *p, struct span line)
     buf_put_u8(&d->printed, '\n');
 }
 
+/* A Lua message handler that records an error's traceback, and returns the error unchanged. */
 int diagnostics_on_error(lua_State *L)
 {
     struct diagnostics *d = &vm_of(L)->diagnostics;
@@ -99,6 +102,7 @@ int diagnostics_on_error(lua_State *L)
     return 1;
 }
 
+/* Works like lua_pcall(), but records an error's traceback if diagnostics are being collected. */
 int diagnostics_pcall(lua_State *L, int args, int results)
 {
     if (!diagnostics_wanted(vm_of(L)) || !lua_checkstack(L, 1)) {
@@ -136,6 +140,7 @@ static void put_lines(struct buf *out, const char *key, const struct buf *lines)
     buf_put_u8(out, ']');
 }
 
+/* Appends a dry run's printed text and the instructions that each rule used as JSON members. */
 void diagnostics_put(const struct policy *p, struct buf *out)
 {
     const struct rule_costs *costs = &p->rule_state.costs;
@@ -180,6 +185,7 @@ static void add_to_hint(struct error *e, const char *label, struct span lines)
     }
 }
 
+/* Adds the policy's traceback and printed text, if they were collected, to a failed response. */
 void diagnostics_explain(const struct policy *p, struct policy_response *out)
 {
     const struct diagnostics *d = &p->diagnostics;

@@ -43,7 +43,8 @@ enum hook {
 };
 extern const char *const hook_names[HOOKS];
 
-/* The ruleset that lua/engine/policy.lua adds to every policy, for the events of productions. */
+/* The ruleset that lua/engine/policy.lua adds to every policy. It applies to the events that belong
+ * to a production (a show with several dates). */
 #define PRODUCTIONS_RULESET "usher.productions"
 
 /* A summary of the kinds of rules that a list contains. */
@@ -63,7 +64,8 @@ struct ruleset {
     int price;               /* The price function. */
     int charges_function;    /* The function that computes an order's charges. */
     struct charges *charges; /* Alternatively, a fixed list of charges (owned), or NULL. */
-    /* Describes the ruleset's own rules. The next two fields also cover the rules of plugins. */
+    /* `own_rules` describes only the ruleset's rules. The two members after it also cover the rules
+     * of plugins. */
     struct rule_flags own_rules;
     bool has_rules[VERBS]; /* For each verb, whether any rule applies to it. */
     bool seat_rules;       /* Some rule has a `seat` function. */

@@ -46,8 +46,9 @@ struct rule_costs {
     struct rule_cost {
         char name[64];
         uint64_t instructions;
-        /* `running` is the rule that is running now. Its `instructions` is the run's total at the
-         * time when the rule was started or its cost was last updated. */
+        /* `running` is the rule that is running now. Its member `instructions` is not the rule's
+         * cost. It is the Lua run's total instruction count when the rule's cost was last updated,
+         * or when the rule started if there has been no update yet. */
     } running, list[RULE_COSTS_MAX];
     size_t count;
 };
@@ -121,9 +122,9 @@ struct unhooked_split {
 /* Selects the discount and presale codes that tx:codes currently omits. */
 enum hidden_codes {
     HIDE_NO_CODES,
-    /* The codes in the table `hidden`, even if they are stored with the order. */
+    /* Omit the codes in the table `hidden`, even if they are stored with the order. */
     HIDE_LISTED_CODES,
-    /* The discount and presale codes of the request, unless the order already has them. */
+    /* Omit the request's discount and presale codes, except those that the order already has. */
     HIDE_REQUEST_CODES,
 };
 
@@ -206,8 +207,8 @@ static inline uint64_t vm_response_index(const struct policy *p)
     return store_index_shown(p->store, p->dry_run);
 }
 
-/* Returns the source location, such as "policy.lua:12", at which loading a bundle ran out of
- * memory, or "policy.lua" if it is unknown. */
+/* Returns the source location, such as "policy.lua:12", at which loading a policy ran out of
+ * memory. Returns just "policy.lua" if the location is unknown. */
 const char *vm_out_of_memory_location(lua_State *L);
 
 #endif

@@ -117,6 +117,8 @@ struct span vm_check_json(lua_State *L, int index, const char *what)
     return text;
 }
 
+/* Advances to the next field of a Lua table, like lua_next(). Returns the position of the field's
+ * name in `names`, or -1 at the end. Raises an error for an unknown name. */
 int vm_fields_next(lua_State *L, int table, const char *const *names, const char *what)
 {
     if (!lua_next(L, table)) {

@@ -21,8 +21,8 @@ void vm_check_type(lua_State *L, int index, int type, const char *what);
 lua_Integer vm_check_integer(lua_State *L, int index, const char *what);
 /* Returns a duration in milliseconds. The value may be an integer or a string such as "15m". */
 uint64_t vm_check_duration(lua_State *L, int index, const char *what);
-/* Returns the string at `index`. Raises a rejection unless it is empty or valid JSON of at most
- * JSON_TEXT_BYTES_MAX bytes. */
+/* Returns the string at `index`. Raises a rejection if the string is longer than
+ * JSON_TEXT_BYTES_MAX, or if it is neither empty nor valid JSON. */
 struct span vm_check_json(lua_State *L, int index, const char *what);
 
 /* Iterates over the fields of a table argument. Returns the position of the next field's name in

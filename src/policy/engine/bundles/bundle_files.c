@@ -297,6 +297,8 @@ static bool read_compiled_in(const char *path, struct buf *bundle)
     return !bundle->failed;
 }
 
+/* Reads a policy from a file, a folder or a compiled-in example, and serializes it into
+ * `bundle`. */
 int policy_files_read(const char *path, struct buf *bundle, struct error *e)
 {
     struct stat s;
@@ -323,6 +325,8 @@ int policy_files_read(const char *path, struct buf *bundle, struct error *e)
     return code;
 }
 
+/* Reads the modules that a script requires, directly or indirectly, from its folder into
+ * `bundle`. */
 int script_modules_read(const char *path, struct span text, struct buf *bundle, struct error *e)
 {
     const char *slash = strrchr(path, '/');

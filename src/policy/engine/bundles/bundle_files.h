@@ -6,10 +6,10 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-/* Reads the policy at `path` into `bundle`. A folder must contain policy.lua and contributes all
- * .lua files below it except *_spec.lua. A single file is stored as policy.lua, together with the
- * neighboring modules that it requires. The same files produce the same bytes on every machine. A
- * BADARG error names the path and the problem. */
+/* Reads the policy at `path` into `bundle`. If `path` is a folder, it must contain policy.lua, and
+ * all .lua files below it except *_spec.lua are read. If `path` is a file, it is stored as
+ * policy.lua, together with the modules in the same folder that it requires. The same files produce
+ * the same bytes on every machine. A BADARG error names the path and the problem. */
 int policy_files_read(const char *path, struct buf *bundle, struct error *e);
 /* Reads the plugin in the folder `path`: its .lua files except *_spec.lua, and all files below
  * page/. Errors are as for policy_files_read(). */

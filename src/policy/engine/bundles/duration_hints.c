@@ -78,6 +78,8 @@ static void check_line(struct span file, size_t number, struct span line, const 
     }
 }
 
+/* Calls `cb` for each line of a policy's files that sets a duration in what is probably the wrong
+ * unit. */
 void duration_hints(struct span bundle, duration_hint_cb *cb, void *arg)
 {
     struct reader r;

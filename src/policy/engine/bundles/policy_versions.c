@@ -141,8 +141,9 @@ static void push_event_without_rules(lua_State *L, const struct loaded_policy *c
     lua_pushnil(L);
 }
 
-/* Loads a bundle without activating it, and raises any error found. Pushes the policy's table, the
- * ID of an event whose ruleset the bundle lacks (or nil), and the policy's name. [-0, +3] */
+/* Loads a bundle (a policy's files) without activating it, and raises any error found. Pushes three
+ * values: the policy's table, the ID of an event whose ruleset the bundle lacks (or nil), and the
+ * policy's name. [-0, +3] */
 static void validate_bundle(lua_State *L, struct span bundle)
 {
     struct policy *p = vm_of(L);
@@ -237,6 +238,8 @@ static int tx_policy_default(lua_State *L)
     return 1;
 }
 
+/* Serializes the Lua table {file name = text} at index `files`, and pushes and returns the
+ * string. */
 struct span bundle_push(lua_State *L, int files)
 {
     struct policy *p = vm_of(L);

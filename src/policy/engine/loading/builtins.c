@@ -67,6 +67,7 @@ static int print_line(lua_State *L)
     return 0;
 }
 
+/* Implements where(f) in Lua, which returns where f is defined, such as "policy.lua:5". */
 int builtins_where(lua_State *L)
 {
     char where[SANDBOX_WHERE_BYTES];
@@ -76,6 +77,8 @@ int builtins_where(lua_State *L)
     return 1;
 }
 
+/* Copies the `guest` declaration (what shop guests may do) from a built-in command to a policy's
+ * copy of that command, if the copy has none. `copy` and `originals` are stack indexes. */
 void builtins_inherit_guest(lua_State *L, int copy, int originals)
 {
     int top = lua_gettop(L);
@@ -155,6 +158,7 @@ static void open_constructors(lua_State *L)
     sandbox_set_global(L, "command");
 }
 
+/* Loads the engine's Lua modules and the built-in commands into a new policy VM. */
 void builtins_open(lua_State *L)
 {
     lua_pushcfunction(L, print_line);

@@ -9,6 +9,8 @@
 #include "policy/objects/object.h"
 #include "policy/vm/vm_values.h"
 
+/* Pushes the Lua table of a command, looking in the policy, the plugins and the built-in
+ * commands. */
 void command_table_push(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
@@ -33,6 +35,8 @@ void command_table_push(lua_State *L, const char *name)
     }
 }
 
+/* Returns true if neither the policy nor a file in lua_dir can have overridden a built-in
+ * command. */
 bool command_is_unmodified(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
@@ -55,6 +59,7 @@ static void add_command(lua_State *L, int to, const char *from)
     lua_rawset(L, to);
 }
 
+/* Pops a command or a nested list of commands, and adds them by name to the table at index `to`. */
 void command_table_add(lua_State *L, int to, const char *from, int depth)
 {
     if (depth == 0 || lua_type(L, -1) != LUA_TTABLE) {

@@ -46,6 +46,7 @@ static int ref_function_field(lua_State *L, const char *name)
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
+/* Sets the flags in `out` that say which kinds of rules the Lua list at index `list` contains. */
 void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
 {
     for (lua_Integer i = 1; lua_rawgeti(L, list, i) == LUA_TTABLE; i++) {
@@ -224,7 +225,8 @@ void bundle_push_files(lua_State *L, struct span bundle)
     }
 }
 
-/* Pushes the name of the bundle's main file: policy.lua, or its only file. [-0, +1] */
+/* Pushes the name of a policy's main file. That is policy.lua or, if the policy has only one file,
+ * the name of that file. [-0, +1] */
 static void push_main_name(lua_State *L, int files)
 {
     bool found = lua_getfield(L, files, "policy.lua") == LUA_TSTRING;

@@ -34,11 +34,13 @@ void load_defs(lua_State *L, int commands, struct load_defs *out);
 /* Runs the compiled-in files, defines the globals that policies use, and stores the built-in
  * commands. [-0, +0] */
 void builtins_open(lua_State *L);
-/* Gives a policy's copy of a built-in command the original's `guest` declaration, which says what
- * shop guests may do with the command. `copy` is the stack index of the copy, and `originals` is
- * that of a table of commands by name. Does nothing if the copy has its own declaration. This
- * applies only to commands that were first released without a declaration, because stored policies
- * may contain copies from that release. [-0, +0] */
+/* Copies the `guest` declaration (what shop guests may do with a command) from a built-in command
+ * to a policy's copy of that command. `copy` is the stack index of the copy, and `originals` is the
+ * stack index of a table of the built-in commands by name.
+ *
+ * Does nothing if the copy has its own declaration. Only commands that were first released without
+ * a declaration are affected, because stored policies may contain copies from that release.
+ * [-0, +0] */
 void builtins_inherit_guest(lua_State *L, int copy, int originals);
 /* The Lua function where(f), which returns where f is defined, such as "policy.lua:5". */
 int builtins_where(lua_State *L);
@@ -73,8 +75,9 @@ void modules_push_builtin(lua_State *L, const char *name);
 /* Looks up the Lua tables that define transaction commands. The policy's commands take
  * precedence over those of plugins, and both over the built-in ones. */
 
-/* Pushes the table of the command `name`, with a temporary value below it. Raises NOTFOUND if there
- * is no such command. Never pass the table to a script, which could modify it. [-0, +2] */
+/* Pushes the table that defines the command `name`, with temporary values below it. Raises NOTFOUND
+ * if there is no such command. Never pass the table to a script, which could modify it.
+ * [-0, +2 to 6] */
 void command_table_push(lua_State *L, const char *name);
 /* Returns true if the built-in command `name` is certainly not overridden: the policy does not
  * define it, and no lua_dir is set. [-0, +0] */

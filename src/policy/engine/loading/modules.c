@@ -44,6 +44,7 @@ static bool read_override(struct policy *p, const char *name, struct buf *out)
     return read_file(folder, name, out) || (former != NULL && read_file(folder, former, out));
 }
 
+/* Compiles the built-in Lua file `name`, or its override in lua_dir, and pushes the chunk. */
 void modules_push_builtin(lua_State *L, const char *name)
 {
     struct buf text = BUF_INIT;
@@ -157,6 +158,7 @@ static int require(lua_State *L)
     return 1;
 }
 
+/* Pushes a new `require` function for the built-in modules, with its own module cache. */
 void modules_push_require(lua_State *L)
 {
     lua_newtable(L);

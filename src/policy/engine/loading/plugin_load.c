@@ -83,7 +83,8 @@ static int native_guard(lua_State *L)
 
 static int reject_tx_write(lua_State *L) { return luaL_error(L, "a tx is read-only"); }
 
-/* new_tx(name, members) returns a `tx` that belongs to a plugin and has only these members. */
+/* new_tx(name, members) returns a `tx` object for the plugin `name`. Only the methods and fields in
+ * the table `members` are available on it. */
 static int native_new_tx(lua_State *L)
 {
     size_t len;
@@ -115,7 +116,8 @@ static int native_method(lua_State *L)
     return 1;
 }
 
-/* new_require() returns a `require` with its own instances of the built-in modules. */
+/* new_require() returns a new `require` function, which loads separate instances of the built-in
+ * modules. */
 static int native_new_require(lua_State *L)
 {
     modules_push_require(L);
@@ -187,6 +189,7 @@ static int native_check_command(lua_State *L)
     return 0;
 }
 
+/* Gives engine/plugin_runner.lua the C functions that it needs, as its field `native`. */
 void plugins_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -335,6 +338,7 @@ int plugins_load(struct policy *p, const struct store *s, struct error *e)
     return rc;
 }
 
+/* Appends the definitions of the plugins' commands to `out`, each with the name of its plugin. */
 void plugins_load_defs(lua_State *L, struct load_defs *out)
 {
     int commands = vm_of(L)->plugins.commands;

@@ -7,6 +7,7 @@
 
 #define FULL_RATE 100000 /* The rate that means 100%. */
 
+/* Returns how many of the tickets in `places` the charge `c` applies to. */
 uint32_t charge_tickets(const struct charge *c, const struct place *places, uint32_t count)
 {
     uint32_t n = 0;
@@ -27,8 +28,8 @@ static int64_t share_of(int64_t price, int64_t rate, int64_t whole)
     return rate < 0 ? -share : share;
 }
 
-/* Returns the combined rate of charge `i` and the adjacent charges that are also included in the
- * price, such as several taxes. */
+/* Returns the sum of the rates of charge `i` and of the adjacent charges that, like charge `i`, are
+ * included in the price. An example is several taxes on one net amount. */
 static int64_t included_rate(const struct charges *c, uint32_t i)
 {
     uint32_t event = c->list[i].event;
@@ -42,6 +43,8 @@ static int64_t included_rate(const struct charges *c, uint32_t i)
     return rate;
 }
 
+/* Computes the amount of each charge (fee, tax or discount) for these priced places into `out`.
+ * Returns the sum that the charges add to the price. */
 int64_t charges_amounts(const struct charges *c, const struct place *places, uint32_t count,
                         int64_t out[ORDER_CHARGES_MAX])
 {
@@ -86,6 +89,7 @@ enum charge_flag {
     SPLIT_OFF = 32
 };
 
+/* Appends an order's charges to `out` in their stored encoding. */
 void charges_put(struct buf *out, const struct charges *c)
 {
     struct order_row row;
@@ -136,6 +140,8 @@ static bool have_same_text(const struct charge *a, const struct charge *b)
     return span_eq(span_make(a->text, a->text_len), span_make(b->text, b->text_len));
 }
 
+/* Keeps an order that was split off from paying a fixed per-order fee again. Each `computed` charge
+ * that is marked `split_off` among the order's `stored` charges gets that mark and a price of 0. */
 void charges_keep_split_off(struct charges *found, const struct charges *own)
 {
     for (uint32_t i = 0; i < found->count; i++) {
@@ -161,8 +167,9 @@ static uint32_t find_charge(const struct charges *c, const struct charge *like)
     return i;
 }
 
-/* Inserts charge `i` of `after` into `own`, before the charges that follow it in `after`. The
- * position matters, because a tax applies only to the discounts and fees before it. */
+/* Inserts charge `i` of the list `after` into the list `stored`, keeping it in front of the charges
+ * that follow it in `after`. The position matters, because a tax applies only to the discounts and
+ * fees before it. */
 static void insert_charge(struct charges *own, const struct charges *after, uint32_t i)
 {
     uint32_t at = own->count;
@@ -174,6 +181,8 @@ static void insert_charge(struct charges *own, const struct charges *after, uint
     own->count++;
 }
 
+/* Applies the difference between the charges `previous` and `after` to an order's `stored` charges.
+ * Returns whether they changed. */
 bool charges_apply_difference(struct charges *own, const struct charges *previous,
                               const struct charges *after)
 {

@@ -47,13 +47,13 @@ void charges_of_order(const struct store *s, const struct order *o, struct charg
 /* Appends the charges as a value of the field ORDER_CHARGES. */
 void charges_put(struct buf *out, const struct charges *c);
 /* Prevents an order that was split off from paying a per-order charge, such as a booking fee, a
- * second time. `found` has the newly computed charges, and `own` has those stored in the order. If
- * a stored charge is marked `split_off`, the fixed per-order charge with the same text in `found`
- * is marked too, and its price is set to 0. */
+ * second time. `computed` has the newly computed charges, and `stored` has the charges that are
+ * stored in the order. If a stored charge is marked `split_off`, the fixed per-order charge with
+ * the same text in `computed` is marked too, and its price is set to 0. */
 void charges_keep_split_off(struct charges *found, const struct charges *own);
-/* Updates an order's charges `own` after its seats have changed. `previous` and `after` are the
- * charges that the policy computes for the old and the new seats, and only their difference is
- * applied. Returns whether `own` changed. */
+/* Updates `stored`, the charges of an order, after the order's seats have changed. `previous` and
+ * `after` are the charges that the policy computes for the old and the new seats. Only their
+ * difference is applied. Returns whether `stored` changed. */
 bool charges_apply_difference(struct charges *own, const struct charges *previous,
                               const struct charges *after);
 

@@ -58,7 +58,7 @@ static void push_lines(lua_State *L, const struct order *order)
     }
 }
 
-/* Pushes `text` and returns true, unless it is empty. */
+/* Pushes `text` and returns true. If `text` is empty, pushes nothing and returns false. */
 static bool push_text(lua_State *L, struct span text)
 {
     if (text.len == 0) {
@@ -68,7 +68,7 @@ static bool push_text(lua_State *L, struct span text)
     return true;
 }
 
-/* Pushes a time and returns true, unless it is 0. */
+/* Pushes the time `ms` and returns true. If `ms` is 0, pushes nothing and returns false. */
 static bool push_ms(lua_State *L, uint64_t ms)
 {
     if (ms == 0) {

@@ -4,6 +4,8 @@
 #include "policy/objects/places.h"
 #include "store/order_fields.h"
 
+/* Returns the names that were saved for place `i` of an order when the place's event was
+ * removed. */
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i)
 {
     /* `o` may be an old copy, which a webhook made when the order was cancelled. The event and seat
@@ -28,7 +30,8 @@ static bool same_line(const struct order_line *a, const struct order_line *b)
            span_eq(a->category, b->category);
 }
 
-/* Returns the number of the event that all places share, or 0 if there is no single event. */
+/* Returns the number of the event that all of the order's places belong to, or 0 if they do not all
+ * belong to the same event. */
 static uint32_t only_event_number(const struct order *o)
 {
     uint32_t event = o->places_count > 0 ? o->places[0].event : 0;
@@ -100,6 +103,7 @@ static struct span find_event_id(const struct store *s, const struct order_lines
     return ev != NULL ? ev->id : SPAN_EMPTY;
 }
 
+/* Breaks an order's price down into lines, as on a receipt. */
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out)
 {
     int64_t left = o->price;
@@ -141,6 +145,7 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
     }
 }
 
+/* Returns the refund for cancelling an order: its price minus the non-refundable charges. */
 int64_t order_refund(const struct store *s, const struct order *o)
 {
     struct charges charges;

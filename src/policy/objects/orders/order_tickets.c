@@ -18,6 +18,7 @@ static const uint8_t *cluster_key(const struct store *s)
     return key.len == TICKET_KEY_BYTES ? (const uint8_t *)key.data : NULL;
 }
 
+/* Returns whether the cluster issues ticket codes and the order `o` can have them. */
 bool tickets_enabled(const struct store *s, const struct order *o)
 {
     return o->id_len == ORDER_ID_BYTES && cluster_key(s) != NULL;
@@ -50,6 +51,7 @@ static void read_ticket(const struct order *o, struct span encoded, struct ticke
     all->stored = all->stored && stored;
 }
 
+/* Returns the tickets of an order, in a userdata that is left on the stack. */
 struct tickets *tickets_read(lua_State *L, const struct order *o)
 {
     const struct store *s = vm_store(L);
@@ -101,6 +103,7 @@ static void push_ticket(lua_State *L, const struct ticket *ticket, const char *c
     }
 }
 
+/* Pushes the list order.tickets with each ticket's code. It is empty unless the order is booked. */
 void tickets_push(lua_State *L, const struct order *o)
 {
     lua_newtable(L);
@@ -172,6 +175,8 @@ static const struct order *next_holder(const struct store *s, const char *issuer
     }
 }
 
+/* Implements tx:ticket(code), which returns the order that has a ticket and the ticket's position
+ * in it, or nil and the reason why there is none. See order_tickets.h. */
 int tx_ticket(lua_State *L)
 {
     object_check_tx(L);

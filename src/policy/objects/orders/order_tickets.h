@@ -28,8 +28,8 @@ struct ticket {
 
 struct tickets {
     int64_t last_serial; /* The highest serial number that the order has issued. */
-    /* The order stores every ticket's ID explicitly, so none had to be derived from its
-     * position. */
+    /* True if the order stores every ticket's ID. False if some ticket's ID had to be derived from
+     * the ticket's position. */
     bool stored;
     bool id_admits; /* The order's ID is accepted as a ticket for all of its places. */
     uint32_t count;
@@ -44,9 +44,10 @@ struct tickets *tickets_read(lua_State *L, const struct order *o);
 /* Pushes order.tickets, which is empty unless the order is booked. [-0, +1] */
 void tickets_push(lua_State *L, const struct order *o);
 
-/* tx:ticket(code) returns the order that has the ticket, and the ticket's position in it. If `code`
- * is an order ID, it returns only the order, provided that the order is not booked or that its ID
- * is valid for admission. Otherwise it returns nil and "void", "order_id" or "unknown". */
+/* Implements tx:ticket(code). For a valid ticket code, it returns the order that has the ticket,
+ * and the ticket's position in that order. For an order ID, it returns just the order, unless the
+ * order is booked and its ID is not valid for admission. In all other cases it returns nil and a
+ * reason: "void", "order_id" or "unknown". */
 int tx_ticket(lua_State *L);
 
 #endif

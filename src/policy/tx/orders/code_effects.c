@@ -57,6 +57,8 @@ static void set_member(lua_State *L, int set, struct span code, bool member)
     lua_rawset(L, set);
 }
 
+/* Removes the discount and presale codes that are being tested for their effect from the set on top
+ * of the stack, so that the policy does not see them. */
 void code_effects_hide(lua_State *L)
 {
     struct code_effects *effects = &vm_of(L)->code_effects;
@@ -71,6 +73,8 @@ void code_effects_hide(lua_State *L)
     lua_settop(L, codes);
 }
 
+/* Implements tx:code_applied(code), which reports a discount or presale code as having had an
+ * effect. */
 int tx_code_applied(lua_State *L)
 {
     object_check_tx(L);
@@ -152,6 +156,7 @@ static int64_t run_trial(lua_State *L, const struct ask *ask, bool rules)
     return outcome;
 }
 
+/* Determines which of the request's discount and presale codes change the request's outcome. */
 void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
 {
     const struct policy *p = vm_of(L);
@@ -240,6 +245,7 @@ static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct p
     hooks_run(L, HOOK_RESEAT, ask->order, NULL, 0);
 }
 
+/* Reprices the hold `id` for the discount codes that the request to confirm it contains. */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules)
 {
     const struct policy *p = vm_of(L);

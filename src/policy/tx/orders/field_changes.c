@@ -8,6 +8,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
+/* Returns the contents of `b`, or rejects the request if memory ran out while `b` was written. */
 struct span fields_built(lua_State *L, const struct buf *b)
 {
     if (b->failed) {
@@ -69,6 +70,8 @@ static void save_in_note(lua_State *L, struct span id, struct span patch, uint64
     lua_settop(L, top);
 }
 
+/* Copies an order's fields, except its refunds, to the order `to` that was split off it. This
+ * applies below feature level 3, where the fields are a separate JSON value called the note. */
 void notes_copy(lua_State *L, struct span from, struct span to)
 {
     char key[ORDER_NOTE_KEY_BYTES];
@@ -80,6 +83,7 @@ void notes_copy(lua_State *L, struct span from, struct span to)
     }
 }
 
+/* Deletes the separate JSON value (the note) that holds an order's fields below feature level 3. */
 void notes_drop(lua_State *L, struct span id)
 {
     char key[ORDER_NOTE_KEY_BYTES];
@@ -104,6 +108,9 @@ static const struct order *typed_order_of_key(lua_State *L, struct span key)
     return o != NULL && order_typed(o) ? o : NULL;
 }
 
+/* Emulates tx:get on the key under which an order's fields were stored below feature level 3.
+ * Returns false, and pushes nothing, unless `key` belongs to an order that now stores them
+ * itself. */
 bool note_push_emulated(lua_State *L, struct span key)
 {
     const struct order *o = typed_order_of_key(L, key);
@@ -139,6 +146,8 @@ bool note_set_emulated(lua_State *L, struct span key, struct span json)
 
 /* ---- Writing fields ---- */
 
+/* Applies the encoded changes in `patch` to an order's optional fields. Also sets the booking time,
+ * unless `booked_ms` is 0. */
 void fields_save(lua_State *L, struct span id, struct span patch, uint64_t booked_ms)
 {
     if (!fields_are_typed(L)) {
@@ -151,6 +160,7 @@ void fields_save(lua_State *L, struct span id, struct span patch, uint64_t booke
     do_effect(L, &f);
 }
 
+/* Sets one optional field of an order to the encoded `value`, unless it already has that value. */
 void field_save(lua_State *L, struct span id, enum order_field tag, struct span value)
 {
     if (span_eq(value, store_order_field(vm_store(L), vm_order(L, id), tag))) {
@@ -207,6 +217,8 @@ static void put_ticket_data(struct buf *patch, const struct places *places)
     order_field_end(patch, field);
 }
 
+/* Applies the effect that creates an order or moves it to other seats, and stores the order's
+ * charges, discount codes and ticket data. */
 void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
 {
     bool typed = fields_are_typed(L), is_new = f->kind == EFFECT_TAKE && !f->late;
@@ -245,8 +257,8 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     lua_settop(L, top);
 }
 
-/* The passes in which an order's places after a move are matched with its places before the move,
- * from the closest match to the loosest. */
+/* When an order moves to other seats, its new places are matched with its old places in these
+ * passes, from the closest match to the loosest. */
 enum data_pass { OWN_DATA, SAME_PLACE_AND_TYPE, SAME_PLACE, ANY_PLACE, DATA_PASSES };
 
 /* Returns whether place i of `after` (the order after a move) may inherit the custom data of place
@@ -264,6 +276,8 @@ static bool continues(const struct places *after, uint32_t i, const struct place
     }
 }
 
+/* When an order moves to other seats, gives each new place (`after`) that has no custom data the
+ * data of the matching old place (`before`). */
 void places_inherit_data(lua_State *L, struct places *after, const struct places *before)
 {
     if (before->data == NULL) {
@@ -332,7 +346,7 @@ static void put_without_contact(struct buf *out, struct span object)
     json_scan_free(&scan);
 }
 
-/* Returns whether the metadata names a person or says how to reach one. */
+/* Returns whether an order's metadata contains a person's name or contact details. */
 static bool names_person(struct span metadata)
 {
     struct span value;
@@ -340,6 +354,7 @@ static bool names_person(struct span metadata)
            json_find(metadata, "phone", &value);
 }
 
+/* Transfers an order to another customer, and removes the previous customer's contact details. */
 void give_apply(lua_State *L, const struct effect *f)
 {
     const struct order *o = vm_order(L, f->id);

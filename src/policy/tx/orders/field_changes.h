@@ -22,8 +22,8 @@ static inline bool fields_are_typed(lua_State *L)
 /* Applies a patch to the order's fields, and sets its booking time unless `booked_ms` is 0.
  * [-0, +0] */
 void fields_save(lua_State *L, struct span id, struct span patch, uint64_t booked_ms);
-/* Replaces one field with an encoded value, or deletes it if that is empty. It has no effect if the
- * field already has this value. [-0, +0] */
+/* Replaces one field of an order with the encoded `value`, or deletes the field if `value` is
+ * empty. Does nothing if the field already has this value. [-0, +0] */
 void field_save(lua_State *L, struct span id, enum order_field tag, struct span value);
 /* Returns the buffer's contents, or raises NOMEM if memory ran out while it was being written. */
 struct span fields_built(lua_State *L, const struct buf *b);

@@ -9,12 +9,12 @@
 
 /* ---- Charges, codes and notes (field_changes.c, tx_codes.c) ---------------------------------- */
 
-/* Copies the note (the JSON value that holds an order's fields below feature level 3) of the order
- * `from` to the order `to`, which was split off it. Refunds are not copied. From level 3 on, the
- * store copies the fields itself. [-0, +0] */
+/* Copies the fields of the order `from` to the order `to`, which was split off it. Refunds are not
+ * copied. This is needed only below feature level 3, where the fields are stored as a separate JSON
+ * value, called the order's note. From level 3 on, the store copies the fields itself. [-0, +0] */
 void notes_copy(lua_State *L, struct span from, struct span to);
-/* Deletes the key-value entry that holds an order's fields below feature level 3 (its note), if
- * there is one. [-0, +0] */
+/* Deletes an order's note, if it has one. The note is the key-value entry in which the order's
+ * fields are stored below feature level 3. [-0, +0] */
 void notes_drop(lua_State *L, struct span id);
 
 /* Replaces the order's charges. [-0, +0] */
@@ -31,7 +31,7 @@ struct span codes_encode(lua_State *L, const struct order *o);
  * order. [-0, +0] */
 void purchase_save_booking_time(lua_State *L, struct span id);
 
-/* An order's value before a cancellation, from which the refund is computed. */
+/* An order's state just before a cancellation. The refund is computed from it. */
 struct refundable {
     uint64_t booked_ms; /* The booking time, or 0 if the order was not booked. */
     int64_t kept;       /* The non-refundable part of the order's price. */
@@ -73,7 +73,7 @@ static inline int64_t lowest_price(int64_t before) { return before < 0 ? before 
 
 /* The prices and charges that a set of places would have in a new sale. */
 struct quote {
-    /* The priced places, or NULL if the policy has no prices or rejects them. */
+    /* The priced places. NULL if the policy has no prices, or if pricing raised a rejection. */
     struct places *places;
     struct charges charges;
 };
@@ -82,12 +82,13 @@ struct quote {
  * then the policy's rejection or nil. [-0, +2] */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *out);
 
-/* Adjusts each place and charge of the order by the difference between the quotes `old_quote` and
+/* Adjusts the price of each place and charge of the order by the difference between `old_quote` and
  * `new_quote`. Both quotes use today's prices, so changes due to time, demand or a new policy
  * cancel out.
  *
- * `adjustment` is the order's price_adjustment() before the change. A negative total is rejected if
- * `strict`, and otherwise raised to lowest_price(). [-0, +0] */
+ * `adjustment` is the order's price_adjustment() before the change. If the new total is below
+ * lowest_price(), the request is rejected if `strict` is true. Otherwise the total is raised to
+ * lowest_price(). [-0, +0] */
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
                    const struct quote *new_quote, int64_t adjustment, bool strict);
 

@@ -11,6 +11,7 @@
 
 static int64_t smaller(int64_t a, int64_t b) { return a < b ? a : b; }
 
+/* Rejects the request if the cluster's feature level is too low to record payments. */
 void money_need_ledger(lua_State *L)
 {
     if (!money_has_ledger(vm_store(L))) {
@@ -19,6 +20,8 @@ void money_need_ledger(lua_State *L)
     }
 }
 
+/* Returns the payment method on top of the stack, and keeps the string alive at stack index
+ * `anchor`. */
 struct span money_read_method(lua_State *L, int anchor)
 {
     struct span method = vm_check_span(L, -1, "method");
@@ -29,6 +32,7 @@ struct span money_read_method(lua_State *L, int anchor)
     return method;
 }
 
+/* Returns the option `booked_at`, an imported order's booking time, from the top of the stack. */
 uint64_t money_read_date(lua_State *L)
 {
     lua_Integer ms = vm_check_integer(L, -1, "booked_at");
@@ -38,6 +42,7 @@ uint64_t money_read_date(lua_State *L)
     return (uint64_t)ms;
 }
 
+/* Rejects the request if its payment details are invalid. `held` is true if the order is a hold. */
 void money_check_details(lua_State *L, const struct payment_details *d, bool held)
 {
     bool paid = d->method.len > 0 || d->reference.len > 0;
@@ -62,6 +67,8 @@ void money_check_details(lua_State *L, const struct payment_details *d, bool hel
 
 static bool is_guest(const struct policy *p) { return p->user != NULL && p->user->guest; }
 
+/* Returns an effect that writes a ledger entry of this kind for the order `id`. It names the
+ * current user, except for shop guests and customers on a waiting list. */
 struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind)
 {
     const struct policy *p = vm_of(L);
@@ -72,6 +79,8 @@ struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind)
                             .user = named ? p->user->name : SPAN_EMPTY };
 }
 
+/* Writes a ledger entry, and runs the `pay` or `refund` hook if it records a payment or a
+ * refund. */
 void money_record(lua_State *L, const struct effect *f)
 {
     struct store *s = vm_store(L);
@@ -91,6 +100,7 @@ void money_record(lua_State *L, const struct effect *f)
 
 /* ---- New bookings ---- */
 
+/* Records the sale of a newly booked order in the ledger, so that hooks see its unpaid balance. */
 void money_begin_booking(lua_State *L, struct span id, const struct payment_details *details)
 {
     if (money_has_ledger(vm_store(L))) {
@@ -100,8 +110,9 @@ void money_begin_booking(lua_State *L, struct span id, const struct payment_deta
     }
 }
 
-/* Records a booked order in the ledger: as a payment of its balance, or as a sale if the booking is
- * unpaid or nothing is due. Bookings by guests count as unpaid. */
+/* Records a newly booked order in the ledger. Normally this is a payment of the order's balance. If
+ * the booking is unpaid or nothing is due, only a sale is recorded. Bookings by guests of the shop
+ * count as unpaid. */
 void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details)
 {
     struct store *s = vm_store(L);
@@ -138,6 +149,8 @@ static const struct order *order_in_ledger(const struct store *s, struct span id
     return o != NULL && ledger_newest(s, id) != 0 ? o : NULL;
 }
 
+/* Records in the ledger that an order's tickets or price have changed. `kept` is the amount that
+ * the venue retains as cancellation fees. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept)
 {
     const struct order *o = order_in_ledger(vm_store(L), id);
@@ -168,6 +181,8 @@ static struct payment_share *share_of(struct payment_shares *shares, uint32_t pa
     return &shares->list[shares->count++].share;
 }
 
+/* Returns how much of each of an order's payments counts as paid, and how much is owed back.
+ * `newest` is the serial number of the order's newest ledger entry. */
 struct payment_shares *money_shares(lua_State *L, uint32_t newest)
 {
     const struct store *s = vm_store(L);
@@ -224,6 +239,8 @@ static struct span copy_method(lua_State *L, struct effect *f)
     return vm_to_span(L, -1);
 }
 
+/* Records refunds of whatever was paid beyond the order's price, newest payment first. If
+ * `always_owed` is true, refunds of payments made outside Usher are recorded as still owed. */
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
 {
     struct store *s = vm_store(L);
@@ -257,6 +274,7 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
     lua_settop(L, top);
 }
 
+/* Withdraws refunds that the customer is still owed, up to the order's unpaid balance. */
 void money_withdraw_refunds(lua_State *L, struct span id)
 {
     struct store *s = vm_store(L);
@@ -277,6 +295,8 @@ void money_withdraw_refunds(lua_State *L, struct span id)
     lua_settop(L, top);
 }
 
+/* Records an order's new price in the ledger, and refunds whatever was paid beyond it. If the order
+ * is paid outside Usher, an increase above `price_before` is recorded as paid too. */
 void money_settle(lua_State *L, struct span id, int64_t price_before)
 {
     struct store *s = vm_store(L);
@@ -297,6 +317,7 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
     money_refund_surplus(L, id, false);
 }
 
+/* Transfers what was paid for the order `id` beyond its price to the order `to`, up to `most`. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most)
 {
     struct store *s = vm_store(L);
@@ -318,6 +339,7 @@ void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_
     lua_settop(L, top);
 }
 
+/* Divides the payments between the order `id` and the order `part` that was split off it. */
 void money_divide(lua_State *L, struct span id, struct span part)
 {
     struct store *s = vm_store(L);

@@ -49,8 +49,8 @@ void money_pay_booking(lua_State *L, struct span id, const struct payment_detail
  * the venue retains from a cancellation as fees. A negative value waives fees that earlier
  * cancellations retained. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept);
-/* Transfers the amount that was paid for the order `id` beyond its price to the order `to`. It
- * transfers no more than `most`. */
+/* If more than its price has been paid for the order `id`, transfers the surplus to the order `to`.
+ * It transfers no more than `most`. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
 /* Divides the payments between the order `id` and the order `part` that was split off it. The
  * original order keeps up to its own price, and `part` gets the surplus. */
@@ -66,7 +66,8 @@ void money_settle(lua_State *L, struct span id, int64_t price_before);
 /* Refunds whatever was paid beyond the order's price. A refund of a payment that was made outside
  * Usher is recorded as completed, or as still owed if `always_owed` is true. */
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed);
-/* Withdraws refunds that are still owed, as far as the order has an unpaid balance. */
+/* If the order has an unpaid balance, withdraws refunds that the customer is still owed, up to the
+ * amount of that balance. */
 void money_withdraw_refunds(lua_State *L, struct span id);
 
 /* For each payment of an order, newest first: how much of it still counts as paid, and how much is

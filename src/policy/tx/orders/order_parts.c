@@ -94,6 +94,7 @@ static bool over_capacity(lua_State *L, const struct order *o)
     return over;
 }
 
+/* Replaces an order's list of places and its price, without evaluating rules or price functions. */
 void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -121,6 +122,8 @@ static void write_selected_first(lua_State *L, struct span id, struct division *
     parts_rewrite(L, id, all, o->price);
 }
 
+/* Moves the places `want` to the front of the order's list, so that a partial release or a split
+ * removes the right ticket types. Returns the total price of those places. */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want)
 {
     int top = lua_gettop(L);

@@ -24,11 +24,14 @@ void price_set(lua_State *L, struct span id, int64_t price)
     }
 }
 
+/* Returns the part of an order's price that is not for seats: its charges and manual adjustment. */
 int64_t price_excluding_places(const struct order *o)
 {
     return o->price - sum_prices(o->places, o->places_count);
 }
 
+/* Returns the part of an order's price that was set manually: what neither places nor charges
+ * explain. */
 int64_t price_adjustment(lua_State *L, const struct order *o)
 {
     struct charges charges;
@@ -38,16 +41,16 @@ int64_t price_adjustment(lua_State *L, const struct order *o)
            charges_amounts(&charges, o->places, o->places_count, amounts);
 }
 
-/* Returns the event's ruleset, or NULL if the active policy lacks it. Older releases could deploy
- * a policy without an event's ruleset, and releasing seats must still work. */
+/* Returns the event's ruleset, or NULL if the active policy does not define it. Older releases
+ * could deploy such a policy, and releasing the event's seats must still work. */
 static const struct ruleset *known_ruleset(lua_State *L, uint32_t event)
 {
     const struct event *ev = store_event_number(vm_store(L), event);
     return ev != NULL && ruleset_exists(&vm_of(L)->active, ev->ruleset) ? ruleset_of(L, ev) : NULL;
 }
 
-/* Returns true if every event of the places has a known ruleset, and at least one has a price or
- * charges function. */
+/* Returns true if two conditions hold for the places' events: the policy defines the ruleset of
+ * every event, and at least one of those rulesets has a price function or a charges function. */
 static bool is_priced(lua_State *L, const struct places *party)
 {
     bool any = false;
@@ -63,6 +66,8 @@ static bool is_priced(lua_State *L, const struct places *party)
     return any;
 }
 
+/* Computes in `quote` what the places `party` would cost as a new sale to the customer of the order
+ * at stack index `order`. Pushes the priced places, and then the policy's rejection or nil. */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *quote)
 {
     struct places *out = places_new(L, party->count);
@@ -154,6 +159,9 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
     return charges_amounts(&own, all->place, all->count, amounts);
 }
 
+/* Adjusts an order's prices by the difference between `old_quote` and `new_quote`. `adjustment` is
+ * the order's manual price adjustment. If `strict` is true, a total that is too low is rejected
+ * instead of being clamped. */
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
                    const struct quote *new_quote, int64_t adjustment, bool strict)
 {
@@ -246,6 +254,8 @@ static void drop_shared_charges(lua_State *L, struct span id, struct span part)
     }
 }
 
+/* Divides `total`, an order's price before a split, between the order `id` and the new order
+ * `part`. */
 void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
                         int64_t adjustment)
 {
@@ -272,6 +282,7 @@ static uint32_t take_share(struct place *from, struct place *to, uint32_t count)
     return count;
 }
 
+/* Divides the price `total` evenly among the tickets of these places. */
 void party_spread_price(lua_State *L, struct places *places, int64_t total)
 {
     if (total < 0 || total > PRICE_MAX) {
@@ -287,6 +298,8 @@ void party_spread_price(lua_State *L, struct places *places, int64_t total)
     }
 }
 
+/* Copies the prices that were paid from an order's old places to its new places, for the events
+ * that have no price function. */
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before)
 {
     struct places *left = places_new(L, before->count);

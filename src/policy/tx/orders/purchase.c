@@ -11,6 +11,8 @@
 #define SEATS_LISTED_MAX 100
 #define REFUNDS_MAX      200
 
+/* Stores a booked order's booking time before the order changes. This is needed only below feature
+ * level 3, where the time of the last change otherwise serves as the booking time. */
 void purchase_save_booking_time(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -92,6 +94,8 @@ static void put_refunds(struct buf *out, struct span earlier, struct order_row *
     order_row_put(out, ORDER_REFUNDS, refund);
 }
 
+/* Appends a cancellation's refund to the order's `refunds`, and returns the change in the amount
+ * that the venue retains. order_changes.h describes the arguments. */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
                              const struct places *removed, bool refund_fees, int64_t keep)
 {

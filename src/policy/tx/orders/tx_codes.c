@@ -80,6 +80,8 @@ static int compare_codes(const void *a, const void *b)
     return order != 0 ? order : (x->len > y->len) - (x->len < y->len);
 }
 
+/* Encodes the request's discount and presale codes, merged with those stored in the order `o`, as a
+ * sorted list. Returns an empty span if the request has no codes. */
 struct span codes_encode(lua_State *L, const struct order *o)
 {
     if (!request_has_codes(vm_of(L))) {

@@ -11,6 +11,7 @@
 
 #define LEDGER_PAGE_MAX 1000 /* The most entries in one page of tx:ledger_page. */
 
+/* Pushes the ledger entry with this serial number as a Lua table. */
 void money_push_entry(lua_State *L, uint32_t serial)
 {
     struct buf *json = &vm_of(L)->scratch;
@@ -258,6 +259,7 @@ static int do_refund(lua_State *L)
     return push_results(L, r.id, serial, false);
 }
 
+/* Calls the `tx` method `f`, and undoes its effects if it raises an error. */
 int money_atomic(lua_State *L, lua_CFunction f)
 {
     struct store *s = vm_store(L);
@@ -279,7 +281,7 @@ static int tx_refund(lua_State *L) { return money_atomic(L, do_refund); }
 
 /* ---- Reading ---- */
 
-/* tx:ledger(order) returns the order's entries, oldest first. */
+/* tx:ledger(order) returns the order's ledger entries, oldest first. */
 static int tx_ledger(lua_State *L)
 {
     object_check_tx(L);
@@ -401,7 +403,7 @@ static int do_waive(lua_State *L)
 
 static int tx_waive(lua_State *L) { return money_atomic(L, do_waive); }
 
-/* Runs a hook of the order `id`, which cannot reject the request. */
+/* Runs a hook for the order `id`. The hook cannot reject the request. */
 static void notify_hook(lua_State *L, enum hook hook, struct span id)
 {
     if (hooks_exist(vm_of(L), hook) && store_order(vm_store(L), id) != NULL) {
@@ -411,8 +413,9 @@ static void notify_hook(lua_State *L, enum hook hook, struct span id)
     }
 }
 
-/* tx:reinstate(order, event, kept) undoes a cancellation by `remove-event`. A cancelled order is
- * booked again. Then the fees `kept` and the refunds that are still owed count as paid again. */
+/* Implements tx:reinstate(order, event, kept), which undoes a cancellation that `remove-event`
+ * made. If the order is cancelled, it is booked again. The retained fees `kept` and any refunds
+ * that are still owed then count as paid again. */
 static int do_reinstate(lua_State *L)
 {
     object_check_tx(L);

@@ -173,9 +173,9 @@ static struct finish_options read_finish_options(lua_State *L, int index)
     return options;
 }
 
-/* Reprices an order that has lost some of its places. `price` is its previous price. Below feature
- * level 3 there is no ledger to record an unpaid balance, so a booking's new price must not exceed
- * the price that was paid. */
+/* Reprices an order that has lost some of its places. `price` is the order's previous price. Below
+ * feature level 3 there is no ledger to record an unpaid balance, so a booking's new price must not
+ * exceed the price that was paid. */
 static void reprice_after_finish(lua_State *L, struct span id, struct places *before, int64_t price,
                                  int64_t adjustment)
 {

@@ -23,8 +23,8 @@ struct side {
     size_t id_len;
     /* The seats that the order hands over, with their prices and ticket types. */
     struct places *seats;
-    /* The seats that the order receives. They get the ticket types of the seats that it hands
-     * over. */
+    /* The seats that the order receives. They get the ticket types of the seats that the order
+     * hands over. */
     struct places *gains;
     struct quote old_quote; /* The current price of the seats that the order had before the swap. */
     int64_t price;          /* The order's price before the swap. */
@@ -151,9 +151,9 @@ static void check_hold_age(lua_State *L, const struct side *to, const struct sid
     }
 }
 
-/* Temporarily raises the order's price to the sum of its seats' prices if a discount or tx:amend
- * has lowered it. This is needed because the store rejects a swap that would make a price
- * negative. */
+/* If a discount or tx:amend has lowered an order's price below the sum of its seats' prices,
+ * temporarily raises the price to that sum. This is needed because the store rejects a swap that
+ * would make a price negative. */
 static void remove_discount(lua_State *L, const struct side *side)
 {
     if (side->extra_price < 0) {
@@ -221,8 +221,8 @@ static void restore_tickets(lua_State *L, const struct side *side)
     lua_settop(L, top);
 }
 
-/* Adjusts the order's price by the difference between its new and old seats. Raises the price
- * function's rejection, if any. [-0, +0] */
+/* Adjusts a swapped order's price by the price difference between its new and its old seats. Raises
+ * the price function's rejection, if any. [-0, +0] */
 static void reprice_swapped(lua_State *L, const struct side *side)
 {
     int top = lua_gettop(L);
@@ -240,8 +240,8 @@ static void reprice_swapped(lua_State *L, const struct side *side)
     lua_settop(L, top);
 }
 
-/* Evaluates the rules for one order after the swap. If they reject it, pushes the rejection and
- * returns true. [-0, +1 or 0] */
+/* Evaluates the rules for one of the two orders after a swap. If a rule rejects that order, pushes
+ * the rejection and returns true. [-0, +1 or 0] */
 static bool push_rejection(lua_State *L, const struct side *side)
 {
     bool judge, price;

@@ -369,6 +369,7 @@ static int do_take(lua_State *L)
     return 1;
 }
 
+/* Creates a hold or a booking as tx:take does, including rules, prices and hooks, and sets `id`. */
 void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_ID_BYTES])
 {
     struct seat_request t;
@@ -484,9 +485,9 @@ static uint32_t count_at(const struct place *list, uint32_t n, uint32_t event)
     return count;
 }
 
-/* Rejects a move that would increase the order's number of places at a closed event. People who
- * already have a place may still change seats, for example at check-in. The store cannot enforce
- * this, because older logs contain such moves and must still replay. */
+/* Rejects a move to other seats if it would increase the order's number of places at a closed
+ * event. People who already have a place may still change seats, for example at check-in. The store
+ * cannot enforce this, because older logs contain such moves and must still replay. */
 static void reject_new_guests(lua_State *L, const struct places *after, const struct order *o)
 {
     for (uint32_t i = 0; i < after->count; i++) {
@@ -647,8 +648,9 @@ static void read_judge_arguments(lua_State *L, struct judge_call *j)
     }
 }
 
-/* Fills in the places of `ask` from the arguments of tx:judge: all seats of the order (`seats`),
- * the added ones (`gains`) and the released ones (`leaves`). Returns ask->seats. [-0, +n] */
+/* Fills in the three lists of places in `ask`, the description of a request, from the arguments of
+ * tx:judge. `seats` is all seats of the order, `gains` is the added seats, and `leaves` is the
+ * released seats. Returns ask->seats. [-0, +n] */
 static struct places *read_judge_places(lua_State *L, struct ask *ask)
 {
     const struct event *ev = lua_isnil(L, 6) ? NULL : vm_check_event(L, 6);
