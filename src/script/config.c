@@ -209,7 +209,8 @@ static void resolve_profile(lua_State *L, struct config_source *source)
     config_fields_copy(L, source->out);
 }
 
-/* Returns true if the text is JSON, whatever the file is called. Lua cannot start with a brace. */
+/* Returns true if the text is JSON, whatever the file is called. A Lua file cannot start with a
+ * brace. */
 static bool is_json(struct span text)
 {
     size_t at = 0;
@@ -283,8 +284,8 @@ static int load_protected(lua_State *L)
     return 0;
 }
 
-/* Converts the Lua error on top of the stack. The validator raises a table with `path` and
- * `message`, but the file itself may raise any value. */
+/* Converts the Lua error on top of the stack to `e`. The validator raises a table with `path` and
+ * `message`, but the configuration file itself may raise any value. */
 static void convert_error(lua_State *L, const char *file, struct error *e)
 {
     if (lua_istable(L, -1)) {
@@ -413,6 +414,7 @@ int config_reload(const struct config *running, enum config_part part, struct co
     return load(source, out, e);
 }
 
+/* Returns the profile's first (`i` = 0) or second (`i` = 1) secret, or an empty span. */
 struct span config_secret(const struct config *c, size_t i)
 {
     return c->secrets[0] != NULL && c->secrets[i] != NULL ? span_of(c->secrets[i]) : span_of("");
@@ -426,6 +428,8 @@ void config_free(struct config *c)
     memset(c, 0, sizeof *c);
 }
 
+/* Returns true if the node must accept only local connections, because it has no secret or
+ * users. */
 bool config_loopback_only(const struct config *c)
 {
     return c->secrets[0] == NULL || c->users_count == 0;

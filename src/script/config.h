@@ -28,7 +28,8 @@ struct config_user {
 };
 
 struct config_shop {
-    /* If the profile does not set `shop`, the shop is open only on a node without users. */
+    /* Whether the shop is open. If the profile does not set `shop`, the shop is open only if the
+     * profile defines no users. */
     enum { SHOP_UNSAID, SHOP_OPEN, SHOP_CLOSED } state;
     char *name, *logo, *imprint, *time_zone;
     char **languages;
@@ -144,13 +145,14 @@ struct config {
     uint64_t script_memory_bytes, script_instructions, script_file_bytes;
     struct buf json; /* The profile as JSON, with shorthand forms expanded and without secrets. */
     uint64_t alike_hash; /* A hash of the settings that must be the same on all nodes. */
-    /* Hashes of the users and of the guests' limits. `alike_hash` omits passwords and those limits,
-     * because older versions must compute the same value. */
+    /* Hashes of the profile's users and of its limits for shop guests. They are separate from
+     * `alike_hash`, which omits passwords and those limits because older versions must compute the
+     * same value for it. */
     uint64_t users_hash, limits_hash;
     struct config_changes changes;
     char *source; /* The validated profile as a Lua expression, for config_reload(). */
-    /* After config_reload(), the keys that it took from the file, and those that differ in the file
-     * but need a restart. */
+    /* Set by config_reload(). `reloaded` lists the keys whose new values were taken from the file.
+     * `need_restart` lists the keys that have changed in the file but need a restart. */
     char **reloaded, **need_restart;
 };
 
@@ -175,7 +177,8 @@ int config_reload(const struct config *running, enum config_part part, struct co
 void config_free(struct config *c);
 /* Returns the profile's first (0) or second (1) secret, or an empty span. */
 struct span config_secret(const struct config *c, size_t i);
-/* Returns true if the node must accept only local connections: it lacks users or a secret. */
+/* Returns true if the node must accept only local connections, because its profile has no users or
+ * no secret. */
 bool config_loopback_only(const struct config *c);
 
 #endif

@@ -4,9 +4,10 @@
 
 #include "script/script_impl.h"
 
-/* Passes the saved time to the cluster. It blocks, so call it only at startup. */
+/* Reads the saved time of the last backup, and passes it to the cluster. It blocks, so call it only
+ * at startup. */
 void last_backup_load(struct scripts *s);
-/* Queues a write of the time if it has changed. */
+/* Queues a write of the time of the last backup, if that time has changed. */
 void last_backup_save(struct scripts *s);
 
 #endif

@@ -47,7 +47,8 @@ uint64_t scripts_errors(const struct scripts *s); /* Counts errors in scripts, h
 void scripts_metrics(const struct scripts *s, struct buf *out);
 /* Connects the scripts to the service and the cluster. Call it before any task runs. */
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster);
-/* Returns a hash of the texts of the profile's scripts that are running. It is never 0. */
+/* Returns a hash of the source text of the running scripts that the profile lists. It is never
+ * 0. */
 uint64_t scripts_hash(const struct scripts *s);
 /* Returns the profile that the node runs with, including what it has reloaded. The result is valid
  * until the next reload. */
@@ -64,8 +65,8 @@ void scripts_node_cancel(void *arg, struct request *r);
 /* Schedules loading, replacing or stopping plugins if the plugins in the store have changed. Call
  * it at startup, after each commit and after a restore. */
 void scripts_update_plugins(struct scripts *s);
-/* Returns the flags for cluster_vitals.policy_state that describe the routes and timers of plugins.
- */
+/* Returns bit flags for the problems that the plugins' routes and timers have on this node. They
+ * are reported to the other nodes in cluster_vitals.policy_state. */
 uint64_t scripts_plugin_flags(const struct scripts *s);
 
 /* ---- Hooks (docs/guides/scripts.md) --------------------------------------------------------- */
@@ -138,9 +139,10 @@ void scripts_session_free(struct session *x);
  * lines. */
 struct task *scripts_line(struct session *x, struct span line, const struct task_events *on,
                           void *arg);
-/* Like scripts_line(), but gives a command the request ID `request` unless the line has its own.
- * `again` is true if the client sent the line before and lost its connection. In that case only a
- * command with a request ID is repeated, and anything else fails with UNKNOWN. */
+/* Like scripts_line(), but if the line is a command without a request ID, the command gets the ID
+ * `request`. `again` is true if the client sent the line before and lost its connection. In that
+ * case the line runs only if it is a command with a request ID. Anything else fails with
+ * UNKNOWN. */
 struct task *scripts_statement(struct session *x, struct span line, struct span request, bool again,
                                const struct task_events *on, void *arg);
 /* Computes completions for a console line up to the cursor. The task outputs one value

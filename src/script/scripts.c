@@ -169,6 +169,7 @@ void scripts_free(struct scripts *s)
     mem_free(s);
 }
 
+/* Connects the scripts to the service and the cluster, and loads the time of the last backup. */
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster)
 {
     s->sink = *sink;
@@ -176,12 +177,14 @@ void scripts_attach(struct scripts *s, const struct request_sink *sink, struct c
     last_backup_load(s);
 }
 
+/* Stores the JSON list of the paths that a purge has left in place, for the command `purge`. */
 void scripts_kept_files(struct scripts *s, struct span list)
 {
     mem_free(s->kept_files);
     s->kept_files = mem_strndup(list.data, list.len);
 }
 
+/* Records, for `doctor`, that a client resent a write without a request ID. */
 void scripts_resent(struct scripts *s)
 {
     s->resent++;

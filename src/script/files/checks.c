@@ -27,7 +27,8 @@ struct script_call {
     struct error error;
 };
 
-/* All function calls that one command makes. It is freed when the last call finishes. */
+/* The calls of script functions that one command has started, such as all `doctor` checks. The
+ * struct is freed when the last call finishes. */
 struct call_group {
     struct scripts *s;
     struct await *await;

@@ -130,6 +130,8 @@ static int load_failed(struct script_load *l, struct error *e)
                      text != NULL ? text : "raised an error without a message");
 }
 
+/* Runs a loading script for one time slice, or to its end if `whole` is true. Sets l->done when the
+ * script has finished. */
 int script_load_step(struct script_load *l, bool whole, struct error *e)
 {
     struct sandbox *sb = &l->vm->sandbox;
@@ -156,6 +158,7 @@ int script_load_step(struct script_load *l, bool whole, struct error *e)
     return vm_protected(l->vm, end_protected, l, e);
 }
 
+/* Creates a VM for a node script and compiles the script, so that script_load_step() can run it. */
 int script_load_begin(struct scripts *s, const struct script_file *file, struct span text,
                       struct script_load *l, struct error *e)
 {
@@ -256,6 +259,7 @@ int files_load(struct scripts *s, const char *const *paths, struct error *e)
 /* Frees the list of the profile's script files. */
 void files_free(struct scripts *s) { script_files_free(s->files, s->files_count); }
 
+/* Returns a nonzero hash of the source text of the running scripts, except the built-in ones. */
 uint64_t scripts_hash(const struct scripts *s)
 {
     uint64_t hash = 0;

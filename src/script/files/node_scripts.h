@@ -56,8 +56,8 @@ int script_load_step(struct script_load *l, bool whole, struct error *e);
 /* [-1, +0] Pops a command{...} table and adds it to the commands of the VM being loaded.
  * MAY_RAISE */
 void command_register(lua_State *L, const char *file);
-/* Replaces the registry's node commands with those of all active VMs. After an error, the caller
- * removes the offending VM and calls it again. */
+/* Replaces the registry's node commands with the commands of all active VMs. After an error, the
+ * caller must remove the offending VM and call this function again. */
 int commands_publish(struct scripts *s, struct error *e);
 struct vm *command_vm(const struct scripts *s, const struct command_def *def);
 

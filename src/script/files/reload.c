@@ -55,7 +55,8 @@ const struct config *scripts_profile(const struct scripts *s)
     return s->reloaded != NULL ? s->reloaded : s->config;
 }
 
-/* Makes the reload's profile the running one, if it has been read. */
+/* Makes the profile that the reload has read the node's running profile. Does nothing if the reload
+ * has not read one. */
 static void adopt_profile(struct scripts *s, struct reload *r)
 {
     if (r->profile == NULL) {
@@ -115,8 +116,8 @@ static void read_profile(struct reload *r)
     }
 }
 
-/* Reads the profile, and for `scripts reload` also the scripts that it lists. If the profile cannot
- * be read, the list stays the same. Runs on the background thread. */
+/* Reads the profile. For `scripts reload`, it also reads the scripts that the profile lists. If the
+ * profile cannot be read, the current list of scripts is used. Runs on the background thread. */
 static void reload_run(struct env_job *job)
 {
     struct reload *r = job->arg;
@@ -339,7 +340,8 @@ static void set_loading(struct script_file *files, size_t count, bool loading)
     }
 }
 
-/* Exchanges the running scripts with those of the reload, and registers the commands. */
+/* Exchanges the running scripts with the newly loaded ones, and registers the commands of the
+ * scripts that are then active. */
 static int exchange_scripts(struct scripts *s, struct reload *r, struct error *e)
 {
     struct script_file *files = s->files;
@@ -437,6 +439,8 @@ static void start_settings_reload(struct scripts *s)
     run_own(s, "usher:reload", &events);
 }
 
+/* Handles SIGHUP by reloading the settings and then the scripts. If such a reload is already
+ * running, another one follows it. */
 void scripts_reload(struct scripts *s)
 {
     if (s->reload_signals++ == 0) {
@@ -444,8 +448,8 @@ void scripts_reload(struct scripts *s)
     }
 }
 
-/* Implements node.reload(step), where step is "settings" for `reload`, and "read", "step" or "swap"
- * for `scripts reload`. */
+/* Implements node.reload(step). The command `reload` passes "settings" as the step. The command
+ * `scripts reload` passes "read", "step" and "swap" in turn. */
 int node_reload(lua_State *L)
 {
     static const char *const steps[] = { "read", "step", "swap", "settings", NULL };

@@ -13,6 +13,7 @@
 #include "script/files/node_scripts.h"
 #include "script/tasks/task.h"
 
+/* Pops a command{...} table and adds it to the node commands of the script that is loading. */
 void command_register(lua_State *L, const char *file)
 {
     struct vm *vm = script_vm(L);
@@ -42,8 +43,8 @@ void command_register(lua_State *L, const char *file)
     lua_settop(L, definition - 1);
 }
 
-/* Returns whether the VM's commands belong in the registry: it is active and not a console
- * session. */
+/* Returns whether the VM's commands belong in the registry. They do if the VM is active and is not
+ * a console session. */
 static bool provides_commands(const struct vm *vm)
 {
     return !vm->retired && !vm->loading && vm->kind != VM_SESSION;
@@ -85,6 +86,7 @@ static int publish_vm(struct scripts *s, const struct vm *vm, struct error *e)
     return 0;
 }
 
+/* Replaces the registry's node commands with the built-in ones and those of scripts and plugins. */
 int commands_publish(struct scripts *s, struct error *e)
 {
     registry_remove_kind(s->registry, COMMAND_NODE);
@@ -173,6 +175,8 @@ static int build_command(lua_State *L)
     return 0;
 }
 
+/* Starts a task that runs a node command (a command that a script implements) for the request
+ * `r`. */
 void scripts_node_command(void *arg, struct request *r, const struct call *call)
 {
     struct scripts *s = arg;
@@ -195,6 +199,7 @@ void scripts_node_command(void *arg, struct request *r, const struct call *call)
     }
 }
 
+/* Kills the task that runs the node command of the request `r`, whose client has disconnected. */
 void scripts_node_cancel(void *arg, struct request *r)
 {
     struct scripts *s = arg;

@@ -125,6 +125,7 @@ static void put_change(void *arg, const struct change *c)
     buf_put_u8(b, '}');
 }
 
+/* Appends the JSON that on("commit") handlers receive for a committed log entry. */
 void hook_commit_json(struct store *store, uint64_t index, uint64_t term, struct span entry,
                       struct buf *out)
 {

@@ -47,8 +47,8 @@ struct hook_state *hook_state_new(void) { return mem_zalloc(sizeof(struct hook_s
 enum audience {
     EVERY_HANDLER,
     ALL_BUT_LEADER_ONLY, /* This node is not the leader, or did not propose the entry. */
-    /* Used for a commit that is applied again after a restart. All other handlers already received
-     * it before the restart. */
+    /* Used for a commit that is applied again after a restart. The handlers that are not
+     * leader-only already received it before the restart. */
     LEADER_ONLY_HANDLERS
 };
 
@@ -78,8 +78,8 @@ static bool tap_wants(const struct scripts *s, const char *hook)
     return tap->wants != NULL && tap->wants(tap->arg, hook);
 }
 
-/* Returns true if the program that embeds this node, or any handler that `to` selects, listens to
- * `hook`. */
+/* Returns true if `hook` has a listener: either the program that embeds this node, or one of the
+ * script handlers that `to` selects. */
 static bool has_subscriber(const struct scripts *s, const char *hook, enum audience to)
 {
     if (to != LEADER_ONLY_HANDLERS && tap_wants(s, hook)) {
@@ -113,6 +113,7 @@ static void deliver_event(struct scripts *s, const char *hook, struct span json,
     hook_payload_unref(p);
 }
 
+/* Fires the scripts' `hook` with a JSON payload. */
 void scripts_event(struct scripts *s, const char *hook, struct span json)
 {
     enum audience to = audience_of_event(s);
@@ -146,6 +147,8 @@ static void announce_leader(struct scripts *s)
 
 /* ---- Commits -------------------------------------------------------------------------------- */
 
+/* Fires the `commit` hook for a log entry, and lets the job runner look for due jobs. `mine` is
+ * true if this node proposed the entry. */
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
                        bool mine)
 {
@@ -299,6 +302,7 @@ void scripts_start_timers(struct scripts *s)
     }
 }
 
+/* Starts the scripts' timers and jobs and fires the `start` hook, when the node begins serving. */
 void scripts_begin(struct scripts *s)
 {
     struct buf json = BUF_INIT;
@@ -359,6 +363,8 @@ static void stop_if_idle(struct scripts *s)
     }
 }
 
+/* Fires the `stop` hook, and calls `cb` when the handlers have finished or the deadline has
+ * passed. */
 void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg)
 {
     last_backup_save(s);
@@ -372,6 +378,7 @@ void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg)
     }
 }
 
+/* Kills all script tasks and prevents new ones. Calls `cb` once no task is left. */
 void scripts_halt(struct scripts *s, void (*cb)(void *arg), void *arg)
 {
     save_cursor(s);

@@ -33,7 +33,8 @@ static const char *const hook_names[] = { "commit", "leader",  "member",   "star
 
 /* ---- Event queues ------------------------------------------------------------------------ */
 
-/* Copies a hook's text into a payload with one reference. Returns NULL if memory runs out. */
+/* Copies the text of a hook event into a new reference-counted payload, whose count is 1. Returns
+ * NULL if memory runs out. */
 struct hook_payload *hook_payload_new(struct span text, uint64_t index)
 {
     struct hook_payload *p = mem_zalloc(sizeof *p + text.len);
@@ -46,7 +47,8 @@ struct hook_payload *hook_payload_new(struct span text, uint64_t index)
     return p;
 }
 
-/* Releases a reference, and frees the payload with the last one. `p` may be NULL. */
+/* Releases a reference to a hook event's payload, and frees the payload if that was the last
+ * reference. `p` may be NULL. */
 void hook_payload_unref(struct hook_payload *p)
 {
     if (p != NULL && --p->refs == 0) {
@@ -266,6 +268,7 @@ static bool leader_option(lua_State *L, int index)
     return leader;
 }
 
+/* Raises an error that names the function `what` unless a script's top-level code is running. */
 void handler_require_loading(lua_State *L, const char *what)
 {
     if (script_vm(L)->kind == VM_SESSION) {
@@ -279,6 +282,7 @@ void handler_require_loading(lua_State *L, const char *what)
     }
 }
 
+/* Registers the Lua function in argument 2 as a handler for the hook or timer `name`. */
 struct handler *handler_new(lua_State *L, const char *name, bool leader_only)
 {
     struct vm *vm = script_vm(L);
@@ -358,6 +362,8 @@ int host_every(lua_State *L)
     return 0;
 }
 
+/* Appends a description of each of the VM's handlers for `hook` to the Lua list on top of the
+ * stack. If `hook` is NULL, all handlers are included. */
 void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
 {
     for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
@@ -506,6 +512,8 @@ static struct handler *find_successor(const struct vm *old, const struct handler
     return NULL;
 }
 
+/* Moves the unprocessed events of the old VM's handlers to the new VM's handlers during a
+ * reload. */
 void hooks_move(struct vm *old, struct vm *new_vm)
 {
     for (struct handler *h = old->handlers; h != NULL; h = h->next) {

@@ -24,7 +24,8 @@ struct job_task {
     char error[JOB_ERROR_BYTES_MAX * 4];
 };
 
-/* Returns the owner of the job queues that a VM serves: its plugin, or else the policy. */
+/* Returns the owner of the job queues that a VM serves. For a plugin's VM, that is the plugin. For
+ * any other VM, it is the policy. */
 static struct span owner_of(const struct vm *vm)
 {
     return span_of(vm->kind == VM_PLUGIN ? vm->name : JOB_OWNER_POLICY);
@@ -162,6 +163,7 @@ static void cancel_job(void *arg, void *handle)
     mem_free(j);
 }
 
+/* Creates the job runner that passes due jobs to the handlers registered with on_job(). */
 struct job_runner *job_handlers_start(struct scripts *s)
 {
     static const struct job_executor executor = { find_handler, start_job, cancel_job };

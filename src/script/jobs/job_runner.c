@@ -112,8 +112,8 @@ static void free_attempts_in(struct job_runner *r, enum attempt_state state)
 
 /* ---- Recording outcomes ---------------------------------------------------------------------- */
 
-/* Schedules the submission of finished attempts' outcomes, unless one is scheduled or in
- * progress. */
+/* Schedules a request that records the outcomes of finished job attempts, unless such a request is
+ * already scheduled or in progress. */
 static void schedule_send(struct job_runner *r, uint64_t after_ms)
 {
     if (!r->send_scheduled && !r->sending) {
@@ -197,6 +197,7 @@ static void encode_outcome(struct job_attempt *a, const struct job_outcome *outc
     buf_put_u8(out, '}');
 }
 
+/* Handles the end of one attempt of a job, and schedules recording its outcome in the log. */
 void job_attempt_finish(struct job_attempt *a, const struct job_outcome *outcome)
 {
     struct job_runner *r = a->runner;
@@ -402,8 +403,8 @@ static void run_pass(void *arg)
     }
 }
 
-/* Schedules a search for due jobs after a commit, which may have added some. It does nothing unless
- * this node is the leader and has stored jobs. */
+/* Schedules a search for due jobs after a commit, because the commit may have added jobs. Does
+ * nothing unless this node is the leader and the store contains jobs. */
 void job_runner_committed(struct job_runner *r)
 {
     if (r->leads && !r->pass_soon && jobs_exist(cluster_store(r->o.cluster))) {

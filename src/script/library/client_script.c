@@ -75,6 +75,8 @@ static int insert_preparation(lua_State *L)
     return 0;
 }
 
+/* Starts a task for a script that a client has sent, with its modules and optionally as a dry
+ * run. */
 struct task *scripts_run_client(struct session *x, const struct client_script *script,
                                 const struct task_events *on, void *arg)
 {

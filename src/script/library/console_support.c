@@ -38,6 +38,7 @@ static int build_completion(lua_State *L)
     return 0;
 }
 
+/* Starts a task that computes the tab completions for a console line. */
 struct task *scripts_complete(struct session *x, struct span line, const struct task_events *on,
                               void *arg)
 {
@@ -81,6 +82,7 @@ static int find_node_position(lua_State *L)
     return 0;
 }
 
+/* Appends the JSON object that describes this node for a console's prompt. */
 void scripts_prompt(struct scripts *s, struct buf *out)
 {
     struct cluster_status st;

@@ -185,6 +185,7 @@ static int return_copy(lua_State *L, int status, lua_KContext context)
     return 1;
 }
 
+/* Implements copy_state(), which returns a copy of this node's committed state for a dry run. */
 int dry_run_copy_state(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -253,6 +254,7 @@ static int return_outcome(lua_State *L, int status, lua_KContext context)
     return await_json(L, await_end(L), "null");
 }
 
+/* Implements copy_call(copy, arg, ...), which runs a command on a dry run's copy of the state. */
 int dry_run_call(lua_State *L)
 {
     struct dry_run *d = *(struct dry_run **)luaL_checkudata(L, 1, COPY_TYPE);

@@ -138,8 +138,8 @@ static int add_request_id(struct task *t, struct await *a, int n)
 }
 
 /* Returns a pointer to the newest log index that the task's caller has seen. Requests carry this
- * index so that the caller reads its own writes. The index belongs to the console session, to the
- * client of a node command, or otherwise to the task itself. */
+ * index so that the caller reads its own writes. The index is stored in the task's console session
+ * or, for a node command, with the command's client. Any other task has an index of its own. */
 static uint64_t *session_index_of(struct task *t)
 {
     if (t->session != NULL) {

@@ -169,6 +169,7 @@ static int node_drain(lua_State *L)
     return 1;
 }
 
+/* Adds the functions for cluster membership to the `node` table on top of the stack. */
 void script_add_node_member(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "change_id", node_change_id },

@@ -21,12 +21,13 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-/* A probe is a read request that measures the node's latency. Each costs the leader a round of
- * messages, so they are sent rarely. */
+/* A probe is a read request that measures the node's latency. Each probe makes the leader exchange
+ * messages with its followers, so probes are sent rarely. */
 #define PROBE_EVERY_MS  20
 #define PROBE_BEFORE_MS 1000
 #define PROBES_MAX      8192
-/* Bytes copied per millisecond; copying into fresh memory is slow. */
+/* The number of log bytes to copy per millisecond. It is small because copying into newly allocated
+ * memory is slow. */
 #define SLICE_BYTES     (64 * 1024)
 #define ATTEMPTS_MAX    3
 #define USERS_MAX       256
@@ -47,7 +48,7 @@ struct run {
     struct rehearse_user users[USERS_MAX];
     const char *roles[USERS_MAX][ROLES_MAX + 1];
     struct rehearse_options options;
-    /* The state of the replay. */
+    /* The state of replaying the log against the candidate policy. */
     struct cluster_replay from;
     uint64_t at;
     unsigned attempts;

@@ -57,8 +57,8 @@ static int replay_window(lua_State *L)
     return 1;
 }
 
-/* Implements replay.log(after, last). It returns the next slice of the log and the index of the
- * slice's last entry, or the error. */
+/* Implements replay.log(after, last). Returns the next part of the log and the index of that part's
+ * last entry. On failure, returns the error instead. */
 static int replay_log(lua_State *L)
 {
     struct cluster *c = script_cluster(L);

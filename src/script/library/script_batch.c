@@ -76,6 +76,8 @@ static int return_responses(lua_State *L, int status, lua_KContext context)
     return await_json(L, await_end(L), "[]");
 }
 
+/* Implements send_batch(commands), which submits several commands of a client script at once and
+ * waits for all responses. */
 int batch_send(lua_State *L)
 {
     struct task *t = task_current(L);

@@ -24,8 +24,9 @@
 
 /* The shortest time between two restarts of a plugin that keeps running out of memory. */
 #define RESTART_PAUSE_MS 2000
-/* Limits the CPU time for loading a plugin, because loading does not yield to the event loop. The
- * policy VM has already loaded the same file within a shorter time. */
+/* Limits the CPU time for loading a plugin, because loading does not yield to the event loop. A
+ * valid plugin stays below this limit, because the policy VM has already loaded the same file under
+ * a stricter one. */
 #define LOAD_CPU_MS_MAX  1000
 
 /* ---- Loading one plugin ---------------------------------------------------------------------- */
@@ -339,6 +340,7 @@ static void synchronize(void *arg)
     }
 }
 
+/* Schedules a reload of the plugins if the plugins in the store have changed. */
 void scripts_update_plugins(struct scripts *s)
 {
     /* On a leader, the store may contain a plugin change that has not committed yet. In that case
@@ -366,6 +368,8 @@ static void restart_exhausted(struct scripts *s, uint64_t now_ms)
     }
 }
 
+/* Enforces the timeouts of plugin routes, stops the idle handlers of replaced plugins, and restarts
+ * plugins that ran out of memory. */
 void plugin_host_tick(struct scripts *s)
 {
     uint64_t now_ms = s->env->ops->mono_ms(s->env);

@@ -65,7 +65,8 @@ struct plugin_host {
 struct plugin_host *plugin_host_new(struct scripts *s, const struct config *profile);
 void plugin_host_free(struct scripts *s);
 void plugin_instance_free(struct plugin_instance *p);
-/* Enforces timeouts, closes replaced versions and restarts plugins that ran out of memory. */
+/* Does the periodic work for plugins. It enforces the timeouts of their routes, closes the VMs of
+ * replaced plugin versions, and restarts plugins that ran out of memory. */
 void plugin_host_tick(struct scripts *s);
 struct plugin_slot *plugin_slot_find(const struct scripts *s, struct span name);
 
@@ -73,7 +74,7 @@ struct plugin_slot *plugin_slot_find(const struct scripts *s, struct span name);
 
 /* [-0, +1] Pushes the RouteOutput table of lua/node/plugin_http.lua. MAY_RAISE */
 void route_output_push(lua_State *L);
-/* Kills the calls that have exceeded their timeout. */
+/* Kills the plugin's HTTP route calls that have exceeded their timeout. */
 void route_calls_expire(struct plugin_instance *p, uint64_t now_ms);
 
 /* ---- plugin_status.c ------------------------------------------------------------------------- */

@@ -77,6 +77,7 @@ static void add_flag(void *arg, const char *plugin, unsigned kind, const char *t
     *(uint64_t *)arg |= kind;
 }
 
+/* Returns a bit set of the kinds of problem that this node's plugins have. */
 uint64_t scripts_plugin_flags(const struct scripts *s)
 {
     uint64_t flags = 0;

@@ -65,6 +65,8 @@ static int match_protected(lua_State *L)
     return 0;
 }
 
+/* Finds the plugin's route for an HTTP request, and creates a call for it in *out. Returns 0,
+ * ERR_NOTFOUND or ERR_NOTREADY. */
 int route_call_new(struct scripts *s, struct span plugin, struct span method, struct span path,
                    struct route_call **out, char allow[ROUTE_ALLOW_BYTES])
 {
@@ -142,7 +144,7 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     } else if (open) {
         c->output->fail(c->arg, failure);
     }
-    /* Clear this last. While it is set, the callbacks above cannot free the call. */
+    /* Clear c->task last, because the callbacks above cannot free `c` while it is set. */
     c->task = NULL;
     free_if_unused(c);
 }
@@ -154,6 +156,7 @@ static void ignore_output(void *arg, const char *kind, struct span text, struct 
 
 static const struct task_events call_events = { ignore_output, on_done };
 
+/* Kills the plugin's HTTP route calls that have exceeded their timeout. */
 void route_calls_expire(struct plugin_instance *p, uint64_t now_ms)
 {
     for (struct route_call *c = p->calls; c != NULL; c = c->next) {
@@ -169,6 +172,8 @@ void route_calls_expire(struct plugin_instance *p, uint64_t now_ms)
     }
 }
 
+/* Drops the HTTP server's reference to a route call, and kills the route if it is still
+ * streaming. */
 void route_call_release(struct route_call *c)
 {
     c->released = true;
@@ -255,6 +260,7 @@ void route_call_resume(struct route_call *c)
     }
 }
 
+/* Pushes the table of functions with which a plugin's route sends its HTTP response. */
 void route_output_push(lua_State *L)
 {
     static const luaL_Reg functions[] = {

@@ -163,7 +163,8 @@ static struct report_row row_for_entry(const struct ledger_entry *entry)
                                             [REPORT_EVENT] = entry->event } };
 }
 
-/* Calls `cb` with the payment or refund of an entry, if it has one, and returns its result. */
+/* If a ledger entry records a payment or a refund, calls `cb` with a report row for it, and returns
+ * the result of `cb`. */
 static int visit_money(const struct ledger_entry *entry, report_row_cb cb, void *arg,
                        struct error *e)
 {
@@ -177,8 +178,8 @@ static int visit_money(const struct ledger_entry *entry, report_row_cb cb, void 
     return cb(arg, &row, e);
 }
 
-/* Calls `cb` with each sale line of an entry and with its charges, until `cb` returns an error. It
- * consumes entry->lines. */
+/* Calls `cb` once for each sale line of a ledger entry, and once for the entry's charges. It stops
+ * if `cb` returns an error. It consumes entry->lines. */
 static int visit_sales(struct ledger_entry *entry, report_row_cb cb, void *arg, struct error *e)
 {
     struct ledger_line line;
@@ -202,6 +203,7 @@ static int visit_sales(struct ledger_entry *entry, report_row_cb cb, void *arg, 
 
 /* ---- Summaries of blocks ---- */
 
+/* Returns the number of committed ledger entries, by temporarily undoing uncommitted changes. */
 uint32_t ledger_committed_count(struct store *s)
 {
     store_rewind(s);
@@ -252,8 +254,8 @@ static int add_to_block(void *arg, struct report_row *row, struct error *e)
     return add_row(&block->totals, row, BLOCK_ROWS_MAX, e);
 }
 
-/* Adds a ledger entry to its block's time range and totals. If that fails, the block keeps no
- * totals. */
+/* Adds a ledger entry to the time range and the totals of the block that contains it. If that
+ * fails, the block's totals are discarded. */
 static void summarize_entry(struct block_summary *block, const struct store *s, uint32_t serial)
 {
     struct ledger_entry entry;
@@ -269,6 +271,8 @@ static void summarize_entry(struct block_summary *block, const struct store *s, 
     }
 }
 
+/* Adds committed ledger entries to the precomputed block totals for one time slice. Returns true if
+ * more work may be left. */
 bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, struct work_slice slice)
 {
     uint32_t number = all->entries / BLOCK_ENTRIES;
@@ -314,9 +318,10 @@ void report_close(struct report_run *run)
 }
 
 /* Returns the length of the production ID at the start of an event ID, or 0 if the event belongs to
- * no production. The ID of an event in a production is the production's ID, a hyphen and a number.
- * lua/engine/productions.lua writes the store keys that record this membership. A removed event has
- * no such key, so it is attributed to the production as long as the production exists. */
+ * no production. A production is a show with several dates. Each date is an event, whose ID is the
+ * production's ID, a hyphen and a number. lua/engine/productions.lua writes a store key for each
+ * such event. A removed event no longer has that key, so it is attributed to the production as long
+ * as the production exists. */
 static size_t production_id_length(const struct store *s, struct span event)
 {
     size_t digits = event.len;
@@ -462,6 +467,7 @@ static int report_step(const struct ledger_summaries *all, const struct store *s
                : report_totals((struct interval_target){ run, s, passed - 1 }, &block->totals, e);
 }
 
+/* Continues adding up a ledger report for one time slice, and sets *done when it is complete. */
 int report_continue(const struct ledger_summaries *all, const struct store *s,
                     struct report_run *run, struct work_slice slice, bool *done, struct error *e)
 {

@@ -18,12 +18,14 @@ enum report_field {
     REPORT_EVENT,
     REPORT_CATEGORY,
     REPORT_TYPE,
-    /* The ledger does not store the production. A report derives it from the event. */
+    /* The production (the show) that the event is a date of. The ledger does not store it, so a
+     * report derives it from the event's ID. */
     REPORT_PRODUCTION,
     REPORT_FIELDS
 };
 
-/* Amounts are in minor currency units. The last three sums are negative for cancellations. */
+/* The sums in a report. Amounts are in minor currency units. A cancellation makes a negative
+ * contribution to the last three sums. */
 enum report_sum {
     SUM_PAYMENTS, /* The number of payments. */
     SUM_RECEIVED,
@@ -87,7 +89,8 @@ struct report_run {
 
     uint32_t entries_read;
     struct row_table result;
-    /* Caches, for each event ID, the length of the production ID that it starts with. */
+    /* A cache that maps each event ID to the length of its prefix that is the ID of a production (a
+     * show with several dates). */
     struct row_table productions;
 };
 /* Frees a report's memory. It may be called more than once. */

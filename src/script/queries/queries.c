@@ -93,6 +93,7 @@ static void update_one_slice(void *arg)
     }
 }
 
+/* Starts updating the search index and the ledger's summaries, unless that is in progress. */
 void queries_tick(struct queries *q)
 {
     if (!q->catching_up) {
@@ -196,6 +197,7 @@ static int free_search(lua_State *L)
     return 0;
 }
 
+/* Implements node.search(text, limit, event, after), which finds the newest matching orders. */
 int node_search(lua_State *L)
 {
     struct span text, event_id, after;
@@ -320,6 +322,7 @@ static uint32_t push_bounds(lua_State *L)
     return count;
 }
 
+/* Implements node.totals{...}, which adds up ledger entries for a report. See queries.h. */
 int node_totals(lua_State *L)
 {
     luaL_checktype(L, AT_OPTIONS, LUA_TTABLE);

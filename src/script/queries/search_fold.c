@@ -237,6 +237,7 @@ static size_t put_ascii_run(struct buf *out, struct span text)
     return count;
 }
 
+/* Appends the words of `text` in lower case and without accents, each preceded by a space. */
 void search_fold(struct span text, struct buf *out)
 {
     struct word_writer w = { out, false };
@@ -255,6 +256,8 @@ void search_fold(struct span text, struct buf *out)
     }
 }
 
+/* Copies `text` to `out`, converting Unicode spaces and dashes to ASCII and dropping invisible
+ * characters. Returns the length of the copy. */
 size_t search_plain_separators(struct span text, char *out)
 {
     size_t len = 0;
@@ -275,6 +278,7 @@ size_t search_plain_separators(struct span text, char *out)
     return len;
 }
 
+/* Appends the digits of a phone number to `out`, without the "(0)" in "+44 (0)20". */
 void search_digits(struct span text, struct buf *out)
 {
     size_t start = out->len;

@@ -181,8 +181,8 @@ static bool require_term(const struct signature_page *page, const struct search_
     return any;
 }
 
-/* Returns the serial number of the oldest hit if the result is full, and otherwise 0. Only an order
- * with a higher serial number can still be added. */
+/* If the search result is full, returns the serial number of the oldest order in it. Otherwise
+ * returns 0. Only an order with a higher serial number can still be added to the result. */
 static uint64_t serial_to_beat(const struct search_run *run)
 {
     return run->hits_count == run->limit ? run->hits[run->limit - 1].serial : 0;
@@ -252,6 +252,7 @@ static bool scan_page(struct search_index *index, const struct store *s, struct 
     return true;
 }
 
+/* Continues a search for orders for one time slice, and sets *done when it is complete. */
 int search_continue(struct search_index *index, struct store *s, struct search_run *run,
                     struct work_slice slice, bool *done, struct error *e)
 {

@@ -17,8 +17,8 @@
 #define INFIX_BYTES_MIN   4   /* A shorter term must be at the start of a word. */
 #define ID_PREFIX_BYTES   6   /* Shorter prefixes of random IDs would match names by chance. */
 #define PHONE_DIGITS_MIN  4
-/* Two phone numbers that share this many last digits count as equal even if only one of them has a
- * country code or a trunk prefix. */
+/* Two phone numbers count as equal if this many of their last digits are the same. That way it does
+ * not matter if only one of them has a country code or a trunk prefix. */
 #define SUBSCRIBER_DIGITS 7
 /* The number of Bloom filter bits that each kind of item sets. A search term requires at least four
  * bits, so only about 1% of the orders that do not match pass the filter. A label (a seat label or
@@ -97,6 +97,7 @@ static struct span next_line(struct span *lines)
     return line;
 }
 
+/* Returns the signature (a Bloom filter) of the order `o`, whose searchable text is `d`. */
 struct search_signature search_document_sign(const struct search_document *d, const struct order *o)
 {
     struct search_signature sig = { 0 };
@@ -228,6 +229,7 @@ static bool add_metadata(struct search_document *d, struct span metadata)
     return !failed;
 }
 
+/* Extracts the searchable text of the order `o` into `d`. Returns false if memory runs out. */
 bool search_document_read(struct search_document *d, const struct store *s, const struct order *o)
 {
     buf_clear(&d->words);
@@ -409,8 +411,8 @@ static bool has_label(const struct search_document *d, struct span label)
     return false;
 }
 
-/* Returns true if one of an order's phone numbers contains `digits`, or if `digits` is that number
- * with a country code in front. */
+/* Returns true if one of an order's phone numbers contains `digits`, or if `digits` is one of those
+ * phone numbers with a country code in front. */
 static bool has_phone(const struct search_document *d, struct span digits)
 {
     for (struct span lines = buf_span(&d->phones); lines.len > 0;) {

@@ -19,6 +19,7 @@ struct await *await_new(struct task *t)
     return a;
 }
 
+/* Suspends the current task until the operation `a` has completed, and then continues with `k`. */
 int await_yield(lua_State *L, struct await *a, lua_KFunction k)
 {
     struct task *t = task_current(L);
@@ -30,6 +31,7 @@ int await_yield(lua_State *L, struct await *a, lua_KFunction k)
     return lua_yieldk(L, 0, 0, k);
 }
 
+/* Suspends the current task so that the event loop can run, and then continues with `k`. */
 int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k)
 {
     (void)task_current(L);
@@ -37,6 +39,7 @@ int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k)
     return lua_yieldk(L, 0, context, k);
 }
 
+/* Marks an operation as complete and wakes its task. If the task was killed, frees `a` instead. */
 void await_ready(struct await *a)
 {
     a->pending = false;
@@ -47,6 +50,7 @@ void await_ready(struct await *a)
     }
 }
 
+/* Detaches the completed operation from the current task and returns it. Clears the Lua stack. */
 struct await *await_end(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -85,6 +89,8 @@ int await_true(lua_State *L, struct await *a)
     return 1;
 }
 
+/* Frees a finished operation, and returns its decoded JSON result or its error to Lua. If the
+ * result is empty, the JSON text `none` is used instead. */
 int await_json(lua_State *L, struct await *a, const char *none)
 {
     if (a->code != 0) {

@@ -45,8 +45,8 @@ static inline void await_free(struct await *a)
 int await_yield(lua_State *L, struct await *a, lua_KFunction k);
 /* Lets the event loop run, and then continues with `k`, which receives `context`. MAY_RAISE */
 int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k);
-/* Marks the operation as complete and wakes the task. If the task was killed, it frees the
- * await. */
+/* Marks the operation as complete and wakes the task that waits for it. If that task was killed,
+ * frees `a` instead. */
 void await_ready(struct await *a);
 /* [-all, +0] Detaches the completed await from the current task and returns it. Use it in a
  * continuation. The three functions below free the await, push its result and return the number of

@@ -11,6 +11,7 @@
 
 /* ---- Creating and freeing ------------------------------------------------------------- */
 
+/* Pushes a new table of globals that inherits from the VM's shared globals. */
 void push_script_globals(lua_State *L)
 {
     struct vm *vm = script_vm(L);
@@ -115,8 +116,8 @@ static bool is_name_char(char c)
            c == '_';
 }
 
-/* Returns whether a line is a command: it starts with a command name, and the next character does
- * not make it Lua. */
+/* Returns whether a console line is a command and not Lua code. It is a command if it starts with a
+ * command name, unless the next character, such as `=` or `(`, shows that it is Lua. */
 static bool is_command(const struct scripts *s, struct span line)
 {
     size_t n = strlen(COMMAND_QUALIFIER);
@@ -484,6 +485,7 @@ static struct task *start_statement(struct build *b)
     return b->t;
 }
 
+/* Starts a task that runs one console line, which is either a command or Lua. */
 struct task *scripts_line(struct session *x, struct span line, const struct task_events *on,
                           void *arg)
 {
@@ -502,6 +504,8 @@ static bool has_request(const char *word, int words)
     return false;
 }
 
+/* Starts a task that runs one console line. A command without a request ID gets the ID `request`.
+ * `again` is true if the client is resending the line after it lost its connection. */
 struct task *scripts_statement(struct session *x, struct span line, struct span request, bool again,
                                const struct task_events *on, void *arg)
 {
@@ -545,6 +549,7 @@ struct task *scripts_statement(struct session *x, struct span line, struct span 
     return t;
 }
 
+/* Starts a task that runs a client's script with these arguments. Returns NULL on failure. */
 struct task *scripts_run(struct session *x, struct span name, struct span text,
                          const struct span *args, size_t args_count, const struct task_events *on,
                          void *arg)

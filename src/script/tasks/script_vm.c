@@ -128,6 +128,8 @@ static int open_runtime(lua_State *L)
     return 0;
 }
 
+/* Calls `f` in protected mode with `arg` as a light userdata. Returns 0, or ERR_BADARG and sets
+ * `e`. */
 int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e)
 {
     lua_State *L = vm->sandbox.L;
@@ -170,6 +172,8 @@ size_t vm_memory_total(const struct scripts *s)
     return sum;
 }
 
+/* Sets a VM's memory limit. A script gets less than usual if the memory that all scripts share is
+ * nearly used up. */
 void vm_update_memory_limit(struct vm *vm)
 {
     struct scripts *s = vm->scripts;
@@ -235,6 +239,7 @@ void vm_sweep(struct scripts *s, bool all)
     }
 }
 
+/* Overwrites each occurrence of one of the plugin's secrets in `text` with asterisks. */
 void vm_redact(const struct vm *vm, char *text, size_t len)
 {
     const size_t shortest = 8; /* A shorter value would also match ordinary text. */
@@ -249,6 +254,7 @@ void vm_redact(const struct vm *vm, char *text, size_t len)
     }
 }
 
+/* Pushes the function `name` of the script runtime (lua/node/script_runtime.lua). */
 void push_runtime(lua_State *L, const char *name)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, script_vm(L)->runtime);
@@ -256,6 +262,7 @@ void push_runtime(lua_State *L, const char *name)
     lua_remove(L, -2);
 }
 
+/* Returns the node's cluster, or raises an error if the node is still starting. */
 struct cluster *script_cluster(lua_State *L)
 {
     struct cluster *c = script_vm(L)->scripts->cluster;

@@ -56,8 +56,8 @@ struct vm *script_vm(lua_State *L);
 /* Calls `f` in protected mode with `arg` as a light userdata. Returns 0, or ERR_BADARG with the Lua
  * error in `e`. */
 int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e);
-/* Sets the VM's memory limit to the per-script limit, or lower if the total for all scripts is
- * nearly used up. Call it before each time slice. */
+/* Sets the VM's memory limit. It is normally the per-script limit, and is lower if the memory that
+ * all scripts share is nearly used up. Call it before each time slice. */
 void vm_update_memory_limit(struct vm *vm);
 size_t vm_memory_total(const struct scripts *s);
 /* Overwrites each occurrence of one of the plugin's secrets with asterisks. Lua code cannot read a

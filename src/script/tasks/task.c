@@ -505,7 +505,7 @@ void task_start_now(struct task *t)
     }
 }
 
-/* Calls the callback that scripts_halt() received, once no task is left. */
+/* If no task is left, calls the callback that was passed to scripts_halt(). */
 static void halted_if_done(struct scripts *s)
 {
     void (*cb)(void *arg) = s->halted;
@@ -634,6 +634,8 @@ static int build_call(lua_State *L)
     return 0;
 }
 
+/* Starts a task that calls the script runtime's function `name` with the Lua function `fn` (a
+ * registry reference) and `text`. Returns NULL if no task can be created. */
 struct task *task_call(struct vm *vm, const char *task_name, const char *name, int fn,
                        struct span text, const struct policy_user *user,
                        const struct task_events *on, void *arg)
@@ -684,6 +686,7 @@ void user_copy_free(struct user_copy *kept)
     mem_free(kept->name);
 }
 
+/* Pushes the `ctx` table of a node command, which describes the user. */
 void push_context(lua_State *L, const struct policy_user *user)
 {
     lua_newtable(L);
