@@ -142,12 +142,12 @@ static bool have_same_text(const struct charge *a, const struct charge *b)
 
 /* Keeps an order that was split off from paying a fixed per-order fee again. Each `computed` charge
  * that is marked `split_off` among the order's `stored` charges gets that mark and a price of 0. */
-void charges_keep_split_off(struct charges *found, const struct charges *own)
+void charges_keep_split_off(struct charges *computed, const struct charges *stored)
 {
-    for (uint32_t i = 0; i < found->count; i++) {
-        struct charge *one = &found->list[i];
-        for (uint32_t k = 0; k < own->count && one->rate == 0 && !one->per_ticket; k++) {
-            if (own->list[k].split_off && have_same_text(one, &own->list[k])) {
+    for (uint32_t i = 0; i < computed->count; i++) {
+        struct charge *one = &computed->list[i];
+        for (uint32_t k = 0; k < stored->count && one->rate == 0 && !one->per_ticket; k++) {
+            if (stored->list[k].split_off && have_same_text(one, &stored->list[k])) {
                 one->split_off = true;
                 one->price = 0;
             }
@@ -170,42 +170,44 @@ static uint32_t find_charge(const struct charges *c, const struct charge *like)
 /* Inserts charge `i` of the list `after` into the list `stored`, keeping it in front of the charges
  * that follow it in `after`. The position matters, because a tax applies only to the discounts and
  * fees before it. */
-static void insert_charge(struct charges *own, const struct charges *after, uint32_t i)
+static void insert_charge(struct charges *stored, const struct charges *after, uint32_t i)
 {
-    uint32_t at = own->count;
-    for (uint32_t k = i + 1; k < after->count && at == own->count; k++) {
-        at = find_charge(own, &after->list[k]);
+    uint32_t at = stored->count;
+    for (uint32_t k = i + 1; k < after->count && at == stored->count; k++) {
+        at = find_charge(stored, &after->list[k]);
     }
-    memmove(&own->list[at + 1], &own->list[at], (own->count - at) * sizeof own->list[at]);
-    own->list[at] = after->list[i];
-    own->count++;
+    memmove(&stored->list[at + 1], &stored->list[at],
+            (stored->count - at) * sizeof stored->list[at]);
+    stored->list[at] = after->list[i];
+    stored->count++;
 }
 
 /* Applies the difference between the charges `previous` and `after` to an order's `stored` charges.
  * Returns whether they changed. */
-bool charges_apply_difference(struct charges *own, const struct charges *previous,
+bool charges_apply_difference(struct charges *stored, const struct charges *previous,
                               const struct charges *after)
 {
     bool changed = false;
     for (uint32_t i = 0; i < previous->count; i++) {
-        uint32_t k = find_charge(own, &previous->list[i]);
-        if (k < own->count && find_charge(after, &previous->list[i]) == after->count) {
+        uint32_t k = find_charge(stored, &previous->list[i]);
+        if (k < stored->count && find_charge(after, &previous->list[i]) == after->count) {
             changed = true;
-            own->count--;
-            memmove(&own->list[k], &own->list[k + 1], (own->count - k) * sizeof own->list[k]);
+            stored->count--;
+            memmove(&stored->list[k], &stored->list[k + 1],
+                    (stored->count - k) * sizeof stored->list[k]);
         }
     }
     for (uint32_t i = 0; i < after->count; i++) {
         const struct charge *now = &after->list[i];
-        uint32_t before = find_charge(previous, now), k = find_charge(own, now);
-        if (before < previous->count && k < own->count) {
+        uint32_t before = find_charge(previous, now), k = find_charge(stored, now);
+        if (before < previous->count && k < stored->count) {
             int64_t price = now->price - previous->list[before].price;
             int32_t rate = now->rate - previous->list[before].rate;
-            own->list[k].price += price;
-            own->list[k].rate += rate;
+            stored->list[k].price += price;
+            stored->list[k].rate += rate;
             changed = changed || price != 0 || rate != 0;
-        } else if (before == previous->count && k == own->count && k < ORDER_CHARGES_MAX) {
-            insert_charge(own, after, i);
+        } else if (before == previous->count && k == stored->count && k < ORDER_CHARGES_MAX) {
+            insert_charge(stored, after, i);
             changed = true;
         }
     }

@@ -50,11 +50,11 @@ void charges_put(struct buf *out, const struct charges *c);
  * second time. `computed` has the newly computed charges, and `stored` has the charges that are
  * stored in the order. If a stored charge is marked `split_off`, the fixed per-order charge with
  * the same text in `computed` is marked too, and its price is set to 0. */
-void charges_keep_split_off(struct charges *found, const struct charges *own);
+void charges_keep_split_off(struct charges *computed, const struct charges *stored);
 /* Updates `stored`, the charges of an order, after the order's seats have changed. `previous` and
  * `after` are the charges that the policy computes for the old and the new seats. Only their
  * difference is applied. Returns whether `stored` changed. */
-bool charges_apply_difference(struct charges *own, const struct charges *previous,
+bool charges_apply_difference(struct charges *stored, const struct charges *previous,
                               const struct charges *after);
 
 #endif
