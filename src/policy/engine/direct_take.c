@@ -23,8 +23,8 @@ struct direct_call {
     struct places_storage storage;
 };
 
-/* Adds a seat argument to the order. Returns false if it is not a plain label, is not free, is a
- * duplicate, or exceeds PLACES_INLINE_MAX. */
+/* Adds the seat argument `v` to the order in `d`. Returns false if `v` is not a plain label, if the
+ * seat is not free or is a duplicate, or if the order already has PLACES_INLINE_MAX seats. */
 static bool add_seat(struct store *s, struct direct_call *d, const struct call_value *v)
 {
     struct places *list = &d->storage.places;

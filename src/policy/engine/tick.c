@@ -71,7 +71,8 @@ static bool has_retention_work(const struct policy *p, const struct store *s)
     return p->keep_contacts_ms > 0 || has_keys(s, PURGE_DUE_KEY);
 }
 
-/* Calls tick(tx, keep_ms) of lua/engine/retention.lua. */
+/* Runs the periodic erasure of personal data, by calling tick(tx, keep_ms) of
+ * lua/engine/retention.lua. */
 static int run_retention(lua_State *L)
 {
     vm_push_builtin_function(L, "engine.retention", "tick");

@@ -22,7 +22,8 @@ struct time_attributes {
     double minutes; /* The attribute `duration`, or 0 if it is not a number. */
 };
 
-/* Copies a string value. Any other value, or one that does not fit, gives "". */
+/* Copies the scanner's current JSON value to `out` if it is a string that fits. Otherwise sets
+ * `out` to "". */
 static void copy_string(const struct json_scan *s, enum json_token token, char *out, size_t size)
 {
     memset(out, 0, size);

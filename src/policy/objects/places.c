@@ -158,7 +158,8 @@ static void append_place(lua_State *L, struct place_list *list, const struct pla
     lua_rawseti(L, list->index, (lua_Integer)++list->n);
 }
 
-/* Appends the seats from `first` to the end of the range in `w`, which must be in the same row. */
+/* Appends a range of seats such as A1..A5 to `list`. It starts at the seat `first` and ends at the
+ * seat with the label w->to. Both must be in the same row. */
 static void append_range(lua_State *L, struct place_list *list, const struct event *ev,
                          uint32_t first, const struct seat_word *w)
 {

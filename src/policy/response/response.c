@@ -86,9 +86,8 @@ static void record_order_members(lua_State *L, int index, struct policy_response
     if (o != NULL) {
         record_order_id(p, &out->order, 0, span_make(o->id, o->id_len));
     } else if (lua_type(L, -1) == LUA_TSTRING && lua_rawlen(L, -1) <= ID_BYTES_MAX) {
-        record_order_id(p, &out->order, 0,
-                        /* The member `order` is an ID instead of an object. */
-                        vm_to_span(L, -1));
+        /* The member `order` is an ID instead of an object. */
+        record_order_id(p, &out->order, 0, vm_to_span(L, -1));
         put_named_order_facts(p, out->order);
     }
     lua_pop(L, 1);

@@ -144,7 +144,8 @@ enum best_field {
     BEST_TYPES
 };
 
-/* Applies the `tries` option, which limits the cost of optional searches such as suggestions. */
+/* Applies the option `tries` of tx:best, which limits how many blocks of seats are tried. It bounds
+ * the cost of optional searches, such as those for suggestions. */
 static void read_tries(struct search *s, lua_Integer tries)
 {
     if (tries < 1 || tries > BEST_CANDIDATES_MAX) {

@@ -84,7 +84,8 @@ static bool is_block(const struct near *n, const struct chart_row *row, uint32_t
            single_left_by_block(n->ev->chart, row, seat, seat + n->count, is_open, n) <= n->worst;
 }
 
-/* Collects the blocks of one row, starting with those closest to position `at`. */
+/* Collects the acceptable blocks of adjacent free seats in the row `number`, starting with those
+ * closest to the position `at` in that row. */
 static void search_row(struct near *n, uint32_t number, uint32_t at)
 {
     struct chart_row row = chart_row(n->ev->chart, number);

@@ -240,8 +240,8 @@ static int replay_run(lua_State *L)
     return 1 + house_push_response(L, &r->copy.response);
 }
 
-/* Implements replay:run_new(words, user, now_ms), which runs a new command on the replayed state
- * and returns its response. */
+/* Implements replay:run_new(words, user, now_ms), which runs a command that was not recorded
+ * against the replayed state, and returns the command's response. */
 static int replay_run_new(lua_State *L)
 {
     struct request_replay *r = check_state(L);

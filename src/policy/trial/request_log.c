@@ -93,8 +93,9 @@ static const struct rejection_record *due_rejection(const struct request_log *lo
     return due ? r : NULL;
 }
 
-/* Fills `out` with a recorded rejection. If it happened between two log entries, this opens a
- * temporary transaction group in the store, in which the caller can evaluate the request. */
+/* Fills `out` with a recorded rejection. If the rejection happened between two log entries, this
+ * opens a temporary transaction group in the store, in which the caller can evaluate the
+ * request. */
 static void yield_rejection(struct request_log *log, const struct rejection_record *r,
                             struct recorded_request *out)
 {

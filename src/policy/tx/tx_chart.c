@@ -45,8 +45,8 @@ static struct chart_box *new_box(lua_State *L)
     return box;
 }
 
-/* Checks the result of a chart_add_ function. Returns `number`, the new item's index, or rejects
- * the request with `e` if it is negative. */
+/* Checks `number`, the result of a chart_add_ function. If it is negative, rejects the request with
+ * `e`. Otherwise returns it as the new item's index. */
 static uint32_t check_added(lua_State *L, int64_t number, const struct error *e)
 {
     if (number < 0) {
@@ -184,7 +184,9 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     lua_pop(L, 1);
 }
 
-/* Adds the row described by the table on top: {name=, section=, seats=list or count}. */
+/* Adds the row {name=, section=, seats=list or count} on top of the stack to the chart. `sections`
+ * and `tables` are the stack indexes of the Lua tables that map the names seen so far to
+ * numbers. */
 static void add_row(lua_State *L, struct chart_box *box, int sections, int tables)
 {
     struct error e;

@@ -74,7 +74,8 @@ static int tx_settings(lua_State *L)
     return 1;
 }
 
-/* Implements tx:rulesets(), which returns the names of the policy's own rulesets as a set. */
+/* Implements tx:rulesets(), which returns the set of the names of the rulesets that the policy
+ * defines. The default ruleset and the built-in PRODUCTIONS_RULESET are omitted. */
 static int tx_rulesets(lua_State *L)
 {
     object_check_tx(L);
@@ -171,7 +172,8 @@ static bool collect_order(void *arg, const struct order *o) { return collect_id(
 
 static bool collect_key(void *arg, const struct kv *kv) { return collect_id(arg, kv->key); }
 
-/* Starts collecting in the VM's scratch buffer, so that a Lua error cannot leak memory. */
+/* Prepares `c` to collect up to `limit` IDs. It uses the VM's scratch buffer, so that a Lua error
+ * cannot leak memory. */
 static void collect_begin(lua_State *L, struct collect *c, lua_Integer limit)
 {
     buf_clear(&vm_of(L)->scratch);

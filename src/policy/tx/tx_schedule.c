@@ -76,7 +76,7 @@ static const struct schedule_entry *current_schedule(lua_State *L, size_t *count
     return (const struct schedule_entry *)(const void *)entries->data;
 }
 
-/* Returns the number of entries that sort before `bound`. */
+/* Returns how many entries of the sorted array `all` come before `bound`. */
 static size_t count_before(const struct schedule_entry *all, size_t count,
                            const struct schedule_entry *bound)
 {
@@ -92,7 +92,7 @@ static size_t count_before(const struct schedule_entry *all, size_t count,
     return low;
 }
 
-/* Reads the table of options at stack index 2. */
+/* Reads the options of tx:events_by_start from the table at stack index 2. */
 static struct schedule_query read_query(lua_State *L)
 {
     static const char *const names[] = {

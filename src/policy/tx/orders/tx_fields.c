@@ -134,8 +134,8 @@ static void encode_rows(lua_State *L, int index, enum order_field tag, uint32_t 
     }
 }
 
-/* Encodes the Lua value at `index` as the field `tag` of the order at stack index 2. Returns the
- * encoding, and pushes the value that keeps it alive. [-0, +1] */
+/* Encodes the Lua value at `index` for the optional field `tag` of the order at stack index 2.
+ * Returns the encoding, and pushes the value that keeps it alive. [-0, +1] */
 static struct span push_encoded(lua_State *L, int index, enum order_field tag)
 {
     const struct order *o = object_order(L, 2);

@@ -101,8 +101,9 @@ static void begin_change(lua_State *L, struct span id)
 }
 
 /* Detects a repeated payment or refund. Returns the serial number of the order's newest ledger
- * entry that has this `kind` and the request's reference, or 0 if there is none. For a payment that
- * was transferred from another order, it returns the serial number of the original payment. */
+ * entry that has this `kind` and the request's reference, or 0 if there is none. If the request
+ * gives a payment method, that must match too. For a payment that was transferred from another
+ * order, it returns the serial number of the original payment. */
 static uint32_t find_reference(lua_State *L, const struct money_request *r, enum ledger_kind kind)
 {
     struct ledger_entry entry;

@@ -151,8 +151,9 @@ static void reject_closed_events(lua_State *L, const struct places *seats)
     }
 }
 
-/* Prepares a late confirmation, which books an expired order's seats again under the same ID. A
- * hold that is overdue is expired first. Replaces the seats argument at stack index 3. */
+/* Prepares the confirmation of a hold that has expired, which books its seats again under the same
+ * order ID. If the hold is past its deadline but still active, it is expired first. Replaces the
+ * seats argument at stack index 3 with the order's seats. */
 static void read_late_order(lua_State *L, struct seat_request *t, int order)
 {
     const struct order *o = object_order(L, order);
