@@ -191,14 +191,14 @@ static void resolve_profile(lua_State *L, struct config_source *source)
     lua_pushlightuserdata(L, &source->quoted);
     lua_pushcclosure(L, l_quote, 1);
     lua_setfield(L, -2, "quote");
-    /* The results are the profile, its JSON, and the settings that must be equal on all nodes, with
-     * and without `scripts`. */
     if (source->running != NULL) {
         lua_pushstring(L, source->running->source);
         lua_setfield(L, -2, "running");
         lua_pushstring(L, source->part == CONFIG_SCRIPTS ? "scripts" : "settings");
         lua_setfield(L, -2, "part");
     }
+    /* The results are the profile, its JSON, and three strings to hash: the settings that must be
+     * equal on all nodes, the users, and the limits for shop guests. */
     lua_call(L, 2, 5);
     source->out->limits_hash = pop_hash(L);
     source->out->users_hash = pop_hash(L);

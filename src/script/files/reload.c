@@ -164,8 +164,8 @@ static int push_outcome(lua_State *L, int code, const struct error *e)
     return 3;
 }
 
-/* Resumes the task after the files were read. Returns true to Lua, followed by a message if the
- * profile could not be read, or nil, message, code. */
+/* Resumes the reloading task after the files were read. On success, returns true to Lua, followed
+ * by a message if the profile could not be read. On failure, returns nil, message, code. */
 static int read_done(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);

@@ -122,7 +122,8 @@ void scripts_event(struct scripts *s, const char *hook, struct span json)
     }
 }
 
-/* Delivers `json` as an event unless memory ran out while it was built, and frees it. */
+/* Fires `hook` with the payload `json`, and frees `json`. The hook is not fired if memory ran out
+ * while the payload was built. */
 static void deliver_json(struct scripts *s, const char *hook, struct buf *json)
 {
     if (!json->failed) {

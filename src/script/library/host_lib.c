@@ -199,7 +199,8 @@ static int host_ask(lua_State *L) { return call_command(L, true); }
 
 /* ---- Other host functions -------------------------------------------------------------------- */
 
-/* A continuation that returns no values. */
+/* The continuation of a host function that has waited for a timer or a slow client. It returns no
+ * values to Lua. */
 static int emit_done(lua_State *L, int status, lua_KContext context)
 {
     (void)L, (void)status, (void)context;

@@ -78,8 +78,8 @@ static int node_status(lua_State *L)
     return 1;
 }
 
-/* Implements node.current(): returns true, or nil, message, code if this node is lagging or
- * partitioned. */
+/* Implements node.current(), which checks whether this node is up to date. Returns true if it is.
+ * If the node is lagging or partitioned, returns nil, message, code. */
 static int node_current(lua_State *L)
 {
     struct error e;

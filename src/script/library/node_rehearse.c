@@ -317,7 +317,7 @@ static void on_rejections(void *arg, struct span records, unsigned missing)
 
 /* ---- The Lua interface ----------------------------------------------------------------------- */
 
-/* Validates the argument table before anything is allocated. MAY_RAISE */
+/* Validates the argument table of node.rehearse{...} before anything is allocated. MAY_RAISE */
 static void check_argument(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);

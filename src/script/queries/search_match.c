@@ -282,8 +282,8 @@ static struct span last_bytes(struct span text, size_t count)
     return text.len > count ? span_make(text.data + text.len - count, count) : text;
 }
 
-/* Returns the length of the phone number at the start of `text`, which may contain spaces. Returns
- * 0 if there is none. */
+/* Returns the length of the phone number at the start of `text`, or 0 if there is none. The phone
+ * number may contain spaces. */
 static size_t phone_bytes(struct span text)
 {
     size_t end = 0, digits = 0, digits_at_end = 0;

@@ -290,7 +290,8 @@ static int make_traceback(lua_State *L)
     return 1;
 }
 
-/* Copies a traceback to `out` without the runtime's frames below the user's code. */
+/* Copies a Lua traceback to `out`, omitting the trailing frames that belong to the script runtime
+ * instead of the user's code. */
 static void trim_traceback(const char *text, struct buf *out)
 {
     static const char runtime[] = "\t" RUNTIME_FILE ":", tail_calls[] = "\t(...tail calls";
