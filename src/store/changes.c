@@ -48,8 +48,8 @@ static void report_change(struct change_feed *f, const struct place *p, uint32_t
     }
 }
 
-/* Counts the seats or standing places that order `o` has at the seat or area `p`, across all its
- * items. Returns 0 if `o` is NULL or has ended. */
+/* Counts how many places order `o` has at the seat or standing area `p`, across all items of the
+ * order. Returns 0 if `o` is NULL or has ended. */
 static uint32_t count_places(const struct order *o, const struct place *p)
 {
     uint32_t n = 0;
@@ -61,8 +61,8 @@ static uint32_t count_places(const struct order *o, const struct place *p)
     return n;
 }
 
-/* Returns true if `o` is a live order and one of its first `before` items refers to the same seat
- * or area as `p`. */
+/* Returns true if `o` is a held or booked order and one of its first `before` items refers to the
+ * same seat or area as `p`. */
 static bool is_listed_earlier(const struct order *o, uint32_t before, const struct place *p)
 {
     if (o == NULL || !order_live(o)) {
@@ -184,6 +184,7 @@ void store_order_changes(struct store *s, void (*cb)(void *arg, const struct cha
     report_group(s, true, cb, arg);
 }
 
+/* Calls `cb` for each event that is removed by the log entry that is about to commit. */
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev), void *arg)
 {
     ASSERT(store_groups_in_flight(s) > 0);

@@ -89,11 +89,11 @@ struct span jobs_key_holder(const struct store *s, const struct job_queue *q, st
  * there is none. */
 bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state state,
                struct span after, struct job *out);
-/* Like jobs_next(), but in the order in which jobs are due. `after` is NULL or the previous job,
- * and may be the same as `out`. `state` must not be JOB_DEAD. */
+/* Like jobs_next(), but in the order in which jobs are due. `after` is the previous job, or NULL to
+ * get the first. It may be the same as `out`. `state` must not be JOB_DEAD. */
 bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_state state,
                    const struct job *after, struct job *out);
-/* Returns when the queue's earliest job is due, or 0 if it has only dead jobs. */
+/* Returns when the queue's earliest job is due, or 0 if the queue has no waiting or failing job. */
 uint64_t jobs_first_due_ms(const struct store *s, const struct job_queue *q);
 
 /* Appends a job as a JSON object of the response type Job. */

@@ -19,6 +19,7 @@
 #define HEAD_COUNT   24 /* Offset of the number of transactions. */
 #define TX_BYTES_MIN 6
 
+/* Writes the header of a log entry. entry_end() later fills in the number of transactions. */
 void entry_begin(struct buf *out, uint64_t time_ms, uint64_t digest_before, uint32_t feature_level)
 {
     ASSERT(out->len == 0);
@@ -41,6 +42,7 @@ void entry_add(struct buf *out, const struct entry_tx *tx)
     buf_put_span(out, tx->effects);
 }
 
+/* Completes a log entry by writing the number of transactions into its header. */
 void entry_end(struct buf *out, uint32_t transactions)
 {
     buf_set_u32(out, HEAD_COUNT, transactions);
@@ -186,6 +188,8 @@ static int apply_transactions(struct store *s, struct reader *r, uint32_t transa
     return rc;
 }
 
+/* Applies a committed Raft log entry, after checking that the store has the state that the leader
+ * had before the entry. On error, the store is unchanged. */
 int entry_apply(struct store *s, const void *data, size_t len, uint64_t index, struct error *e)
 {
     struct reader r;

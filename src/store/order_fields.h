@@ -91,7 +91,8 @@ struct order_field_def {
 /* Returns the declaration of the field with this tag, or NULL if there is none. */
 const struct order_field_def *order_field_def(unsigned tag);
 
-/* A decoded row. Each column uses either `number` or `text`, which points into the encoded row. */
+/* One decoded record of an order field, such as a charge. Each column uses either `number` or
+ * `text`, which points into the encoded row. */
 struct order_row {
     int64_t number[ORDER_COLUMNS_MAX];
     struct span text[ORDER_COLUMNS_MAX];
@@ -103,8 +104,8 @@ struct order_row {
  * is. For an order without ORDER_TYPED, it is valid only until this function is called for another
  * order. */
 struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag);
-/* Decodes the first row of `*value` and advances `*value` past it. Returns false, with a zeroed
- * row, if there is none. */
+/* Decodes the first record (row) of the encoded order field `*value`, and advances `*value` past
+ * that record. Returns false, with a zeroed row, if there is none. */
 bool order_row_next(enum order_field tag, struct span *value, struct order_row *row);
 /* Reads an order field that consists of a single row (SHAPE_ROW), such as the contact details.
  * Returns false, with a zeroed row, if the order does not have the field. */
@@ -118,15 +119,18 @@ uint32_t places_tickets(const struct place *places, uint32_t count);
 /* Decodes a per-ticket order field (SHAPE_TICKETS) into `rows`, which gets one encoded row for each
  * of the `tickets` tickets. A ticket without data gets an empty span. */
 void order_tickets_read(struct span value, struct span *rows, uint32_t tickets);
-/* Returns the encoded row of one ticket, counted from 0, or an empty span. */
+/* Returns one ticket's encoded record in a per-ticket order field, or an empty span if the ticket
+ * has none. Tickets are counted from 0. */
 struct span order_ticket_row(struct span value, uint32_t ticket);
 
-/* Returns the value of one field in encoded fields or in a patch, or an empty span. */
+/* Looks up the field `tag` in an order's encoded fields, or in an encoded update of them. Returns
+ * its value, or an empty span if it is absent. */
 struct span order_fields_find(struct span fields, enum order_field tag);
-/* Returns whether these bytes are well-formed fields or, if `patch` is true, a well-formed patch.
- */
+/* Returns whether the bytes are a valid encoding of an order's optional fields. If `patch` is true,
+ * they are an update, in which a value may be empty. */
 bool order_fields_valid(struct span fields, bool patch);
-/* Appends a row as a JSON object, or a value of SHAPE_LIST as a JSON array of such objects. */
+/* The first function appends one record (row) of an order field as a JSON object. The second
+ * appends all records of a SHAPE_LIST field as a JSON array. */
 void order_row_put_json(struct buf *out, enum order_field tag, const struct order_row *row);
 void order_list_put_json(struct buf *out, enum order_field tag, struct span value);
 
@@ -140,7 +144,8 @@ void order_row_put(struct buf *out, enum order_field tag, const struct order_row
 /* Encodes a per-ticket order field (SHAPE_TICKETS) from the encoded row of each ticket, and appends
  * it to `out`. */
 void order_tickets_put(struct buf *out, const struct span *rows, uint32_t tickets);
-/* Appends `fields` with `patch` applied. Neither may point into `out`. */
+/* Applies the update `patch` to an order's encoded `fields`, and appends the result to `out`.
+ * Neither input may point into `out`. */
 void order_fields_merge(struct buf *out, struct span fields, struct span patch);
 
 /* ---- Orders from before feature level 3 (order_note.c) ---- */

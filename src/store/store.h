@@ -137,7 +137,7 @@ struct area_use {
 };
 
 struct customer_use {
-    uint32_t held, booked; /* Number of places in live orders. */
+    uint32_t held, booked; /* Numbers of places in held and in booked orders. */
 };
 
 struct kv {
@@ -236,7 +236,7 @@ uint32_t store_event_total(const struct store *s);
 uint32_t store_next_event(const struct store *s);
 
 enum seat_status store_seat(const struct store *s, const struct event *ev, uint32_t seat);
-/* Returns the live order that has the seat, or NULL if the seat is free or blocked. */
+/* Returns the held or booked order that has the seat, or NULL if the seat is free or blocked. */
 const struct order *store_seat_order(const struct store *s, const struct event *ev, uint32_t seat);
 struct span store_seat_reason(const struct store *s, const struct event *ev,
                               uint32_t seat); /* Returns why a seat is blocked, or an empty span. */
@@ -259,11 +259,11 @@ void store_prefetch_customer(const struct store *s, struct span id, struct prefe
  * only if several keys are passed at once. */
 void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count);
 /* Counts the held and booked places that a customer has at an event. If `category` is -1, all
- * places are counted, in O(1). Otherwise only those in that chart category are, in time
- * proportional to the number of the customer's orders. */
+ * places are counted, in O(1). Otherwise only the places in that chart category are counted, in
+ * time proportional to the number of the customer's orders. */
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category);
-/* Counts the places of a ticket type in all live orders for an event, in O(1). */
+/* Counts the places of a ticket type in all held and booked orders for an event, in O(1). */
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type);
 /* The filter for store_orders(), which calls cb for each matching order, in order of creation,
  * until cb returns false. It uses the customer or event index if the filter allows. The listing
@@ -284,7 +284,7 @@ const struct order *store_next_expiry(const struct store *s);
  * holds. It takes a few nanoseconds per hold. */
 size_t store_holds_before(const struct store *s, uint64_t time_ms);
 /* Returns the released, cancelled or expired order that ended earliest, or NULL if there is none.
- * It is the next order to be dropped. */
+ * That order is the next to be deleted from the store. */
 const struct order *store_oldest_ended(const struct store *s);
 
 bool store_kv(const struct store *s, struct span key, struct span *value);
@@ -330,8 +330,8 @@ int store_check(const struct store *s, struct error *e);
  * version is written. Only one snapshot can be in progress (ERR_BUSY). */
 struct snapshot;
 int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e);
-/* Does a bounded amount of work and appends between 0 and `bytes` bytes to out. Sets *done when the
- * snapshot is complete. */
+/* Continues writing the snapshot for a bounded time, and appends between 0 and `bytes` bytes of it
+ * to `out`. Sets *done when the snapshot is complete. */
 int store_snapshot_next(struct snapshot *snap, size_t bytes, struct buf *out, bool *done,
                         struct error *e);
 /* Frees the snapshot, whether or not it is complete. */

@@ -42,6 +42,7 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
     return 0;
 }
 
+/* Verifies one order's ID lookup, status, position in its time heap, expiry time and places. */
 int check_order(const struct store *s, uint32_t slot, struct error *e)
 {
     const struct order_record *r = record_at(s, slot);
@@ -117,6 +118,8 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
                              : fail_invariant(e, "S3", "a customer's list has the wrong tail", id);
 }
 
+/* Adds the places in `p` to the held or the booked count in `use`, according to the order's
+ * status. */
 static void count_place(struct customer_use *use, const struct order *o, const struct place *p)
 {
     *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
@@ -142,7 +145,7 @@ static int check_home_counts(const struct store *s, const struct customer *c, st
 }
 
 /* Adds the order item `p` to the recomputed count in `use` for its event and `customer`. Returns
- * false if the store has no counter for that pair. */
+ * false if the store has no counter for that event and customer. */
 static bool count_in_pair(const struct store *s, struct customer_use *use, const struct order *o,
                           const struct place *p, uint32_t customer)
 {
@@ -384,6 +387,7 @@ uint64_t digest_of(const struct store *s, uint64_t sum)
 
 uint64_t store_digest(const struct store *s) { return digest_of(s, s->sum); }
 
+/* Verifies all invariants of the store (see store.h). Returns 0 or ERR_CORRUPT. */
 int store_check(const struct store *s, struct error *e)
 {
     uint64_t seats = 0, taken = 0;

@@ -33,8 +33,8 @@ struct store {
     struct table orders, pair_table, customer_table, event_table, name_table, result_table;
     struct heap held, ended;
     uint64_t next_serial;
-    /* The slot of the order that changed last, or 0. It is cached because a request usually looks
-     * that order up again. */
+    /* The slot of the order that changed last, or 0. The slot is cached because a request usually
+     * looks that order up again. */
     uint32_t changed_last;
     uint32_t order_first, order_last; /* List of all orders, sorted by serial. */
     /* One bit per order slot, which is set when the order changes (order_slots.h). It is local to

@@ -25,6 +25,7 @@
  * size. */
 #define EFFECTS_KEPT_BYTES (256 * 1024)
 
+/* Returns the undo records of the i-th uncommitted log entry, where 0 is the oldest. */
 struct undo_group *group_nth(const struct store *s, unsigned i)
 {
     return &s->groups[(s->groups_first + i) % s->groups_cap];
@@ -127,8 +128,8 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
     }
 }
 
-/* Frees the object version in an undo record that is no longer needed: the old one if the change
- * was `committed`, or the new one if it was undone. */
+/* Frees one of the two object versions in an undo record: the old version if the change was
+ * `committed`, or the new version if the change was undone. */
 void undo_discard(struct store *s, const struct undo *u, bool committed)
 {
     void *dead = committed ? u->old.p : u->new.p, *kept = committed ? u->new.p : u->old.p;

@@ -14,7 +14,7 @@ enum undo_kind {
     UNDO_SEAT,
     UNDO_EVENT, /* An event was added or removed. */
     UNDO_BODY,  /* An event's settings or chart changed, which replaces its struct body. */
-    UNDO_TOUCH, /* An event's `index` or `sold` field changed. */
+    UNDO_TOUCH, /* An event's `index` (last change) or `sold` (had an order) changed. */
     UNDO_CHART, /* A chart was added, removed or replaced. */
     UNDO_KV,
     /* Eight bytes of a stored value were changed in place. In the record, `old` is the key-value

@@ -45,7 +45,7 @@ uint32_t chart_categories(const struct chart *c) { return c->categories_count; }
 /* Returns the number of standing areas. */
 uint32_t chart_areas(const struct chart *c) { return c->areas_count; }
 
-/* Returns the number of tables. */
+/* Returns the number of tables at which guests sit. */
 uint32_t chart_tables(const struct chart *c) { return c->tables_count; }
 
 /* Returns element `i` of an encoded array of 32-bit floats. */

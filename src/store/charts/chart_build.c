@@ -100,8 +100,8 @@ static bool set_grow(struct name_set *s)
     return true;
 }
 
-/* Appends a name, and indexes it unless it is empty. On failure, sets e, leaves the set unchanged
- * and returns false. */
+/* Appends a name to a name set, and adds it to the set's hash index unless the name is empty. On
+ * failure, sets e, leaves the set unchanged and returns false. */
 static bool set_add(struct name_set *s, struct span name, const char *what, struct error *e)
 {
     /* Grow the index if this name would make it more than 4/5 full, which is also the load factor
@@ -209,7 +209,8 @@ int64_t chart_add_section(struct chart_builder *b, struct span name, struct erro
     return add_name(&b->sections, &b->sections_count, CHART_SEATS_MAX, name, true, "section", e);
 }
 
-/* Adds a table and returns its number. On failure, it sets `e` and returns -1. */
+/* Adds a table at which guests sit, and returns its number. On failure, it sets `e` and returns
+ * -1. */
 int64_t chart_add_table(struct chart_builder *b, struct span name, struct error *e)
 {
     return add_name(&b->tables, &b->tables_count, CHART_SEATS_MAX, name, true, "table", e);
@@ -389,6 +390,8 @@ static void put_all(struct buf *out, const struct buf *in)
     out->failed |= in->failed;
 }
 
+/* Appends the encoded chart to `out`, and decodes it once to verify that every node will accept
+ * it. */
 int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error *e)
 {
     if (b->seats == 0 && b->areas_count == 0) {

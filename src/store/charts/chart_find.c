@@ -26,6 +26,7 @@
 
 static char fold_case(char c) { return c >= 'A' && c <= 'Z' ? (char)(c + ('a' - 'A')) : c; }
 
+/* Returns the case-insensitive hash of a name. */
 uint64_t chart_hash(struct span name)
 {
     char folded[ID_BYTES_MAX];
@@ -83,6 +84,8 @@ struct chart_match chart_index_find(const struct chart_index *ix, const struct c
     return m;
 }
 
+/* Adds the name at position `number` of `names` to a hash index. Returns ERR_BADARG for a duplicate
+ * or too many collisions. `what` describes the name in the error message. */
 int chart_index_add(struct chart_index *ix, const struct chart_names *names, uint32_t number,
                     const char *what, struct error *e)
 {
@@ -108,6 +111,8 @@ int chart_index_add(struct chart_index *ix, const struct chart_names *names, uin
     return 0;
 }
 
+/* Returns the number of the seat with this label or alias, or -1. Without an exact match, it
+ * accepts a match that differs in case if only one seat matches that way. */
 int64_t chart_find(const struct chart *c, struct span label)
 {
     if (label.len == 0 || label.len > ID_BYTES_MAX) {

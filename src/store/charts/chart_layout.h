@@ -14,7 +14,7 @@ enum { CHART_HAS_XY = 1, CHART_HAS_ALIASES = 2, CHART_HAS_TABLES = 4 };
 #define CHART_FLAG_MASK 0x0fu
 
 /* struct chart_names is a compact array of short strings. It stores a one-byte length for each
- * string and an offset for every NAMES_STEP-th, so the overhead is 1.25 bytes per string. */
+ * string, and one offset per NAMES_STEP strings, so the overhead is 1.25 bytes per string. */
 #define NAMES_STEP 16
 struct chart_names {
     const char *pool;

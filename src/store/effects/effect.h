@@ -36,7 +36,7 @@
     X(EFFECT_RECORD_SET, 20)    /* sets a cluster record */                                        \
     X(EFFECT_EMIT, 21)          /* carries tx:emit data to hooks; no change */                     \
     X(EFFECT_CHART_REMOVE, 22)  /* removes an unused chart (level 2) */                            \
-    X(EFFECT_EVENT_RECHART, 23) /* changes the chart, with a seat map (level 2) */                 \
+    X(EFFECT_EVENT_RECHART, 23) /* changes the chart, mapping old seats to new (level 2) */        \
     X(EFFECT_GIVE, 24)          /* gives a live order to another customer (level 2) */             \
     X(EFFECT_ORDER_FIELDS, 25)  /* replaces optional fields of an order (level 3) */               \
     X(EFFECT_ORDER_MIGRATE, 26) /* gives an older order its typed fields (level 3) */              \
@@ -79,14 +79,14 @@ struct effect {
     struct span id2;
     struct span id3; /* For EFFECT_RESULT, a second order that the request affected. */
     /* The payload: an encoded chart, attributes, metadata, a key's value (JSON), a block reason, a
-     * policy bundle, a record's value or emitted data (JSON). For rechart, it has one varint per
-     * seat of the old chart: the seat's new number + 1, or 0 if it has none. */
+     * policy bundle, a record's value or emitted data (JSON). For EFFECT_EVENT_RECHART, it has one
+     * varint per seat of the old chart: the seat's new number + 1, or 0 if it has none. */
     struct span text;
     /* Changes to the order's optional fields, encoded as a patch (order_fields.h). It is used by
      * EFFECT_TAKE, EFFECT_RESEAT, EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE. */
     struct span fields;
     struct span ruleset, currency;
-    struct span customer; /* The customer ID, for a take, give or forget order. */
+    struct span customer; /* For EFFECT_TAKE, EFFECT_GIVE and EFFECT_FORGET_ORDER. */
     /* For EFFECT_RESULT, the user and the request ID. For EFFECT_POLICY_PUT, `user` is the
      * author. */
     struct span user, request;

@@ -10,8 +10,8 @@
  *
  * A list of places starts with the varint (count << 3 | has prices << 2 | type format). Each place
  * then has its event, (number << 1 | is area), a count if it is an area, a price if any place has
- * one, and its ticket type as text (format 1) or as a number (format 2). A take of two seats needs
- * about 50 bytes.
+ * one, and its ticket type as text (format 1) or as a number (format 2). An EFFECT_TAKE of two
+ * seats needs about 50 bytes.
  *
  * Invariants
  *   1 decode(encode(f)) equals f in every field that the kind carries.
@@ -282,6 +282,8 @@ static void get_member(struct reader *r, struct effect *f, struct member_layout 
     r->failed |= member_value(f, m) == 0;
 }
 
+/* Decodes one effect: its kind, a bit mask of the members that are present, and those members. Its
+ * places are stored in `scratch`. */
 int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struct error *e)
 {
     memset(f, 0, sizeof *f);

@@ -176,7 +176,8 @@ struct chart_move {
     const uint32_t *seats;
 };
 
-/* Returns the number that a seat or area has in the new chart, or -1 if it is not there. */
+/* Converts the number of a seat or area in the old chart to its number in the new chart. Returns -1
+ * if the new chart lacks it. */
 static int64_t map_to_new_chart(const struct chart_move *move, uint32_t number)
 {
     const struct chart *from = move->from, *to = move->to;
@@ -290,7 +291,8 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
 
 /* Converts the seat and area numbers in all of an event's orders to those of its new chart. An
  * ended order can lose all its seats at the event, which removes it from the event's indexes during
- * the loops. The array is therefore traversed backward, and each list link is read in advance. */
+ * the loops. The array ev->extra is therefore traversed backward, and each link of the event's
+ * order list is read in advance. */
 static int renumber_orders(struct store *s, struct event_object *ev, const struct chart_move *move,
                            struct error *e)
 {
@@ -376,8 +378,8 @@ int do_event_set(struct store *s, const struct effect *f, struct error *e)
     return rc != 0 ? rc : mark_event_changed(s, ev, false, e);
 }
 
-/* Decodes the seat mapping of an EFFECT_EVENT_RECHART, and checks that no two seats map to the same
- * one. The caller frees *out with mem_free(). */
+/* Decodes the seat mapping of an EFFECT_EVENT_RECHART, and checks that no two old seats map to the
+ * same new seat. The caller frees *out with mem_free(). */
 static int decode_seat_mapping(struct span text, const struct chart *from, const struct chart *to,
                                uint32_t **out, struct error *e)
 {
@@ -456,7 +458,8 @@ static int find_seat(const struct store *s, const struct place *p, struct event_
     return 0;
 }
 
-/* Sets a seat's state word, as a change that can be undone, and marks its event as changed. */
+/* Sets a seat's packed 32-bit state, as a change that can be undone, and marks its event as
+ * changed. */
 static int change_seat(struct store *s, struct event_object *ev, uint32_t seat, uint32_t word,
                        struct error *e)
 {

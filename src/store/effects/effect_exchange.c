@@ -19,7 +19,8 @@
 struct exchange {
     struct place *kept, *second;
     uint32_t kept_count, second_count, given, gained;
-    /* Price of the seats that the second order receives, minus that of the seats it gives up. */
+    /* Price of the seats that the second order receives, minus the price of the seats that it gives
+     * up. */
     int64_t balance;
     size_t bytes;
 };
@@ -126,8 +127,8 @@ static void mark_exchanged(const struct store *s, const struct effect *f, struct
 
 /* Checks that the total price stays the same, and exchanges the seats of the orders in slot[0] and
  * slot[1]. A seat can never be in two orders, so this takes three steps: the first order releases
- * the seats that it gives up, the second order gets its final seats, and then the first order
- * does. */
+ * the seats that it gives up, the second order gets its final seats, and then the first order gets
+ * its final seats. */
 static int exchange_orders(struct store *s, const struct effect *f, const uint32_t slot[2],
                            const struct effect_places *p, const struct exchange *x, struct error *e)
 {

@@ -215,7 +215,7 @@ struct order *draft_drop_tickets(struct store *s, struct order *draft, const str
 /* ---- Removed events ---- */
 
 /* Appends an ORDER_REMOVED_PLACES record with the event's ID and currency, and the name and
- * category of its seat or area `number`. */
+ * category of the seat or area `number` at that event. */
 static void put_place_names(struct buf *out, const struct event *ev, uint32_t number)
 {
     struct order_row row = { .text = {

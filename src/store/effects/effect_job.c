@@ -61,9 +61,9 @@ static int set_counts(struct store *s, struct kv_node *old, struct span key, str
     return 0;
 }
 
-/* Adds the job counts in `change` to the stored counts of that queue, and removes the queue if it
- * has no jobs left. The counts of all queues of one owner are stored together under `key`. `old` is
- * the current key-value node of that key, or NULL. */
+/* Adds the job counts in `change` to the stored counts of the queue that `change` names, and
+ * removes the queue if it has no jobs left. The counts of all queues of one owner are stored
+ * together under `key`. `old` is the current key-value node of that key, or NULL. */
 static int change_counts(struct store *s, struct span key, struct kv_node *old,
                          const struct job_queue *change, struct error *e)
 {
@@ -160,7 +160,7 @@ static int add_job(struct store *s, const struct effect *f, struct job_queue *ch
     return link_job(s, &job, change, e);
 }
 
-/* Returns a copy of the job that records a failed attempt. If the effect schedules no further
+/* Returns a copy of the job, updated to record a failed attempt. If the effect schedules no further
  * attempt, the job becomes dead and loses its deduplication key. */
 static struct job after_failure(const struct store *s, const struct effect *f, struct job job)
 {
@@ -173,7 +173,7 @@ static struct job after_failure(const struct store *s, const struct effect *f, s
     return job;
 }
 
-/* Returns a copy of the job that is waiting again after a manual retry. If the job was dead, its
+/* Returns a copy of the job, set back to waiting for a manual retry. If the job was dead, its
  * failure count is reset. */
 static struct job after_retry(struct job job)
 {

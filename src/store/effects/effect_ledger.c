@@ -11,11 +11,14 @@
 
 /* ---- Deriving the sale ---- */
 
+/* Returns the i-th scratch total. Each sums the tickets of one event, category and ticket type. */
 static struct ledger_line *total_at(struct ledger *l, size_t i)
 {
     return (struct ledger_line *)(void *)l->totals.data + i;
 }
 
+/* Returns the number of scratch totals, of which there is one per event, category and ticket
+ * type. */
 static size_t totals_count(const struct ledger *l)
 {
     return l->totals.len / sizeof(struct ledger_line);
@@ -57,8 +60,8 @@ static void add_booked_places(struct store *s, const struct order *o)
 }
 
 /* Sets entry->sold and entry->lines to the reversal of the order's charges at `event`, and returns
- * false, because the sale itself needs another entry. A payment stays at the order's current event,
- * so it leaves the reversal to the next entry. */
+ * false, because the sale itself needs another entry. If `entry` is a payment, it must keep the
+ * order's current event, so it gets no reversal and the next entry makes it. */
 static bool reverse_charges(struct ledger_entry *entry, struct span event, int64_t charges)
 {
     bool is_payment = entry->kind == LEDGER_PAYMENT;
@@ -77,7 +80,8 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
     struct ledger *l = &s->ledger;
     struct ledger_entry earlier;
     struct ledger_line line;
-    /* The recorded charges are all at one event, that of the newest entry which changed them. */
+    /* All charges that the ledger has recorded for the order belong to one event: the event of the
+     * newest entry that changed the charges. */
     int64_t charges = 0;
     struct span charged_event = SPAN_EMPTY;
     buf_clear(&l->totals);

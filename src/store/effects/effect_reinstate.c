@@ -1,4 +1,5 @@
-/* Implements EFFECT_REINSTATE, which books a cancelled order of a removed event again.
+/* Implements EFFECT_REINSTATE, which books a cancelled order again once its removed event has been
+ * restored.
  *
  * Event numbers are never reused, so the event has been added again under a new number. The order
  * finds its places there by the names that the removal saved in it. It keeps its ID, its tickets
@@ -7,8 +8,9 @@
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
-/* Moves the places of `o` that were at the removed event with the ID of `ev` to `ev`. `places` is a
- * copy of the order's places. Sets *old_number to the removed event's number. */
+/* Moves an order's places from a removed event to `ev`, which is that event added again under the
+ * same ID. It changes `places`, a copy of the order's places. Sets *old_number to the removed
+ * event's number. */
 static int move_places(const struct order *o, const struct event *ev, struct place *places,
                        uint32_t *old_number, struct error *e)
 {
@@ -53,7 +55,8 @@ static void put_patch(struct buf *patch, const struct order *o, uint32_t from, u
     order_field_end(patch, order_field_begin(patch, ORDER_REMOVED_PLACES));
 }
 
-/* Replaces the order in `slot` with a booked version at `ev`. `places` is a copy of its places. */
+/* Replaces the order in `slot` with a version that is booked at the event `ev`. `places` is a copy
+ * of the order's places. */
 static int book_again(struct store *s, uint32_t slot, const struct event *ev, struct place *places,
                       struct error *e)
 {

@@ -12,7 +12,8 @@ void parts_free(struct store *s, struct parts *p)
     p->kept = NULL;
 }
 
-/* Reports that an order does not have the place `want`, and names that place by its label. */
+/* Sets the error for an order that does not have the seat or standing places `want`. The message
+ * names them by their label. */
 static int fail_not_held(const struct store *s, const struct order *o, const struct place *want,
                          struct error *e)
 {

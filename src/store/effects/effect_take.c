@@ -43,7 +43,7 @@ static int create_order(struct store *s, const struct effect *f, const struct ef
     return change_order(s, slot, o, e);
 }
 
-/* Returns true if `p` lists exactly the order's places in the same order, ignoring prices and
+/* Returns true if `p` lists exactly the order's places in the same sequence, ignoring prices and
  * ticket types. */
 static bool same_seats(const struct effect_places *p, const struct order *o)
 {
@@ -95,6 +95,8 @@ static int confirm_late(struct store *s, const struct effect *f, struct effect_p
     return change_order(s, slot, to, e);
 }
 
+/* Adds the memory that creating an order will access to a prefetch list: the hash buckets of the
+ * order and the customer, and the states of the first eight seats. */
 void effect_prefetch_take(const struct store *s, const struct effect *f, struct prefetch *list)
 {
     store_prefetch_order(s, f->id, list);

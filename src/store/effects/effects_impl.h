@@ -90,8 +90,8 @@ struct order *draft_erase(struct store *s, struct order *draft, unsigned flag);
  * if `keeps_last` is true. */
 struct order *draft_follow_tickets(struct store *s, struct order *draft, const struct order *from,
                                    bool keeps_last);
-/* Copies the per-ticket data of the order version `from` to the draft, except for the tickets of
- * each place i for which dropped[i] is true. */
+/* Copies the per-ticket data of the order version `from` to its next version, `draft`, except for
+ * the tickets of each place i for which dropped[i] is true. */
 struct order *draft_drop_tickets(struct store *s, struct order *draft, const struct order *from,
                                  const bool *dropped);
 /* Copies the seat and area names of the event `ev` into the order in `slot`, so that the order can

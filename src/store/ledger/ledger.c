@@ -174,6 +174,7 @@ void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, 
 
 /* ---- Snapshots and the digest ---- */
 
+/* Appends an encoded entry from a snapshot to the ledger. */
 int ledger_load(struct store *s, struct span bytes, struct error *e)
 {
     struct ledger_entry entry;
@@ -188,6 +189,7 @@ int ledger_load(struct store *s, struct span bytes, struct error *e)
     return 0;
 }
 
+/* Makes each order of a loaded snapshot refer to its newest ledger entry. */
 void ledger_link_orders(struct store *s)
 {
     struct ledger_entry entry;
@@ -221,6 +223,8 @@ void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *ou
     ASSERT(valid);
 }
 
+/* Reads the first ledger entry after serial `after` whose time is in [from_ms, until_ms). Returns
+ * false if there is none. */
 bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_ms,
                            uint64_t until_ms, struct ledger_entry *out)
 {
@@ -273,8 +277,8 @@ uint32_t ledger_newest(const struct store *s, struct span order)
     return 0;
 }
 
-/* Returns the serial of the first ledger entry that was added by the Raft log entry that is about
- * to commit, and sets *count to how many it added. */
+/* Finds the ledger entries that the next Raft log entry to commit has added. Returns the serial of
+ * the first of them, and sets *count to their number. */
 uint32_t ledger_committing(const struct store *s, uint32_t *count)
 {
     uint32_t first = s->ledger.count + 1;
@@ -289,6 +293,7 @@ uint32_t ledger_committing(const struct store *s, uint32_t *count)
     return first;
 }
 
+/* Returns an order's current totals of payments and refunds. */
 struct ledger_account order_account(const struct store *s, const struct order *o)
 {
     return order_account_at(s, o, s->ledger.count);

@@ -45,7 +45,7 @@ enum ledger_kind {
 
 /* The running totals of one order. None is negative. */
 struct ledger_account {
-    int64_t paid; /* Payments and net transfers, minus the refunds that are owed or already paid. */
+    int64_t paid;     /* Payments plus net transfers in, minus both owed and completed refunds. */
     int64_t refunded; /* Refunds that were made. */
     int64_t owed;     /* Refunds that are owed and not yet made. */
     /* Non-refundable charges that the venue kept when tickets were cancelled. They are part of
@@ -63,8 +63,9 @@ struct ledger_entry {
      * entry's own serial. */
     uint32_t payment;
     enum ledger_kind kind;
-    /* When the sale or payment happened. For an imported booking, or one from before feature level
-     * 3, it is the original booking time, so entries are not strictly sorted by this field. */
+    /* When the sale or payment happened. For an imported booking, or a booking from before feature
+     * level 3, it is the original booking time, so entries are not strictly sorted by this
+     * field. */
     uint64_t time_ms;
     uint64_t recorded_ms;  /* When the entry was written. It never decreases. */
     uint64_t order_serial; /* Distinguishes orders that had the same ID at different times. */
@@ -74,8 +75,8 @@ struct ledger_entry {
     int64_t sold;
     struct ledger_account account; /* The order's totals after this entry. */
     struct span order, other_order;
-    /* The ID of the order's first event. In the entry that reverses the charges of an order that
-     * has moved, it is the old event. */
+    /* The ID of the order's first event. When an order moves to another event, one entry reverses
+     * its charges, and that entry has the old event's ID. */
     struct span event;
     struct span currency; /* Empty if the event has none. */
     struct span method;   /* Empty for LEDGER_SALE. */
@@ -99,8 +100,8 @@ const char *ledger_kind_name(enum ledger_kind kind); /* Returns a name such as "
 int ledger_check_details(const struct store *s, struct span method, struct span reference,
                          uint64_t time_ms, struct error *e);
 
-/* Returns the serial of the first ledger entry that was added by the Raft log entry that is about
- * to commit, and sets *count to how many it added. Call it just before store_group_commit(). */
+/* Finds the ledger entries that the next Raft log entry to commit has added. Returns the serial of
+ * the first of them, and sets *count to their number. Call it just before store_group_commit(). */
 uint32_t ledger_committing(const struct store *s, uint32_t *count);
 /* Returns the number of entries, which is also the serial of the newest one. */
 uint32_t ledger_count(const struct store *s);

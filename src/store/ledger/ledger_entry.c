@@ -51,6 +51,8 @@ static inline uint8_t *put_text(uint8_t *to, struct span text)
     return text.len > 0 ? (uint8_t *)memcpy(to, text.data, text.len) + text.len : to;
 }
 
+/* Appends the encoding of a ledger entry: a head byte, 11 varints, 7 strings that each start with a
+ * varint length, and the sale lines. */
 void ledger_encode(const struct ledger_entry *entry, struct buf *out)
 {
     const struct ledger_account *a = &entry->account;
@@ -83,6 +85,8 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out)
     buf_put(out, entry->lines.data, entry->lines.len);
 }
 
+/* Appends the encoding of one sale line. `event` is the event of the ledger entry, and the line's
+ * event is omitted if it is the same. */
 void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out)
 {
     size_t texts = line->event.len + line->category.len + line->type.len;
@@ -154,6 +158,8 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
     return !r.failed && (head & ~HEAD_ELSEWHERE) < LEDGER_KINDS;
 }
 
+/* Decodes the next sale line (the tickets of one event, category and type) of a ledger entry, and
+ * removes it from entry->lines. Returns false if there is none. */
 bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out)
 {
     struct reader r;

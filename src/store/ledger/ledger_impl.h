@@ -18,7 +18,8 @@ struct ledger {
 
 /* ---- Encoding (ledger_entry.c) ---- */
 
-/* Appends the entry's stored form. Its serial is implied by its position. */
+/* Encodes a ledger entry and appends it to `out`. The serial is not encoded, because it follows
+ * from the entry's position in the ledger. */
 void ledger_encode(const struct ledger_entry *entry, struct buf *out);
 /* Encodes one line of a sale and appends it to `out`. `event` is the event of the ledger entry. The
  * line's event ID is omitted if it is the same. */

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "store/records/records.h"
 
+/* Validates the optional payment method, reference and time of a ledger entry. */
 int ledger_check_details(const struct store *s, struct span method, struct span reference,
                          uint64_t time_ms, struct error *e)
 {
@@ -71,7 +72,8 @@ static int withdraw(const struct store *s, struct ledger_entry *entry, struct er
     return 0;
 }
 
-/* Updates an entry's account totals for an owed refund that is withdrawn. */
+/* Updates an entry's account totals when a refund is no longer owed, so that its amount counts as
+ * paid again. */
 static int owe_less(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     int64_t owed = ledger_share(s, entry->previous, entry->payment).owed;

@@ -117,7 +117,8 @@ void chart_cell_link(struct store *s, struct chart_cell *c, bool present)
     }
 }
 
-/* Releases a reference, and frees the chart with the last one. `c` may be NULL. */
+/* Releases a reference to a chart, and frees the chart if that was the last reference. `c` may be
+ * NULL. */
 void chart_cell_unref(struct store *s, struct chart_cell *c)
 {
     if (c != NULL && --c->refs == 0) {
@@ -129,6 +130,7 @@ void chart_cell_unref(struct store *s, struct chart_cell *c)
 
 /* ---- Bodies ---- */
 
+/* Returns the allocated size of one version of an event's settings, without its seat array. */
 static size_t body_bytes(const struct body *b)
 {
     return sizeof *b + b->attributes_len + b->ruleset_len + b->currency_len;
@@ -351,6 +353,8 @@ const struct event *store_event_number(const struct store *s, uint32_t number)
 
 uint32_t store_next_event(const struct store *s) { return s->next_event; }
 
+/* Returns the event that was created next after `after`, or the first event if `after` is NULL.
+ * Returns NULL at the end. */
 const struct event *store_event_next(const struct store *s, const struct event *after)
 {
     uint32_t n =
@@ -377,6 +381,7 @@ const struct chart *store_chart(const struct store *s, struct span id)
     return c != NULL ? c->chart : NULL;
 }
 
+/* Calls `cb` for each chart ID that sorts after `after`, until `cb` returns false. */
 void store_charts(const struct store *s, struct span after, bool (*cb)(void *arg, struct span id),
                   void *arg)
 {

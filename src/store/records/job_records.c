@@ -102,7 +102,8 @@ static inline struct span append(struct job_key *k, struct span text)
     return (struct span){ k->text, k->len };
 }
 
-/* Starts a key with a prefix, followed by "OWNER/" and "NAME/" unless they are empty. */
+/* Sets `k` to `prefix`, followed by "OWNER/" if `owner` is not empty and by "NAME/" if `name` is
+ * not empty. */
 static inline struct span begin_key(struct job_key *k, const char *prefix, struct span owner,
                                     struct span name)
 {
@@ -125,12 +126,15 @@ static struct span begin_range(struct job_key *k, struct span owner, struct span
     return append(k, (struct span){ &range_letters[range], 1 });
 }
 
+/* Builds in `k` the key under which a job is stored, and returns that key. */
 struct span job_record_key(struct job_key *k, const struct job *job)
 {
     (void)begin_range(k, job->owner, job->name, (int)job->state);
     return append(k, job->id);
 }
 
+/* Builds in `k` the store key that sorts a failing job by the time of its next attempt, and returns
+ * that key. */
 struct span job_schedule_key(struct job_key *k, const struct job *job)
 {
     char time[TIME_DIGITS];
@@ -153,6 +157,7 @@ struct span job_owner_key(struct job_key *k, struct span owner)
     return begin_key(k, OWNER_PREFIX, owner, SPAN_EMPTY);
 }
 
+/* Builds in `k` the store key that marks a job queue as paused, and returns that key. */
 struct span job_pause_key(struct job_key *k, struct span owner, struct span name)
 {
     return begin_key(k, PAUSE_PREFIX, owner, name);
@@ -195,6 +200,8 @@ static bool read_job(const struct job_queue *q, enum job_state state, const stru
            out->data.len <= JOB_DATA_BYTES_MAX;
 }
 
+/* Appends the encoding of a job queue's name, its job count for each state, and its size in
+ * bytes. */
 void job_queue_put(struct buf *out, const struct job_queue *q)
 {
     buf_put_span(out, q->name);
@@ -250,6 +257,8 @@ static bool each_queue_of(struct span owner, struct span value,
     return more;
 }
 
+/* Calls `cb` for each job queue of `owner`, or of all owners if `owner` is empty, until `cb`
+ * returns false. */
 void jobs_each_queue(const struct store *s, struct span owner,
                      bool (*cb)(void *arg, const struct job_queue *q), void *arg)
 {
@@ -277,8 +286,8 @@ bool jobs_exist(const struct store *s)
     return entry_after(s, span_of(OWNER_PREFIX), span_of(OWNER_PREFIX), &entry);
 }
 
-/* Returns true if a queue is paused, either individually, with its owner's queues or with all
- * queues. */
+/* Returns true if a job queue is paused. The pause may apply to this queue alone, to all queues of
+ * its owner, or to all queues. */
 bool jobs_paused(const struct store *s, const struct job_queue *q)
 {
     struct job_key k;
@@ -320,6 +329,8 @@ struct span jobs_key_holder(const struct store *s, const struct job_queue *q, st
     return store_kv(s, job_deduplication_key(&k, &job), &id) ? id : SPAN_EMPTY;
 }
 
+/* Reads the queue's first job in `state` whose ID sorts after `after`. Returns false if there is
+ * none. */
 bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state state,
                struct span after, struct job *out)
 {
@@ -356,6 +367,7 @@ bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_st
     return false;
 }
 
+/* Returns when the queue's earliest job is due, or 0 if the queue has no waiting or failing job. */
 uint64_t jobs_first_due_ms(const struct store *s, const struct job_queue *q)
 {
     struct job job;
@@ -406,7 +418,7 @@ struct queue_listing {
 };
 
 /* Returns a queue's status for operators: "paused", "late", "failing" or "ok". `due_ms` is when its
- * earliest job is due, or 0 if it has only dead jobs. */
+ * earliest job is due, or 0 if the queue has no waiting or failing job. */
 static const char *queue_state(const struct queue_listing *l, const struct job_queue *q,
                                uint64_t due_ms)
 {

@@ -11,15 +11,15 @@ struct job_key {
     char text[KV_KEY_BYTES_MAX];
 };
 
-/* These functions build a key in `k` and return it. */
+/* The job_*_key() functions build a key of the key-value data in `k`, and return that key. */
 struct span job_record_key(struct job_key *k, const struct job *job);
 /* Builds the key that records when a failing job is attempted again. */
 struct span job_schedule_key(struct job_key *k, const struct job *job);
 struct span job_deduplication_key(struct job_key *k, const struct job *job);
 struct span job_owner_key(struct job_key *k, struct span owner);
-/* Builds the key that marks jobs as paused: those of one queue, all of an owner's if `name` is
- * empty, or all jobs if `owner` is empty too. The key of a wider pause is a prefix of the keys of
- * the pauses that it covers. */
+/* Builds the key that marks a job queue as paused. If `name` is empty, the key covers all queues of
+ * the owner. If `owner` is empty too, it covers all queues. The key of a wider pause is a prefix of
+ * the keys of the pauses that it covers. */
 struct span job_pause_key(struct job_key *k, struct span owner, struct span name);
 
 void job_record_put(struct buf *out, const struct job *job);

@@ -110,6 +110,8 @@ void store_prefetch_keys(const struct store *s, const struct span *keys, size_t 
     }
 }
 
+/* Calls `cb` for each key that starts with `prefix` and sorts after `after`, until `cb` returns
+ * false. */
 void store_keys(const struct store *s, struct span prefix, struct span after,
                 bool (*cb)(void *arg, const struct kv *kv), void *arg)
 {
@@ -126,6 +128,8 @@ void store_keys(const struct store *s, struct span prefix, struct span after,
     }
 }
 
+/* Returns the key at `position`, counted from 0, among the keys that start with `prefix`. Returns
+ * an empty span if there is none. */
 struct span store_key_at(const struct store *s, struct span prefix, uint64_t position)
 {
     const struct tree_node *n = tree_skip(s->kv, prefix, position);

@@ -42,6 +42,8 @@ uint32_t name_find(const struct store *s, struct span text)
     return 0;
 }
 
+/* Allocates an interned string with the next ID, and grows s->names so that name_link() can add it.
+ * Returns NULL if out of memory. */
 struct name *name_make(struct store *s, struct span text)
 {
     if (s->names_len >= s->names_cap) {
@@ -92,6 +94,8 @@ void name_link(struct store *s, struct name *n, bool present)
 /* Frees an interned string. */
 void name_free(struct store *s, struct name *n) { slab_free(&s->slab, n, sizeof *n + n->len); }
 
+/* Returns the interned string (a ticket type or block reason) with this ID, or an empty span if
+ * there is none. */
 struct span store_name(const struct store *s, uint32_t id)
 {
     if (id == 0 || id >= s->names_len) {

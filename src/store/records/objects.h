@@ -36,7 +36,7 @@ struct customer {
      * for that event are stored in `home_use` instead of a `struct pair`. Once set, `home` never
      * changes. */
     uint32_t home;
-    struct customer_use home_use; /* Places in live orders at the `home` event. */
+    struct customer_use home_use; /* Held and booked places at the `home` event. */
     uint8_t len;
     char id[];
 };
@@ -69,8 +69,8 @@ struct chart_cell {
     char id[];
 };
 
-/* One version of an event's settings. A new version shares the seat and area arrays of the previous
- * one, unless the chart changed. */
+/* One version of an event's settings and seat states. A new version shares the seat and area arrays
+ * of the previous one, unless the chart changed. */
 struct body {
     struct chart_cell *chart;
     uint32_t *seats; /* The packed state of each seat (see seats.c). */

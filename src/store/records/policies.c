@@ -31,7 +31,8 @@ struct policy_object *policy_make(struct store *s, const struct policy_record *p
     return o;
 }
 
-/* Releases a reference, and frees the policy version with the last one. `p` may be NULL. */
+/* Releases a reference to a policy version, and frees the version if that was the last reference.
+ * `p` may be NULL. */
 void policy_unref(struct store *s, struct policy_object *p)
 {
     if (p != NULL && --p->refs == 0) {
@@ -68,6 +69,8 @@ void policy_pop(struct store *s, struct policy_object *p, struct policy_object *
     }
 }
 
+/* Looks up a policy by version, or the newest policy if `version` is 0. Returns false if it is not
+ * stored. */
 bool store_policy(const struct store *s, uint32_t version, struct policy_record *out)
 {
     for (uint32_t i = s->policies_len; i-- > 0;) {
@@ -126,6 +129,8 @@ void blob_free(struct store *s, struct blob_object *b)
     }
 }
 
+/* Returns the value of a named cluster record, such as the feature level, or an empty span if the
+ * record does not exist. */
 struct span store_record(const struct store *s, struct span name)
 {
     const struct blob_object *b =

@@ -59,12 +59,13 @@ uint32_t order_find(const struct store *s, struct span id); /* Returns the order
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,
                          struct span metadata);
-/* Like order_make(), but with the given encoded fields instead of those of `head`. */
+/* Like order_make(), but the order's optional fields come from `fields` instead of from the order
+ * `head`. */
 struct order *order_make_with_fields(struct store *s, const struct order *head, struct span id,
                                      struct customer *customer, const struct place *places,
                                      uint32_t count, struct span metadata, struct span fields);
-/* Returns whether the order uses a member that was added with feature level 3. An order that does
- * not has the same digest and snapshot encoding as in older versions of Usher. */
+/* Returns whether the order uses a member that was added with feature level 3. Without such a
+ * member, the order has the same digest and snapshot encoding as in older versions of Usher. */
 static inline bool order_extended(const struct order *o)
 {
     return o->flags != 0 || o->booked_ms != 0 || o->fields_len != 0;
@@ -143,7 +144,7 @@ struct result_entry *result_at(const struct store *s, uint64_t at);
 bool results_reserve(struct store *s);
 void result_key(struct span user, struct span request, uint32_t key[4]);
 struct result_entry *result_find(const struct store *s, const uint32_t key[4]);
-/* Returns the zeroed next entry. Fill it in and then call results_link(). */
+/* Returns a zeroed entry for the next request result. Fill it in and then call results_link(). */
 struct result_entry *result_push(struct store *s);
 void results_link(struct store *s, bool present);   /* Adds or removes the newest result. */
 void results_drop(struct store *s, uint64_t count); /* Drops the oldest results. */
@@ -157,8 +158,8 @@ uint64_t result_index(const struct result_entry *r);
 /* ---- Interned names (names.c), policies and cluster records (policies.c) ---- */
 bool names_init(struct store *s);
 uint32_t name_find(const struct store *s, struct span text); /* Returns the name's ID, or 0. */
-/* Allocates a name and reserves the memory that name_link() needs. Returns NULL if out of
- * memory. */
+/* Allocates an interned string, and reserves the memory that name_link() needs. Returns NULL if out
+ * of memory. */
 struct name *name_make(struct store *s, struct span text);
 void name_link(struct store *s, struct name *n, bool present);
 void name_free(struct store *s, struct name *n);

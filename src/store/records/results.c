@@ -227,8 +227,8 @@ uint64_t result_index(const struct result_entry *r)
 
 /* ---- Reading ---- */
 
-/* Returns the ID of the order that a result refers to, or an empty span if it has none or the order
- * was deleted. */
+/* Returns the ID of the order that a stored request result refers to. Returns an empty span if the
+ * result refers to no order, or the order was deleted. */
 static struct span result_order_id(const struct store *s, uint32_t slot, uint32_t serial)
 {
     if (slot == 0) {

@@ -243,6 +243,7 @@ enum seat_status store_seat(const struct store *s, const struct event *ev, uint3
     return word_status(object_of(ev)->body->seats[seat]);
 }
 
+/* Returns the order that holds or has booked a seat, or NULL if the seat is free or blocked. */
 const struct order *store_seat_order(const struct store *s, const struct event *ev, uint32_t seat)
 {
     ASSERT(seat < chart_seats(ev->chart));
@@ -269,6 +270,7 @@ struct area_use store_area(const struct store *s, const struct event *ev, uint32
     return object_of(ev)->body->areas[area];
 }
 
+/* Writes the status of each seat of an event to `out`, one byte per seat in chart order. */
 void store_seats(const struct store *s, const struct event *ev, uint8_t *out)
 {
     (void)s;

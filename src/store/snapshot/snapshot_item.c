@@ -32,6 +32,7 @@ bool meta_get(struct reader *r, struct snapshot_meta *m)
            m->next_serial <= SERIAL_MAX && m->next_event > 0 && m->next_event <= EVENT_NUMBER_MAX;
 }
 
+/* Appends an interned string as a snapshot item. */
 void item_put_name(struct buf *out, const struct name *n)
 {
     buf_put_u8(out, ITEM_NAME);
@@ -87,6 +88,8 @@ bool item_get_event(struct reader *r, struct event_item *out)
     return !r->failed && flags < 4 && number > 0 && number < EVENT_NUMBER_MAX;
 }
 
+/* Appends an event's blocked seats in the range [first, end), with their reasons, as a snapshot
+ * item. Appends nothing and returns false if there are none. */
 bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t first, uint32_t end)
 {
     const uint32_t *words = ev->body->seats;

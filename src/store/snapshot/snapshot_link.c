@@ -53,6 +53,7 @@ static int load_policy(struct store_loader *l, struct reader *head, struct error
     return 0;
 }
 
+/* Adds the chart or policy that has just been read from the snapshot to the store. */
 int loader_add_blob(struct store_loader *l, struct error *e)
 {
     struct reader head;
@@ -101,7 +102,8 @@ static int compare_numbers(const void *a, const void *b)
     return (x->number > y->number) - (x->number < y->number);
 }
 
-/* Adds the staged events to the store, in the order of their numbers. */
+/* Adds the events that were buffered while the snapshot was read to the store, in the order of
+ * their numbers. */
 static int link_events(struct store_loader *l, struct error *e)
 {
     struct store *s = l->store;
@@ -131,7 +133,7 @@ static int link_events(struct store_loader *l, struct error *e)
     return rc;
 }
 
-/* Applies the staged blocked seats to their events. */
+/* Applies the blocked seats that were buffered while the snapshot was read to their events. */
 static int link_blocked(struct store_loader *l, struct error *e)
 {
     struct store *s = l->store;
@@ -155,8 +157,8 @@ static int link_blocked(struct store_loader *l, struct error *e)
 
 /* ---- Orders ---- */
 
-/* Returns true if an order's places refer to valid event numbers, seats and ticket types. An event
- * may have been removed. */
+/* Returns true if an order's places refer to valid event numbers, seats and ticket types. A place
+ * at an event that has been removed is valid too. */
 static bool places_are_valid(const struct store_loader *l, const struct order *o)
 {
     const struct store *s = l->store;

@@ -129,7 +129,7 @@ static int stage_bytes(struct buf *to, const struct reader *before, const struct
     return to->failed ? no_memory(e) : 0;
 }
 
-/* Checks an event's encoding, and stages it until its chart has been loaded. */
+/* Checks an event's encoding, and buffers the event until its chart has been loaded. */
 static int load_event(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct event_item item;
@@ -236,7 +236,7 @@ static int load_items(struct store_loader *l, struct reader *r, struct error *e)
 
 /* ---- Blocks ---- */
 
-/* Starts a chart or a policy, whose bytes follow in BLOCK_DATA blocks. */
+/* Starts loading a chart or a policy, whose bytes follow in BLOCK_DATA blocks. */
 static int load_blob(struct store_loader *l, struct reader *r, struct error *e)
 {
     uint8_t kind = reader_u8(r);
@@ -382,6 +382,8 @@ int store_load_feed(struct store_loader *l, const void *data, size_t len, struct
     return rc;
 }
 
+/* Finishes loading a snapshot, and sets *out to the new store. It frees the loader, even on
+ * error. */
 int store_load_end(struct store_loader *l, struct store **out, struct error *e)
 {
     int rc = l->ended && l->input.len == 0

@@ -318,6 +318,8 @@ int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e
     return 0;
 }
 
+/* Frees a snapshot that was being written, whether or not it is complete, and releases the objects
+ * that it kept alive. */
 void store_snapshot_end(struct snapshot *n)
 {
     struct store *s = n->store;
@@ -340,7 +342,7 @@ uint64_t store_snapshot_index(const struct snapshot *n) { return n->meta.index; 
 
 /* ---- Steps ---- */
 
-/* Writes the next few interned names, and moves to the next phase after the last. */
+/* Writes the next few interned names. After the last name, the snapshot moves to its next phase. */
 static void step_names(struct snapshot *n)
 {
     for (int i = 0; i < STEP_NAMES && n->name < n->names_end; i++) {
@@ -425,8 +427,8 @@ static void step_policies(struct snapshot *n)
     }
 }
 
-/* Writes the next few unwritten events and their blocked seats, and moves to the next phase after
- * the last. */
+/* Writes the next few unwritten events and their blocked seats. After the last event, the snapshot
+ * moves to its next phase. */
 static void step_events(struct snapshot *n)
 {
     struct store *s = n->store;
@@ -448,7 +450,8 @@ static void step_events(struct snapshot *n)
     }
 }
 
-/* Writes the next few unwritten orders, and moves to the next phase after the last. */
+/* Writes the next few unwritten orders. After the last order, the snapshot moves to its next
+ * phase. */
 static void step_orders(struct snapshot *n)
 {
     for (int i = 0, work = 0; i < STEP_SLOTS && work < STEP_ORDERS; i++) {
@@ -464,7 +467,8 @@ static void step_orders(struct snapshot *n)
     }
 }
 
-/* Writes the next few unwritten key-value entries, and moves to the next phase after the last. */
+/* Writes the next few unwritten key-value entries. After the last entry, the snapshot moves to its
+ * next phase. */
 static void step_kv(struct snapshot *n)
 {
     for (int i = 0; i < STEP_KV; i++) {
@@ -479,7 +483,8 @@ static void step_kv(struct snapshot *n)
     }
 }
 
-/* Writes the next few request results, and moves to the next phase after the last. */
+/* Writes the next few request results. After the last result, the snapshot moves to its next
+ * phase. */
 static void step_results(struct snapshot *n)
 {
     for (int i = 0; i < STEP_RESULTS; i++) {
@@ -494,7 +499,8 @@ static void step_results(struct snapshot *n)
     }
 }
 
-/* Writes the next few ledger entries, and moves to the next phase after the last. */
+/* Writes the next few ledger entries. After the last entry, the snapshot moves to its next
+ * phase. */
 static void step_ledger(struct snapshot *n)
 {
     for (int i = 0; i < STEP_LEDGER && n->ledger_written < n->ledger_end; i++) {

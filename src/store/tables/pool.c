@@ -61,6 +61,8 @@ static bool add_page(struct pool *p)
     return true;
 }
 
+/* Adds pages until the pool has at least `count` unused elements. Returns false if out of
+ * memory. */
 bool pool_reserve(struct pool *p, uint32_t count)
 {
     while (p->free + ((uint64_t)p->pages_len << POOL_SHIFT) - (p->pages_len == 0 ? 0 : p->next) <
@@ -72,6 +74,7 @@ bool pool_reserve(struct pool *p, uint32_t count)
     return true;
 }
 
+/* Returns the number of an unused, zeroed element. Call pool_reserve() first. */
 uint32_t pool_get(struct pool *p)
 {
     if (p->first != 0) {

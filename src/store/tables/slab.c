@@ -29,6 +29,7 @@ struct slab_chunk {
     uint64_t bytes;
 };
 
+/* Returns the size class of a block, which is its size in units of SLAB_STEP, rounded up. */
 static size_t class_of(size_t bytes)
 {
     return bytes == 0 ? 1 : (bytes + SLAB_STEP - 1) / SLAB_STEP;
@@ -64,6 +65,8 @@ static bool add_chunk(struct slab *m, size_t class)
     return true;
 }
 
+/* Allocates a block from the free list of its size class, or from the newest chunk if that list is
+ * empty. Large blocks come from the heap. Returns NULL if out of memory. */
 void *slab_alloc(struct slab *m, size_t bytes)
 {
     if (SLAB_DIRECT || bytes > SLAB_MAX) {

@@ -46,8 +46,9 @@ static struct table_bucket *bucket_at(const struct table *t, uint32_t b)
 
 static uint32_t top_bit(uint32_t v) { return 1u << (31 - __builtin_clz(v)); }
 
-/* Returns the bucket for a hash. With linear hashing, a bucket that has not been split off yet is
- * replaced by the bucket that it will be split from. */
+/* Returns the bucket for a hash. The table grows by splitting buckets (linear hashing). If the hash
+ * selects a bucket that does not exist yet, the bucket that will be split to create it is used
+ * instead. */
 static struct table_bucket *bucket_of(const struct table *t, uint32_t hash)
 {
     uint32_t m = top_bit(t->buckets);

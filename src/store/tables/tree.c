@@ -178,6 +178,8 @@ void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t
     }
 }
 
+/* Returns the first node whose key is greater than `after`, or NULL if there is none. If `equal` is
+ * true, an equal key also matches. */
 struct tree_node *tree_after(struct tree_node *root, struct span after, bool equal)
 {
     struct tree_node *best = NULL;

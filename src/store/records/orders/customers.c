@@ -108,7 +108,8 @@ struct customer *customer_intern(struct store *s, struct span id)
     return c;
 }
 
-/* Releases a reference. With the last one, it removes the customer from the store and frees it. */
+/* Releases a reference to a customer. If that was the last reference, the customer is removed from
+ * the store and freed. */
 void customer_unref(struct store *s, struct customer *c)
 {
     if (--c->refs > 0) {
@@ -181,6 +182,7 @@ void customer_add_places(struct store *s, struct customer *c, uint32_t event, bo
     *count = (uint32_t)((int64_t)*count + places);
 }
 
+/* Counts the held and booked places of one ticket type at an event. */
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type)
 {
     uint32_t name = type.len > 0 ? name_find(s, type) : 0;
@@ -188,6 +190,8 @@ struct customer_use store_tickets(const struct store *s, const struct event *ev,
                      : (struct customer_use){ 0, 0 };
 }
 
+/* Counts a customer's held and booked places at an event. If `category` is not -1, only the places
+ * in that category are counted. */
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category)
 {

@@ -64,8 +64,8 @@ static struct reader reader_of(struct span bytes)
 
 /* ---- Rows: the records of an order field, such as one charge or one refund ---- */
 
-/* Decodes one record of an order field. It sets r->failed for an unknown column, or for one that is
- * present but zero or empty. */
+/* Decodes one record of an order field. It sets r->failed if a column is unknown, or if a column is
+ * encoded although its value is zero or empty. */
 static void read_row(struct reader *r, const struct order_field_def *def, struct order_row *row)
 {
     *row = (struct order_row){ 0 };
@@ -84,6 +84,8 @@ static void read_row(struct reader *r, const struct order_field_def *def, struct
     r->failed |= present != 0;
 }
 
+/* Decodes the first record of the encoded order field `*value`, and advances `*value` past that
+ * record. Returns false if there is none. */
 bool order_row_next(enum order_field tag, struct span *value, struct order_row *row)
 {
     struct reader r = reader_of(*value);
@@ -145,6 +147,7 @@ void order_list_put_json(struct buf *out, enum order_field tag, struct span valu
 
 /* ---- Fields with one record per ticket ---- */
 
+/* Returns the total number of tickets in a list of seats and standing places. */
 uint32_t places_tickets(const struct place *places, uint32_t count)
 {
     uint32_t tickets = 0;
@@ -154,8 +157,8 @@ uint32_t places_tickets(const struct place *places, uint32_t count)
     return tickets;
 }
 
-/* Expands a per-ticket field into one encoded row per ticket. The field stores runs: a count of
- * consecutive tickets, followed by the row that they share. */
+/* Expands a per-ticket order field into one encoded record (row) per ticket. The field stores runs:
+ * a count of consecutive tickets, followed by the row that they share. */
 void order_tickets_read(struct span value, struct span *rows, uint32_t tickets)
 {
     struct reader r = reader_of(value);
@@ -183,8 +186,9 @@ struct span order_ticket_row(struct span value, uint32_t ticket)
     return SPAN_EMPTY;
 }
 
-/* Encodes the rows of `tickets` tickets as runs: a count of consecutive tickets, followed by the
- * row that they share. Trailing tickets without data are omitted. */
+/* Encodes a per-ticket order field from one record (row) per ticket. The field stores runs: a count
+ * of consecutive tickets, followed by the row that they share. Trailing tickets without data are
+ * omitted. */
 void order_tickets_put(struct buf *out, const struct span *rows, uint32_t tickets)
 {
     while (tickets > 0 && rows[tickets - 1].len == 0) {
@@ -213,6 +217,8 @@ static unsigned next_field(struct reader *r, struct span *value)
     return r->failed ? ORDER_FIELDS_END : tag;
 }
 
+/* Returns the value of the field `tag` in an order's encoded fields, or an empty span if it is
+ * absent. */
 struct span order_fields_find(struct span fields, enum order_field tag)
 {
     struct reader r = reader_of(fields);
@@ -259,6 +265,8 @@ static bool is_value(const struct order_field_def *def, struct span value)
                                        : are_rows(def, value, def->shape == SHAPE_LIST);
 }
 
+/* Returns whether the bytes encode known order fields in ascending order of tags. Empty values are
+ * allowed only if `patch` is true. */
 bool order_fields_valid(struct span fields, bool patch)
 {
     struct reader r = reader_of(fields);
@@ -272,6 +280,8 @@ bool order_fields_valid(struct span fields, bool patch)
     return !r.failed && fields.len <= ORDER_FIELDS_BYTES_MAX;
 }
 
+/* Appends an order field's tag and a placeholder for its length. Returns the offset of the value,
+ * which order_field_end() needs. */
 size_t order_field_begin(struct buf *out, enum order_field tag)
 {
     buf_put_u8(out, (uint8_t)tag);
@@ -299,6 +309,8 @@ void order_field_end(struct buf *out, size_t start)
     }
 }
 
+/* Appends an order's encoded `fields` with the update `patch` applied. A field in the patch
+ * replaces the old field, or deletes it if the new value is empty. */
 void order_fields_merge(struct buf *out, struct span fields, struct span patch)
 {
     struct reader old = reader_of(fields), new = reader_of(patch);

@@ -47,12 +47,14 @@ static struct list event_list(const struct store *s, const struct order *o)
     return (struct list){ ev ? &ev->first : NULL, ev ? &ev->last : NULL, LIST_OF_EVENT };
 }
 
+/* Returns the linked list of all orders of this order's customer. */
 static struct list customer_list(const struct order *o)
 {
     struct customer *c = customer_of(o);
     return (struct list){ &c->first, &c->last, LIST_OF_CUSTOMER };
 }
 
+/* Returns the linked list of all orders. */
 static struct list list_of_all(struct store *s)
 {
     return (struct list){ &s->order_first, &s->order_last, LIST_OF_ALL };
@@ -169,8 +171,8 @@ static void update_extra_arrays(struct store *s, uint32_t slot, const struct ord
     }
 }
 
-/* Reserves the memory for adding the order to the lists of its events other than the first. Returns
- * false if out of memory. */
+/* Reserves the memory for adding an order that spans several events to the `extra` array of each
+ * event except its first. Returns false if out of memory. */
 bool lists_reserve(struct store *s, const struct order *to)
 {
     for (uint32_t i = 1; i < to->places_count; i++) {
@@ -213,7 +215,8 @@ void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first
     update_extra_arrays(s, slot, o, true);
 }
 
-/* Unlinks an order from the lists of its events, of its customer and of all orders. */
+/* Removes an order from its events' order lists, from its customer's order list, and from the list
+ * of all orders. */
 void lists_remove(struct store *s, uint32_t slot, const struct order *o)
 {
     struct list by_event = event_list(s, o), by_customer = customer_list(o), all = list_of_all(s);

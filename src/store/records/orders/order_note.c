@@ -25,6 +25,7 @@ static const char *const member_names[ORDER_NOTE_REST] = {
     [ORDER_CHECK_INS] = "admitted",
 };
 
+/* Builds in `out` the store key of the JSON note in which an unmigrated order keeps its fields. */
 struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES])
 {
     size_t prefix = sizeof ORDER_NOTE_PREFIX - 1;
@@ -69,7 +70,8 @@ static enum json_token read_value(struct json_scan *scan, struct span *raw)
     return json_skip(scan, first, from, raw) ? first : JSON_FAILED;
 }
 
-/* Reads the next JSON value into a column. Returns false if it has the wrong type. */
+/* Reads the next JSON value into one column of an order field's record. Returns false if the value
+ * has the wrong type. */
 static bool read_column(struct json_scan *scan, struct parsed_row *p, unsigned column)
 {
     struct span raw;
@@ -294,6 +296,8 @@ void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
 
 /* ---- Guests' contact details ---- */
 
+/* If the customer is a guest of the shop and the order's metadata has a name or an email address,
+ * appends the contact details as the field ORDER_CONTACT. Returns whether it did. */
 bool order_put_guest_contact(struct buf *out, struct span customer, struct span metadata)
 {
     size_t prefix = sizeof GUEST_PREFIX - 1;
@@ -355,6 +359,8 @@ struct span store_order_field(const struct store *s, const struct order *o, enum
     return s->converted.failed ? SPAN_EMPTY : order_fields_find(buf_span(&s->converted), tag);
 }
 
+/* Reads an order field that consists of a single record, such as the contact details. Returns false
+ * if the order does not have the field. */
 bool store_order_row(const struct store *s, const struct order *o, enum order_field tag,
                      struct order_row *row)
 {
@@ -372,6 +378,8 @@ static uint64_t untyped_booked_ms(const struct order *o, uint64_t noted_ms)
     return o->status == ORDER_CANCELLED ? noted_ms : 0;
 }
 
+/* Returns when an order was booked, or 0 if it never was or the time is unknown. An unmigrated
+ * order has no `booked_ms`, so its time is derived. */
 uint64_t store_order_booked_ms(const struct store *s, const struct order *o)
 {
     if (order_typed(o)) {
@@ -426,7 +434,7 @@ int store_migrate_order(struct store *s, const struct order *o, struct error *e)
         rc = store_do(s, &drop_note, e);
     }
     if (rc == 0 &&
-        /* Record the order in the ledger as paid outside Usher at its booking time. */
+        /* Record a booked order in the ledger as paid outside Usher at its booking time. */
         o->status == ORDER_BOOKED) {
         struct effect sale = { .kind = EFFECT_LEDGER,
                                .code = o->price > 0 ? LEDGER_PAYMENT : LEDGER_SALE,

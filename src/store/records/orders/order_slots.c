@@ -5,6 +5,8 @@
 
 #include "store/records/records.h"
 
+/* Grows the bitmap of changed order slots so that it covers the next unused slot. Returns false if
+ * out of memory. */
 bool changed_slots_reserve(struct store *s)
 {
     if (s->records.next / 64 < s->changed_words) {
@@ -27,6 +29,8 @@ bool changed_slots_reserve(struct store *s)
 
 uint32_t store_slot_end(const struct store *s) { return s->records.next; }
 
+/* Returns the order in a slot, and sets *serial to its creation sequence number. For a free slot,
+ * it returns NULL and sets *serial to 0. */
 const struct order *store_slot_order(const struct store *s, uint32_t slot, uint64_t *serial)
 {
     const struct order *o = slot > 0 && slot < s->records.next ? record_at(s, slot)->v : NULL;
@@ -49,6 +53,8 @@ bool store_claim_changes(struct store *s)
     return first;
 }
 
+/* Returns the lowest order slot, starting at `from`, that is marked as changed, or 0 if there is
+ * none. */
 uint32_t store_next_changed_slot(const struct store *s, uint32_t from)
 {
     uint64_t mask = UINT64_MAX << (from % 64);

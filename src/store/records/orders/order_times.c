@@ -24,6 +24,8 @@ static uint32_t coarse_time(uint64_t time_ms)
     return units > UINT32_MAX ? UINT32_MAX : (uint32_t)units;
 }
 
+/* Compares two entries of an order heap by time, and by order of creation if the times are
+ * equal. */
 static bool entry_is_earlier(const void *context, const void *a, const void *b)
 {
     const struct heap_entry *x = a, *y = b;

@@ -82,6 +82,8 @@ const struct order *store_order(const struct store *s, struct span id)
     return slot != 0 ? record_at(s, slot)->v : NULL;
 }
 
+/* Returns the size of an order with `places` places and `text_len` bytes of ID, metadata and
+ * fields. */
 static size_t version_bytes(uint32_t places, size_t text_len)
 {
     return sizeof(struct order) + sizeof(struct place) * places + text_len;
@@ -93,6 +95,7 @@ size_t order_bytes(const struct order *o)
     return version_bytes(o->places_count, (size_t)o->id_len + o->metadata_len + o->fields_len);
 }
 
+/* Like order_make_with_fields(), but copies the optional fields from the order `head`, if given. */
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,
                          struct span metadata)
@@ -101,6 +104,9 @@ struct order *order_make(struct store *s, const struct order *head, struct span 
                                   head != NULL ? order_fields(head) : SPAN_EMPTY);
 }
 
+/* Allocates an order version with copies of the given ID, places, metadata and encoded fields. The
+ * other members are copied from the order `head`, or zeroed if `head` is NULL. Returns NULL if out
+ * of memory. */
 struct order *order_make_with_fields(struct store *s, const struct order *head, struct span id,
                                      struct customer *customer, const struct place *places,
                                      uint32_t count, struct span metadata, struct span fields)
@@ -282,6 +288,7 @@ void order_renumber(struct store *s, uint32_t slot, struct order *from, struct o
 
 /* ---- Held and ended orders by time ---- */
 
+/* Returns the held order that expires first, or NULL if there is none. */
 const struct order *store_next_expiry(const struct store *s)
 {
     return s->held.len > 0 ? record_at(s, s->held.entries[0].slot)->v : NULL;
@@ -298,6 +305,8 @@ size_t store_holds_before(const struct store *s, uint64_t time_ms)
     return count;
 }
 
+/* Returns the released, cancelled or expired order that ended earliest, or NULL if there is
+ * none. */
 const struct order *store_oldest_ended(const struct store *s)
 {
     return s->ended.len > 0 ? record_at(s, s->ended.entries[0].slot)->v : NULL;
