@@ -247,6 +247,7 @@ int service_new(const struct service_options *o, struct service **out, struct er
     return 0;
 }
 
+/* Connects the service to its cluster, and schedules loading the stored policy. */
 void service_attach(struct service *s, struct cluster *c)
 {
     struct cluster_status st;
@@ -259,6 +260,7 @@ void service_attach(struct service *s, struct cluster *c)
     service_wake(s);
 }
 
+/* Disconnects the service from its cluster, which has closed, and stops the service's timers. */
 void service_detach(struct service *s)
 {
     s->cluster = NULL;
@@ -364,6 +366,7 @@ void service_counters(const struct service *s, struct service_counters *out)
     out->queue = pending_count(s);
 }
 
+/* Returns 0 if this node's state can be considered up to date, and otherwise an error. */
 int service_check_current(struct service *s, struct error *e)
 {
     if (is_outside_cluster(s)) {

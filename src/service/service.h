@@ -54,8 +54,8 @@ void service_attach(struct service *s, struct cluster *c);
 /* Fills in the callbacks for cluster_options.on. Their argument must be the service. */
 void service_cluster_events(struct cluster_events *on);
 
-/* Callbacks through which the node, the metrics and the script hooks observe the service. Any of
- * them may be NULL. */
+/* Callbacks through which the node, the metrics and the script hooks observe the service. Any
+ * callback may be NULL. */
 struct service_events {
     void (*role)(void *arg, int role, const char *leader, uint64_t term);
     /* Called when a log entry has committed. `mine` is true if this node proposed it. If `entry` is
@@ -112,8 +112,9 @@ int service_check_current(struct service *s, struct error *e);
 /* Returns the newest log index in this node's responses to admin commands, such as `key revoke`. A
  * follower may not have applied that index yet, because it relays the leader's response first. */
 uint64_t service_admin_index(const struct service *s);
-/* Deletes the recorded rejections for the purge at log index `index`. Call it repeatedly until it
- * returns true. The caller must then sync the data directory. */
+/* Deletes this node's files of rejected requests, as part of the `purge` command at log index
+ * `index`. Call it repeatedly until it returns true. The caller must then sync the data
+ * directory. */
 bool service_purge(struct service *s, uint64_t index);
 struct cluster *service_cluster(struct service *s);
 struct registry *service_registry(struct service *s);

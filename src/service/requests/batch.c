@@ -33,9 +33,9 @@
 /* Limits the time spent on batches in one event loop iteration. The limit on uncommitted log
  * entries is not enough, because a batch that contains only rejections adds no entry. */
 #define TURN_TIME_NS    (2 * BATCH_TIME_NS)
-/* Each log entry has a fixed cost of about twenty bookings, so larger batches are cheaper. While
- * the previous entry is uncommitted, the leader therefore waits until GATHER_REQUESTS requests are
- * queued, but for at most GATHER_NS after it proposed that entry. */
+/* The fixed cost of a log entry is about as high as the cost of twenty bookings, so larger batches
+ * are cheaper. While the previous entry is uncommitted, the leader therefore waits until
+ * GATHER_REQUESTS requests are queued, but for at most GATHER_NS after it proposed that entry. */
 #define GATHER_REQUESTS 32
 #define GATHER_NS       (2ull * 1000 * 1000)
 /* If commits take less than QUICK_COMMIT_NS, waking from sleep causes a fifth of their latency, so
@@ -107,8 +107,8 @@ static bool is_round_ready(const struct service *s, const struct response_group 
     return true;
 }
 
-/* Finds the groups of requests that wrote nothing and whose responses may now be sent, and moves
- * them to s->ready. */
+/* Moves each GROUP_ROUND group (requests that wrote nothing) to s->ready if its responses may now
+ * be sent. */
 static void release_ready_rounds(struct service *s)
 {
     struct response_group *next;
@@ -304,6 +304,8 @@ static bool should_wait_for_more(const struct service *s)
     return p == NULL;
 }
 
+/* Turns the leader's queued requests and due housekeeping into log entries, until none is left or
+ * this event loop iteration has used up its time. */
 void batch_run(struct service *s)
 {
     move_reads(s);

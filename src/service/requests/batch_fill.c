@@ -155,8 +155,8 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
     return true;
 }
 
-/* Saves a rejected request that leaves no result in the log, so that it can be replayed later when
- * a new policy is tested against past requests. */
+/* Saves a request that was rejected without storing a result in the log, so that the request can be
+ * replayed later when a new policy is tested against past requests. */
 static void record_rejection(struct service *s, const struct batch *b, const struct pending *p)
 {
     if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&
@@ -253,6 +253,8 @@ static void look_ahead(struct service *s)
     policy_look_ahead(s->policy, cluster_store(s->cluster), calls, count);
 }
 
+/* Evaluates queued writes into the open batch until the queue is empty or the batch is full. Queued
+ * reads are moved to s->reads. */
 void batch_fill(struct service *s, struct batch *b)
 {
     for (size_t taken = 0; s->queue.first != NULL && !is_full(s, b); taken++) {

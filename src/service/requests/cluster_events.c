@@ -32,7 +32,8 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     service_wake(s);
 }
 
-/* Schedules housekeeping and the queued requests when the leader becomes ready to evaluate them. */
+/* Called when this node, as the leader, becomes ready to evaluate requests. It schedules
+ * housekeeping and the queued requests. */
 static void on_ready(void *arg)
 {
     struct service *s = arg;
@@ -109,6 +110,7 @@ static void on_fatal(void *arg, const struct error *e, bool stop_process)
     notify_fatal(s, e, stop_process);
 }
 
+/* Fills in the callbacks through which the cluster notifies the service. */
 void service_cluster_events(struct cluster_events *on)
 {
     *on = (struct cluster_events){

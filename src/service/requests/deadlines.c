@@ -162,6 +162,7 @@ static void hint_unreachable(const struct cluster_status *st, struct error *e)
     }
 }
 
+/* Sets `e` to the reason why this node cannot serve requests now, with a hint on what to do. */
 void error_no_leader(struct service *s, struct error *e)
 {
     struct cluster_status st;

@@ -15,7 +15,7 @@
  * request. A response without that record is from an old leader: see old_leader.c.
  *
  * Failures:
- * - If the connection is down, the frame is dropped and the tick sends its requests again.
+ * - If the connection is down, the frame is dropped and service_tick() sends its requests again.
  * - If no response arrives, the request is sent again at growing intervals until its deadline.
  * - If the leader changes, all requests are requeued and sent to the new leader.
  * - After OUTCOME_NOT_LEADER, the request is sent again on the next tick or leader change.
@@ -185,6 +185,8 @@ static bool needs_newer_leader(const struct pending *p)
            store_feature_level(cluster_store(p->service->cluster)) < LEVEL_ORDERS_AND_PLUGINS;
 }
 
+/* Adds a request to the next frame for the leader, and keeps it until the leader responds. If that
+ * is not possible, the request is rejected and freed. */
 void forward_send(struct pending *p)
 {
     struct service *s = p->service;
@@ -238,6 +240,8 @@ static void mark_if_sent(struct pending *p)
     p->may_be_in_log = p->may_be_in_log || (p->sent && !p->is_read);
 }
 
+/* Moves all requests that were forwarded to the leader back to s->queue, after the leader has
+ * changed. */
 void forward_requeue_all(struct service *s)
 {
     struct forwarding *f = s->forwarding;
@@ -259,7 +263,7 @@ void forward_requeue_all(struct service *s)
 }
 
 /* Sends forwarded requests to the leader again if they could not be sent or their response is
- * overdue. It also frees those that have already failed or were cancelled. */
+ * overdue. It also frees the requests that have already failed or were cancelled. */
 void forward_resend(struct service *s, uint64_t now)
 {
     struct forwarding *f = s->forwarding;
@@ -373,6 +377,8 @@ static void handle_response(struct service *s, const struct leader_response *a)
     pending_free(p);
 }
 
+/* Processes a frame with the leader's responses to forwarded requests. A record with FACTS_NUMBER
+ * holds the metadata of the next response. Returns false if the frame is malformed. */
 bool forward_receive_responses(struct service *s, const uint8_t *data, size_t len)
 {
     struct reader r;

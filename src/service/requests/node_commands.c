@@ -74,6 +74,8 @@ static struct node_run *node_run_new(const struct request *r)
     return run;
 }
 
+/* Passes a request to the Lua script that runs its command on this node. The script responds with
+ * service_answer(). */
 int node_command_run(struct pending *p, struct error *e)
 {
     const struct node_commands *c = p->service->commands;

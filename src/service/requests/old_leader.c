@@ -8,7 +8,8 @@
 #include "command/answer_facts.h"
 #include "service/requests/requests.h"
 
-/* Space for the longest next-page command of a list, which contains two quoted keys. */
+/* Buffer size for the command that fetches a list's next page. The longest such command contains
+ * two quoted keys. */
 #define NEXT_BYTES_MAX 2048
 
 /* Returns the number of seats and standing places in an order's JSON. */

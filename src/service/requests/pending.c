@@ -47,8 +47,8 @@ struct pending_pool {
 #define TO(state) (1u << (state))
 
 static const unsigned transitions[PENDING_STATES] = {
-    /* FREE to FREE occurs when a forwarded request arrives at a node that is no longer the
-     * leader. */
+    /* A request goes from PENDING_FREE straight to PENDING_FREE if it was forwarded to this node,
+     * which is no longer the leader. */
     [PENDING_FREE] = TO(PENDING_QUEUED) | TO(PENDING_READ) | TO(PENDING_NODE) | TO(PENDING_FREE),
     [PENDING_QUEUED] =
         TO(PENDING_FREE) | TO(PENDING_FLIGHT) | TO(PENDING_FORWARDED) | TO(PENDING_READ),
@@ -118,6 +118,7 @@ static bool add_block(struct pending_pool *pool)
     return true;
 }
 
+/* Returns a new pending request from the pool, or NULL if memory runs out. */
 struct pending *pending_new(struct service *s, const struct pending_origin *origin)
 {
     struct pending_pool *pool = s->pool;
@@ -236,6 +237,8 @@ static int check_access(const struct pending *p, const struct command_def *def, 
     return user_check_command(user, def, e);
 }
 
+/* Parses a request's arguments into p->call and checks the user's access. A successful result is
+ * cached until the command registry changes. */
 int pending_parse(struct pending *p, struct error *e)
 {
     const struct registry *r = p->service->registry;
@@ -267,6 +270,8 @@ const struct command_def *pending_find_command(struct pending *p, struct error *
 
 /* ---- Responses -------------------------------------------------------------------- */
 
+/* Delivers a response to the request's sender and counts it, unless the request already has a
+ * response. */
 void pending_respond(struct pending *p, const struct answer *a)
 {
     struct service *s = p->service;
@@ -329,6 +334,8 @@ void pending_make_id(struct pending *p)
 
 /* ---- Copied arguments ----------------------------------------------------------------- */
 
+/* Creates a reference-counted copy of a request's encoded arguments, with arrays for `spans`
+ * arguments and `roles` roles. Returns NULL if memory runs out. */
 struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t spans, size_t roles)
 {
     struct shared_args *w = mem_zalloc(sizeof *w);
@@ -346,7 +353,7 @@ struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t span
     return w;
 }
 
-/* Releases a reference to shared arguments, and frees them with the last one. */
+/* Releases a reference to shared arguments, and frees them if that was the last reference. */
 void shared_args_unref(struct shared_args *w)
 {
     if (--w->refs == 0) {

@@ -53,7 +53,7 @@ struct pending_origin {
 
 struct pending {
     struct pending *next;          /* Next request in the same list. */
-    struct pending *older, *newer; /* Links in the list of all live requests. */
+    struct pending *older, *newer; /* Links in the list of all unfinished requests. */
     struct service *service;
     const struct pending_origin *origin;
     struct request *r; /* The local client's request. NULL if forwarded, cancelled or finished. */
@@ -111,7 +111,7 @@ struct pending {
  * request has its response. */
 struct pending_pool *pending_pool_new(struct env *env);
 void pending_pool_free(struct pending_pool *pool);
-size_t pending_count(const struct service *s); /* Returns the number of live requests. */
+size_t pending_count(const struct service *s); /* Returns the number of unfinished requests. */
 /* Returns the newest unfinished request. Its `older` link leads to the other unfinished
  * requests. */
 struct pending *pending_newest(const struct service *s);

@@ -13,7 +13,7 @@
  * - A linearizable read is forwarded to the leader, which confirms its leadership with one
  *   cluster_read() for all reads of an iteration and then evaluates them in a window.
  *
- * Without a leader, a linearizable read waits in the queue until the tick rejects it. If the
+ * Without a leader, a linearizable read waits in the queue until service_tick() rejects it. If the
  * leadership check fails, the read is routed again. At its deadline a read gets NOQUORUM, or
  * NOTREADY if it was waiting for an index. */
 #include "base/mem.h"
@@ -176,8 +176,9 @@ static uint64_t required_index(const struct pending *p)
     return *seen;
 }
 
-/* Returns the newest log index that this node has sent to any client, which the read should wait
- * for. Returns 0 if the read does not have to wait for other clients' writes. */
+/* Returns the log index that a read should wait for so that it sees other clients' writes: the
+ * newest index that this node has sent to any client. Returns 0 if the read does not have to wait
+ * for those writes. */
 static uint64_t other_sessions_index(const struct service *s, const struct pending *p)
 {
     bool session = p->r != NULL && p->r->seen_index != NULL;
@@ -221,7 +222,7 @@ static void run_read(struct service *s, struct window *w, struct pending *p)
     }
     if (!p->confirmed && cluster_local_ready(s->cluster, &e) != 0) {
         if (s->role == ROLE_FOUNDING) {
-            error_no_leader(s, &e); /* This error lists the missing nodes. */
+            error_no_leader(s, &e); /* It lists the bootstrap nodes that are missing. */
         }
         reject_read(w, p, &e);
         return;
@@ -293,6 +294,8 @@ static void close_window(struct service *s, struct window *w)
     }
 }
 
+/* Evaluates the waiting reads in one pass, until none is left or the pass reaches its limit of time
+ * or response bytes. */
 void read_window_run(struct service *s)
 {
     if (s->reads.first == NULL) {

@@ -24,8 +24,8 @@ void batches_free(struct batches *b);
 /* Evaluates the requests in s->queue until the time budget is used up or the cluster accepts no
  * more entries. */
 void batch_run(struct service *s);
-/* Releases the responses of the entry at `index`, which this node proposed and which has
- * committed. */
+/* Lets the responses that were waiting for the log entry at `index` be sent. This node proposed
+ * that entry, and it has just committed. */
 void batch_committed(struct service *s, uint64_t index);
 /* Handles a loss of leadership: this node will not commit the entries from index `first` onward. */
 void batch_undone(struct service *s, uint64_t first);
@@ -43,7 +43,8 @@ struct batch {
 };
 
 /* Evaluates requests from s->queue until the queue is empty, the entry is full or b->stop_ns is
- * reached. Each write is added to one of the batch's two groups. Reads are moved to s->reads. */
+ * reached. Each write is added to one of the batch's two response groups. Reads are moved to
+ * s->reads. */
 void batch_fill(struct service *s, struct batch *b);
 
 /* ---- Reading the committed state (read_window.c) --------------------------------------------- */

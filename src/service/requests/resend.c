@@ -1,9 +1,9 @@
 /* Finds the earlier write that an automatic retry repeats (see resend.h).
  *
- * For a user with `resends`, each successful write stores a second result in the log under a
- * derived ID. That ID consists of a hash of the arguments, a time slice as long as the retry
- * window, and the number of identical writes before it in that slice. Any leader can therefore find
- * the last identical write by looking up IDs, even after a restart.
+ * For a user whose profile entry sets a retry window (`resends`), each successful write stores a
+ * second result in the log under a derived ID. That ID consists of a hash of the arguments, a time
+ * slice as long as the retry window, and the number of identical writes before it in that slice.
+ * Any leader can therefore find the last identical write by looking up IDs, even after a restart.
  *
  * Only the leader does this lookup, against the speculative state. An earlier write that has not
  * committed yet is found too, and the response waits for it. */
@@ -18,12 +18,15 @@
 
 #define FORMAT "~%" PRIx64 ".%x.%" PRIx64 ".%" PRIx64
 
-/* Encodes `r` as a request ID, which resend_read() decodes on the leader. */
+/* Encodes the data that identifies a possible automatic retry as a request ID, which resend_read()
+ * decodes on the leader. */
 void resend_id(const struct resend *r, char out[RESEND_ID_BYTES])
 {
     (void)snprintf(out, RESEND_ID_BYTES, FORMAT, r->window_ms, r->back, r->name, r->unique);
 }
 
+/* Decodes a request ID that resend_id() made to detect a client's automatic retries. Returns false
+ * for any other ID. */
 bool resend_read(struct span id, struct resend *out)
 {
     char text[RESEND_ID_BYTES], again[RESEND_ID_BYTES];

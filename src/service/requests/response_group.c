@@ -90,6 +90,8 @@ static void store_response(struct response_group *g, struct pending *p, const st
     pending_push(&g->requests, p);
 }
 
+/* Adds a request to a group, with a copy of the policy's response. The response is sent later, with
+ * the group's other responses. */
 void response_group_add(struct response_group *g, struct pending *p,
                         const struct policy_response *a)
 {

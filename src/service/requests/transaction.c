@@ -32,13 +32,16 @@ struct transaction {
     struct part_result results[];
 };
 
-/* Returns true if the event has not changed or been removed since a client started watching it. */
+/* Returns true if the event has neither changed nor been removed since a client started watching
+ * it. */
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event)
 {
     const struct event *ev = store_event(store, event);
     return ev != NULL ? ev->index <= guard.index : !guard.exists;
 }
 
+/* Appends a watched event to an encoded transaction, which then runs only if the event is
+ * unchanged. */
 void transaction_put_guard(struct buf *b, struct span event, struct event_guard guard)
 {
     buf_put_u8(b, RECORD_GUARD);
@@ -83,9 +86,9 @@ static void respond(struct transaction *t, struct response_group *g)
     policy_response_free(&a);
 }
 
-/* Counts one command of a transaction as finished. After the last one, it responds to the
- * transaction, or retries it if leadership was lost. The request is freed with its response group
- * and never here, because callers may be iterating over requests. */
+/* Counts one command of a transaction as finished. After the last command, it responds to the
+ * transaction, or retries the transaction if leadership was lost. The request is freed with its
+ * response group and never here, because callers may be iterating over requests. */
 static void finish_part(struct transaction *t)
 {
     struct pending *p = t->request;
@@ -230,7 +233,7 @@ static bool ran_before(const struct pending_list *parts, const struct store *sto
         struct result known;
         struct error e;
         if (pending_parse(part, &e) == 0 && part->call.def->read == READ_NONE &&
-            !part->call.dry_run) { /* Checking the first write is enough. */
+            !part->call.dry_run) { /* The first write shows whether the transaction ran. */
             struct span id = part->call.request.len > 0 ? part->call.request : part->id;
             return store_result(store, part->user.name, id, &known) && known.index > after &&
                    known.args_digest == call_digest(&part->call);
@@ -239,9 +242,9 @@ static bool ran_before(const struct pending_list *parts, const struct store *sto
     return false;
 }
 
-/* Puts the transaction's commands at the front of the queue if the watched events are unchanged or
- * an earlier attempt has already begun to run the commands. Sets *started to whether the commands
- * were queued. Returns 0, ERR_BUSY or ERR_NOMEM. */
+/* Puts the transaction's commands at the front of the queue if the watched events are unchanged, or
+ * if an earlier attempt has already begun to run the commands. Sets *started to whether the
+ * commands were queued. Returns 0, ERR_BUSY or ERR_NOMEM. */
 static int start_parts(struct service *s, struct pending *p, const struct transaction_scan *found,
                        bool *started, struct error *e)
 {

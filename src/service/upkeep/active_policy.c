@@ -24,13 +24,15 @@ struct active_policy {
     uint32_t failed_version;   /* A committed version that failed to load on this node, or 0. */
     uint32_t reported_version; /* The version last reported to the listeners. */
 
-    /* The last runtime error of the active policy or, if a policy failed to load, where it
-     * failed. */
+    /* The last runtime error of the active policy. If a policy failed to load, this holds the
+     * location of that failure instead. */
     struct policy_errors errors;
     /* Errors of plugins. Here, `location` holds the name of the plugin. */
     struct policy_errors plugin_errors;
 };
 
+/* Creates the state that tracks the active policy. `first` is the policy bundle for a new cluster,
+ * and `first_path` is its path. Returns NULL if memory runs out. */
 struct active_policy *active_policy_new(struct span first, const char *first_path)
 {
     struct active_policy *a = mem_zalloc(sizeof *a);
@@ -95,6 +97,7 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
     }
 }
 
+/* Records and logs a runtime error of the policy, or of the plugin that raised it. */
 void active_policy_report_error(struct service *s, const struct error *e)
 {
     struct active_policy *a = s->active;
@@ -104,7 +107,8 @@ void active_policy_report_error(struct service *s, const struct error *e)
         return;
     }
     if (a->failed_version == 0) {
-        /* If a policy has failed to load, the location of that error is kept instead. */
+        /* Store this error's FILE:LINE, but never overwrite that of a policy that failed to
+         * load. */
         policy_errors_set_location(&a->errors, e);
     }
     policy_errors_log(&a->errors, service_now(s), policy_version(s->policy), e);
@@ -133,6 +137,8 @@ static bool first_compiles(const struct active_policy *a)
     return rc == 0;
 }
 
+/* Returns true if this node's profile has a policy to deploy and the cluster is new, which means
+ * that it has neither a policy nor events. */
 bool first_policy_is_due(const struct service *s, const struct store *store)
 {
     struct policy_record rec;
@@ -140,6 +146,8 @@ bool first_policy_is_due(const struct service *s, const struct store *store)
            store_event_total(store) == 0;
 }
 
+/* Builds the effect that deploys the policy from this node's profile as version 1. Returns false if
+ * that policy does not compile. */
 bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HEX_BYTES])
 {
     struct active_policy *a = s->active;
@@ -180,8 +188,8 @@ static void log_if_profile_differs(struct active_policy *a, const struct policy_
 
 uint32_t active_policy_failed_version(const struct service *s) { return s->active->failed_version; }
 
-/* Returns true if the cluster has a policy, but it failed to load and this node has no earlier
- * version. */
+/* Returns true if the cluster's policy failed to load on this node, and the node has no earlier
+ * version to run instead. */
 bool active_policy_missing(const struct service *s)
 {
     return s->active->failed_version != 0 && policy_version(s->policy) == 0;
@@ -193,6 +201,7 @@ static bool plugins_differ(const struct service *s)
     return plugins_generation(cluster_store(s->cluster)) != policy_plugins_generation(s->policy);
 }
 
+/* Returns true if the store has a policy version or plugins that this node has yet to load. */
 bool active_policy_is_pending(const struct service *s)
 {
     struct policy_record rec;
@@ -203,6 +212,7 @@ bool active_policy_is_pending(const struct service *s)
 
 void active_policy_mark_stale(struct service *s) { s->active->stale = true; }
 
+/* Marks the loaded policy as stale if the store has another policy version or other plugins. */
 void active_policy_note_commit(struct service *s)
 {
     struct policy_record rec;
@@ -256,6 +266,8 @@ static void load_plugins(struct service *s, const struct store *store, bool relo
     }
 }
 
+/* Loads the committed policy and plugins if they have changed, or if the running policy has run out
+ * of memory. Returns whether the active version changed since the last call. */
 bool active_policy_update(struct service *s)
 {
     struct active_policy *a = s->active;

@@ -279,6 +279,8 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     }
 }
 
+/* Runs the leader's background work that is due, such as expiring holds. Returns the number of
+ * transactions that it added to the open log entry. */
 uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
@@ -303,6 +305,7 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
     return h->added;
 }
 
+/* Returns true if the leader has any background work to do at `time_ms`. */
 static bool anything_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     return expiry_due(store, time_ms) || policy_waiting_due(store) || results_due(store, time_ms) ||
@@ -310,6 +313,7 @@ static bool anything_due(const struct service *s, const struct store *store, uin
            tick_due(s, store, time_ms) || migration_due(store);
 }
 
+/* Sets the timer for the leader's next background work, or stops the timer on any other node. */
 void housekeeping_schedule(struct service *s)
 {
     struct housekeeping *h = s->housekeeping;

@@ -3,7 +3,7 @@
  * The client receives the full error, but the operator might never see it. An error message may
  * contain a customer or an access code, which must not be logged. Only the location (FILE:LINE) is
  * therefore logged, at most once per LOG_INTERVAL_MS. The location is also sent to the other nodes
- * with the vitals, so that `doctor` shows it on any node. */
+ * with this node's status report, so that `doctor` shows it on any node. */
 #include <stdio.h>
 #include <string.h>
 
@@ -52,6 +52,7 @@ void policy_errors_set_location(struct policy_errors *all, const struct error *e
     }
 }
 
+/* Records the time of a policy's runtime error, and logs its FILE:LINE at a limited rate. */
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
                        const struct error *e)
 {
@@ -67,6 +68,8 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
               location.data != NULL ? location.data : "");
 }
 
+/* Records the time of a plugin's runtime error and the plugin's name, and logs the error's
+ * FILE:LINE at a limited rate. */
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
                        const struct error *e)
 {

@@ -49,7 +49,8 @@ struct recorder {
     bool ticking, due;
     uint64_t dropped;
     bool error_logged;
-    /* The index of the last purge that was requested, and of the last one that has succeeded. */
+    /* The log indexes of the last `purge` command that was requested, and of the last `purge` that
+     * has deleted the record files. */
     uint64_t purge_index, purged_index;
     /* While `busy` is true, the background job owns `bytes`, `status` and `error`. */
     struct env_job job;
@@ -99,6 +100,8 @@ static void on_deadline(void *arg)
     }
 }
 
+/* Creates the recorder that saves rejected requests in `dir`. Returns NULL if `dir` is NULL or
+ * memory runs out. */
 struct recorder *recorder_new(struct service *s, struct env *env, const char *dir)
 {
     struct recorder *r = dir != NULL ? mem_zalloc(sizeof *r) : NULL;
@@ -126,8 +129,8 @@ static void free_record_requests(struct record_request *w)
     }
 }
 
-/* Ends a collection in progress and starts writing the buffered records, as if both timers had
- * fired. `r` may be NULL. */
+/* Stops waiting for other nodes' recorded rejections, and starts writing the buffered records to
+ * disk. `r` may be NULL. */
 void recorder_stop(struct recorder *r)
 {
     if (r != NULL) {
@@ -158,6 +161,8 @@ void recorder_free(struct recorder *r)
     mem_free(r);
 }
 
+/* Buffers a rejected request, and schedules writing it to disk. It is dropped if the buffer is
+ * full. */
 void recorder_add(struct recorder *r, const struct rejection_record *one)
 {
     if (r == NULL) {
@@ -334,6 +339,7 @@ static void start_job(struct recorder *r)
     r->env->ops->job(r->env, &r->job);
 }
 
+/* Records whether the background job has deleted the record files, and completes that job. */
 static void end_purge(struct env_job *job)
 {
     struct recorder *r = job->arg;
@@ -341,6 +347,8 @@ static void end_purge(struct env_job *job)
     end_job(job);
 }
 
+/* Starts deleting this node's files of rejected requests for the `purge` command at log index
+ * `index`. Returns true once they are deleted, so call it until then. */
 bool service_purge(struct service *s, uint64_t index)
 {
     struct recorder *r = s->recorder;
@@ -374,6 +382,8 @@ static void add_record_request(struct recorder *r, const char *address, uint64_t
     }
 }
 
+/* Requests the recorded rejections of every node, and later passes them to `cb`. If recording is
+ * off or another collection is running, `cb` gets no records and one missing node. */
 void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
 {
     struct recorder *r = s->recorder;

@@ -20,15 +20,16 @@ void active_policy_mark_stale(struct service *s);
 /* Checks whether a commit has changed the policy or the plugins. If so, the next
  * active_policy_update() loads them. Call it after each commit. */
 void active_policy_note_commit(struct service *s);
-/* Loads the committed policy if it has changed or the active one has run out of memory. Do not call
- * it while a batch is open. Returns whether the active version changed since the last call. */
+/* Loads the committed policy if it has changed, or if the running policy has run out of memory. Do
+ * not call it while a batch is open. Returns whether the active version changed since the last
+ * call. */
 bool active_policy_update(struct service *s);
 /* Returns whether a new policy has been proposed but is not loaded yet. The leader evaluates
  * nothing in that time, so that a policy applies to every request after the log entry that deploys
  * it. */
 bool active_policy_is_pending(const struct service *s);
 
-/* Returns the committed version that failed to load on this node, or 0. */
+/* Returns the committed policy version that failed to load on this node, or 0. */
 uint32_t active_policy_failed_version(const struct service *s);
 /* Returns whether the cluster has a policy but this node has none loaded, for example because the
  * policy no longer loads after an upgrade. The built-in commands would then run without the venue's
@@ -50,13 +51,14 @@ bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HE
 struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms);
 void housekeeping_free(struct housekeeping *h);
 
-/* Sets the timer for the next action that is due, or stops it if this node is not the leader. */
+/* Sets the timer for the next housekeeping action, or stops the timer if this node is not the
+ * leader. */
 void housekeeping_schedule(struct service *s);
 void housekeeping_stop(struct service *s);
 /* Returns whether a batch must be opened even if no request is queued. */
 bool housekeeping_is_due(const struct service *s);
-/* Runs the actions that are due. Call it in an open batch, before any request. Returns the number
- * of transactions added to `entry`. */
+/* Runs the housekeeping actions that are due, such as expiring holds. Call it in an open batch,
+ * before any request. Returns the number of transactions added to `entry`. */
 uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, uint64_t time_ms);
 
 /* ---- Rejected requests (rejection_recorder.c) --------------------------------------------------

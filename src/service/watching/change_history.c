@@ -159,6 +159,8 @@ void history_advance(struct change_history *h, uint64_t index)
     h->reached = index;
 }
 
+/* Drops all stored changes, and records that the history covers only the log entries after
+ * `index`. */
 void history_discard_through(struct change_history *h, uint64_t index)
 {
     begin_history(h, index);
@@ -172,6 +174,8 @@ void history_reset(struct change_history *h)
     h->known = false;
 }
 
+/* Gets the range of log indexes, (from, reached], for which the history has every change. Returns
+ * false if the history has not started yet. */
 bool history_range(const struct change_history *h, uint64_t *from, uint64_t *reached)
 {
     *from = h->from;
@@ -229,6 +233,8 @@ static bool view_change(struct change_history *h, struct stored_change *k, struc
     return true;
 }
 
+/* Gets the oldest change of `event` whose log index is above `after`. `cursor` remembers the
+ * position for the next call. Returns false if there is no such change or memory runs out. */
 bool history_next(struct change_history *h, struct span event, uint64_t after,
                   struct history_cursor *cursor, struct change_view *out)
 {
@@ -243,6 +249,8 @@ bool history_next(struct change_history *h, struct span event, uint64_t after,
     return true;
 }
 
+/* Returns the next change of any event whose log index is above `after`, or NULL at the end. `k` is
+ * the previous result, or NULL to start. */
 struct stored_change *history_next_of_all(struct change_history *h, struct stored_change *k,
                                           uint64_t after, struct change_view *out)
 {
@@ -259,6 +267,8 @@ bool history_has(const struct change_history *h, struct span event, uint64_t aft
     return find_first_after(h, event, after) != NULL;
 }
 
+/* Returns true if the changes of `event` above log index `after` amount to more than roughly
+ * `bytes` bytes of JSON. */
 bool history_exceeds(const struct change_history *h, struct span event, uint64_t after,
                      size_t bytes)
 {

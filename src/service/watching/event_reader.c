@@ -49,7 +49,7 @@ struct event_reader {
 
 static struct span event_of(const struct event_reader *r) { return span_make(r->id, r->id_len); }
 
-/* Notifies a reader's owner that its event has a new change. */
+/* Calls a reader's callback because the event that the reader follows has a new change. */
 static void on_change(void *arg, struct span event, uint64_t index, struct span json)
 {
     struct event_reader *r = arg;
@@ -61,6 +61,8 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     r->cb(r->arg);
 }
 
+/* Creates a reader that follows an event's seat changes after log index `after`, and calls `cb`
+ * when an update may be available. Returns NULL on failure. */
 struct event_reader *event_reader_open(struct service *s, struct span event, uint64_t after,
                                        const struct policy_user *user, event_reader_cb cb,
                                        void *arg)
@@ -104,6 +106,8 @@ static void stop_waiting(struct event_reader *r)
     }
 }
 
+/* Tells a reader's owner that the event state that the reader was waiting for has finished
+ * loading. */
 void event_reader_wake(struct event_reader *r)
 {
     stop_waiting(r);
@@ -140,15 +144,15 @@ static enum event_update_kind deliver_state(struct event_reader *r, struct event
         return UPDATE_NONE;
     }
     if (st->error.code != 0) {
-        /* The event may be created later. Its changes will then wake the reader, so there is no
-         * need to poll. */
+        /* An event that does not exist may be created later. Its changes will then wake the reader,
+         * so there is no need to poll. */
         r->index_valid = r->index_valid || st->error.code == ERR_NOTFOUND;
         out->error = &st->error;
         return is_transient(st->error.code) ? UPDATE_LATER : UPDATE_FAILED;
     }
     bool reaches = r->after == EVENT_READER_NEW || st->index >= r->after;
-    /* A reader whose `state_shared` stays set makes its own request next time. That is necessary
-     * only if the state it shared with another reader was too old. */
+    /* Keep `state_shared` set only if the state that another reader requested is too old for this
+     * reader. The flag then makes this reader request the state itself. */
     r->state_shared = r->state_shared && !reaches;
     if (r->validating && reaches) {
         r->index_valid = true;
@@ -255,6 +259,8 @@ static bool is_hidden(struct event_reader *r, struct event_update *out)
     return true;
 }
 
+/* Gets the reader's next update, which is a change or the event's full state, and returns its
+ * kind. */
 enum event_update_kind event_reader_next(struct event_reader *r, struct event_update *out)
 {
     enum event_update_kind update = UPDATE_NONE;

@@ -116,6 +116,9 @@ static bool can_reuse(const struct event_state *st, struct span event, uint64_t 
            !history_exceeds(h, event, st->index, EVENT_BACKLOG_BYTES_MAX / 4);
 }
 
+/* Returns a reference to an event's full seat state as of log index `index` or later, which may
+ * still be loading. `shared` allows reusing a cached state, and `newest` requires a read through
+ * the leader. Returns NULL if memory runs out. */
 struct event_state *event_state_get(struct service *s, struct span event, uint64_t index,
                                     bool newest, bool shared)
 {

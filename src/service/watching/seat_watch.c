@@ -9,8 +9,8 @@
  * state, the individual changes are unknown, so every watcher is called with index 0 and no JSON
  * and must start over.
  *
- * The changes of a draft are never published, because anyone may watch. Only an operator's reader
- * is woken for them, and it loads the full state again.
+ * The changes of a draft event are never published, because anyone may watch. They only wake the
+ * readers of operators, which then load the full state again.
  *
  * A callback may close any watch. The watch is then only marked, and is freed after all watchers
  * have been notified. */
@@ -77,6 +77,8 @@ struct change_history *watch_history(const struct service *s) { return s->watchi
 
 struct event_state **watch_states(struct service *s) { return &s->watching->states; }
 
+/* Gets the range of log indexes, (from, reached], for which the history has every seat change.
+ * Returns false while the node is starting or stopping. */
 bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached)
 {
     if (s->cluster == NULL) {
@@ -89,8 +91,8 @@ bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached)
     return true;
 }
 
-/* Returns the hash bucket of the watches for `event`. An empty ID selects the watches of all
- * events. */
+/* Returns the hash bucket of the watches for `event`. For an empty ID, it returns the list of the
+ * watches that follow every event. */
 static struct watch **list_of_event(struct watching *w, struct span event)
 {
     return &w->lists[event.len == 0 ? LIST_ALL : hash64(event.data, event.len) % BUCKETS];
@@ -114,7 +116,8 @@ static void link_watch(struct watch *w, struct watch **list)
 
 static void unlink_watch(struct watch *w) { LIST_UNLINK(w->list, w); }
 
-/* Creates and links a watch. Returns NULL if the event ID is too long or memory runs out. */
+/* Creates a subscription (watch), and adds it to the list for its kind and event. Returns NULL if
+ * the event ID is too long or memory runs out. */
 static struct watch *add_watch(struct service *s, int kind, struct span event, void *arg)
 {
     struct watch *w = event.len <= ID_BYTES_MAX ? mem_zalloc(sizeof *w) : NULL;
@@ -159,6 +162,8 @@ static void replay_missed(struct service *s, uint64_t after, feed_cb cb, void *a
     }
 }
 
+/* Subscribes a script to seat changes, requests or commits, depending on `kind`. A subscriber to
+ * the changes of all events first gets the changes after log index `after`, unless that is 0. */
 struct watch *feed_open(struct service *s, int kind, struct span event, uint64_t after, feed_cb cb,
                         void *arg)
 {
@@ -178,6 +183,7 @@ static void free_watch(struct watch *w)
     mem_free(w);
 }
 
+/* Pauses or resumes the notifications of a watch, by moving the watch to another list. */
 void watch_pause(struct watch *w, bool paused)
 {
     struct watching *all = w->service->watching;
@@ -262,6 +268,7 @@ void feed_notify_commit(struct service *s, uint64_t index)
     }
 }
 
+/* Returns true if a script has subscribed to the feed of incoming requests. */
 bool feed_has_requests(const struct service *s)
 {
     return s->watching->lists[LIST_REQUESTS] != NULL;
