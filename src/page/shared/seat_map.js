@@ -209,7 +209,7 @@ class SeatMap {
             y: this.#geometry.box.top + (event.clientY - box.top) / this.#view.scale };
     }
 
-    /** Makes a seat the map's only tab stop and returns its cell. @param {PlacedSeat} seat */
+    /** Makes a seat the map's only tab stop, and returns the seat's focusable element. @param {PlacedSeat} seat */
     #setTabStop(seat) {
         if (this.#current) this.#picture.cellOf(this.#current).setAttribute("tabindex", "-1");
         this.#current = seat;

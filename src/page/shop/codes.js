@@ -64,7 +64,8 @@ export function recordCodes(response) {
     return response;
 }
 
-/** Marks all of the buyer's codes as having no effect, because the sale is closed despite them. */
+/** Marks all of the buyer's codes as ignored. It is called when the sale is still closed to the buyer who has entered
+ * them. */
 export function ignoreCodes() {
     for (const code of codes.keys()) codes.set(code, "ignored");
     changed();
@@ -76,7 +77,7 @@ export function ignoreCodes() {
 export function recordRejection(problem) {
     if (problem.rule === "window" || problem.rule === "sale_dates") ignoreCodes();
     if (problem.rule !== "codes" && !(problem.code === "BUSY" && hasPendingCode())) return;
-    // Remove the rejected code, because it would make every further request fail.
+    // A rejected code would make every further request fail. Remove the unapplied codes, or all if there are none.
     if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();
     changed(translate(problem.rule ? "rule-codes" : "code-BUSY"));
 }

@@ -1,4 +1,5 @@
-/* What the venue's plugins offer in the shop: payment methods, mail and content for slots. */
+/* What the venue's plugins offer in the shop: payment methods, mail, and content for named positions (slots) of a
+ * page. */
 import { request } from "../shared/api.js";
 
 /** An element of the response of `shop-features`.
@@ -25,7 +26,9 @@ export const slotModules = (name) =>
 /** Returns whether buyers get their tickets by email. */
 export const sendsMail = () => features.some((one) => one.sends_mail);
 
-/** Returns the path of a route that a plugin offers, or null if none does. @param {"resend_route"|"waiting_route"} name */
+/** Returns the URL path at which a plugin resends tickets or registers a waiting buyer's email address, depending on
+ * `name`. Returns null if no plugin offers that.
+ * @param {"resend_route"|"waiting_route"} name */
 export function featureRoute(name) {
     const feature = features.find((one) => one[name]);
     return feature ? `/x/${feature.plugin}${feature[name]}` : null;

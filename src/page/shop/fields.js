@@ -100,7 +100,8 @@ function amountControl({ min = 0, max = Number.MAX_SAFE_INTEGER }, value, curren
     }
 }
 
-/** Returns the control for a question. @param {Question} question @param {Answer} value @param {string|null} currency
+/** Returns the input with which a buyer answers one of the venue's questions, and a function that reads the answer.
+ * @param {Question} question @param {Answer} value @param {string|null} currency
  * @returns {Control} */
 function createControl(question, value, currency) {
     const { type, min, max } = question;

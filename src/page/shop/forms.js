@@ -1,4 +1,4 @@
-/* Forms for the commands that a venue lets guests run, on an event's page or on their own order. */
+/* Forms for the commands that a venue lets guests run, on an event's page or on the page of the guest's order. */
 import { Problem, request } from "../shared/api.js";
 import { announce, fill, h } from "../shared/dom.js";
 import { localized, translate } from "../shared/text.js";
@@ -30,7 +30,8 @@ function failureText(problem) {
     return own && problem.detail ? problem.detail : errorMessage(problem, (label) => label);
 }
 
-/** Creates the section with a command's form. @param {Form} definition @param {Options} options */
+/** Creates the form with which a guest runs one of the venue's custom commands.
+ * @param {Form} definition @param {Options} options */
 export function createForm(definition, { venue, currency, done }) {
     const fields = definition.fields.map((question) => questionField(question, undefined, currency));
     const contact = definition.contact
@@ -75,7 +76,8 @@ export function createForm(definition, { venue, currency, done }) {
     return form;
 }
 
-/** Creates the cards with an order's forms. Several forms would crowd the page, so each is then collapsed to its title.
+/** Creates the cards with the forms that run the venue's custom commands on an order. Several forms would crowd the
+ * page, so each is then collapsed to its title.
  * @param {Form[]} definitions @param {Options} options @returns {HTMLElement[]} */
 export function createFormCards(definitions, options) {
     if (definitions.length < 2) return definitions.map((one) => h("div", { class: "card no-print" }, createForm(one, options)));

@@ -44,7 +44,8 @@ export const productionPath = (id) => publicPath(`/?production=${encodeURICompon
 /** @type {Intl.DateTimeFormatOptions} */
 const FULL_TIME = { weekday: "long", day: "numeric", month: "long", year: "numeric", hour: "numeric", minute: "2-digit" };
 
-/** Formats a time in the given zone, or else in the venue's. @param {number} ms @param {string} [ownZone] */
+/** Formats a time in `ownZone`, or in the venue's time zone if that is undefined.
+ * @param {number} ms @param {string} [ownZone] */
 export const formatMoment = (ms, ownZone, format = FULL_TIME) => formatTime(ms, locale(), format, ownZone ?? zone);
 
 /** Formats a range of dates, such as "5–28 March 2027".
@@ -53,8 +54,8 @@ export function formatPeriod(from, to, ownZone) {
     return dateFormat(locale(), { day: "numeric", month: "long", year: "numeric" }, ownZone ?? zone).formatRange(from, to);
 }
 
-/** Formats an event's start in its own time zone, or else in the venue's. The default format is "Friday, 8 January 2027 at
- * 19:30".
+/** Formats an event's start in the event's time zone, or in the venue's if the event has none. The default format is
+ * "Friday, 8 January 2027 at 19:30".
  * @param {import("../shared/time.js").TimedEvent} event */
 export function timeOf(event, format = FULL_TIME) {
     const start = startOf(event), { time, start: written, zone: eventZone } = event.attributes ?? {};

@@ -34,7 +34,8 @@ function submit(event) {
 /** @param {URL} url */
 const isPluginUrl = (url) => url.origin === location.origin && url.pathname.startsWith(publicPath("/x/"));
 
-/** Requests a URL with the login and displays the response. @param {string} url @param {RequestInit} [init] */
+/** Requests a plugin's URL with the staff login's Authorization header, and displays the response.
+ * @param {string} url @param {RequestInit} [init] */
 async function open(url, init) {
     const login = storedLogin();
     const response = login && await fetch(url, { ...init, credentials: "omit", headers: { Authorization: login } });

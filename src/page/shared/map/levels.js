@@ -39,7 +39,7 @@ function guessLevels(sections) {
     const levels = [];
     for (const [name, rows] of sections) {
         const section = { name, rows, ...parseName(name) }, level = levels.at(-1) ?? [];
-        // A section named just "Left" or "Right" is placed beside the adjacent section, regardless of its name.
+        // A section named just "Right" goes beside the previous section, and one named just "Left" beside the next.
         const isRelated = level.some((one) => one.stem === section.stem) || (!section.stem && section.side > 0)
             || level.every((one) => !one.stem && one.side < 0);
         const width = level.reduce((sum, one) => sum + one.rows[0].seats.length, 0);

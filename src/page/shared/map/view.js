@@ -126,7 +126,7 @@ export class Viewport {
         }
         picture.style.transition = "";
         picture.style.transform = `translate(${this.x}px, ${this.y}px)`;
-        // While the map fits vertically, a vertical swipe scrolls the page instead.
+        // If the map's full height is visible, a vertical swipe scrolls the page instead of panning the map.
         this.frame.style.touchAction = this.height * scale > this.#frameHeight + 1 ? "none" : "pan-y";
         this.onChange(this.#visibleBox(), scale);
     }

@@ -24,7 +24,7 @@ export function parsePlace(argument) {
 /** Returns whether an order is a hold that has not expired yet. @param {Order} order */
 export const isHeld = (order) => order.status === "held" && (order.expires_at ?? 0) > serverTime();
 
-/** Sends a request for seats with the buyer's codes, and records their effect.
+/** Sends a request for seats, adds the buyer's presale and discount codes to it, and records which codes were applied.
  * @param {string} route The path after /shop/. @param {object} values @returns {Promise<any>} */
 export async function requestSeats(route, values) {
     try {

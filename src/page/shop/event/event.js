@@ -182,7 +182,7 @@ class EventPage {
         return seat ? placeName(seat) : label;
     }
 
-    /** Returns the ticket type for wheelchair users if a category has one. @param {string} category */
+    /** Returns a category's ticket type for wheelchair users, or null if it has none. @param {string} category */
     #wheelchairType(category) {
         return typesOf(this.event.prices, category).includes("wheelchair") ? "wheelchair" : null;
     }
@@ -231,7 +231,7 @@ class EventPage {
         }, forPresale));
     }
 
-    /** Applies the buyer's codes to the basket. During a presale, it checks them even if the basket is empty. */
+    /** Applies the buyer's codes to the basket. During a presale, the codes are checked even if the basket is empty. */
     async applyCodes() {
         if (!this.sale.isPresale() || this.basket.selection().length > 0) return this.basket.applyCodes();
         await this.sale.checkCodes();
@@ -313,7 +313,8 @@ class EventPage {
         }
     }
 
-    /** Announces that another customer took a seat, if it is in the row that has the keyboard focus. @param {string} label */
+    /** Announces that another customer took a seat, if that seat is in the row that has the keyboard focus.
+     * @param {string} label */
     #announceTaken(label) {
         if (this.basket.isPending() || this.basket.selection().some((place) => place.seat === label)) return;
         const focusedRow = document.activeElement?.closest("[data-row]")?.getAttribute("data-row");

@@ -29,8 +29,8 @@ function dateChoice(production, current) {
         translate("other-date"));
 }
 
-/** Returns the heading of an event's page. For a date of a production, it also has the production's picture and a button for
- * choosing another date.
+/** Returns the heading of an event's page. If the event is one performance of a production, the heading also has the
+ * production's picture and a button for choosing another date.
  * @param {ShopEvent} event @param {import("../sale.js").Performance} [performance] */
 export function heading(event, performance) {
     const { production, picture } = performance ?? {}, { place, text } = event.attributes;
@@ -41,7 +41,7 @@ export function heading(event, performance) {
         production && dateChoice(production, event.event));
 }
 
-/** Returns the note that the prices include all fees, with their breakdown, or null if there are no fees.
+/** Returns a note that says that the prices include all fees and lists those fees. Returns null if there are no fees.
  * @param {Prices|undefined} prices */
 function feeNote(prices) {
     const full = prices?.prices.filter((one) => one.type === null && (one.all_in ?? one.price) > one.price) ?? [];

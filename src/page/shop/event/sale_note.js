@@ -48,7 +48,7 @@ export class SaleNote {
         this.#timer = window.setTimeout(() => this.refresh(), waitMs + Math.random() * SPREAD_MS);
     }
 
-    /** Asks the node whether the buyer's codes open the presale, and marks them as ignored if they do not. */
+    /** Asks the node whether the buyer's codes open the presale, and marks the codes as ignored if they do not. */
     async checkCodes() {
         const query = new URLSearchParams({ event: this.event });
         for (const code of codeArgument().code ?? []) query.append("code", code);

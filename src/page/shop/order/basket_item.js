@@ -55,7 +55,8 @@ export class BasketItem {
         fill(this.cost, receipt(order));
     }
 
-    /** Sends the valid answers, unless the node already has them. Returns whether it sent them. */
+    /** Sends the buyer's valid answers to the venue's questions, unless the node already has those answers. Returns
+     * whether it sent them. */
     async saveAnswers() {
         const answers = this.questions?.read(), text = JSON.stringify(answers);
         if (!answers || text === this.#savedAnswers) return false;

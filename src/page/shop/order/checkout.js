@@ -40,7 +40,9 @@ const offersProviders = (settings, order) => !settings.checkout && Boolean(order
  * @param {import("../main.js").Settings} settings @param {Order} order */
 const usesProvider = (settings, order) => offersProviders(settings, order) && amountDue([order]) > 0;
 
-/** Returns the event's title and time, with a link back to the seat map. @param {BasketItem[]} items */
+/** Returns the checkout's heading. For one order, it has the event's title and time and a link back to the seat map.
+ * For several orders, it is a generic title.
+ * @param {BasketItem[]} items */
 function heading([{ event }, ...others]) {
     if (others.length > 0) return h("header", { class: "event-heading" }, h("h1", { tabindex: -1 }, translate("your-basket")));
     return h("header", { class: "event-heading" }, h("p", null, h("a", { href: eventPath(event) }, translate("other-seats"))),
@@ -93,7 +95,8 @@ class Checkout {
 
     #price() { return money(amountDue(this.#orders()), this.items[0].order.currency); }
 
-    /** Returns the fields for an item's questions, or null. @param {BasketItem} item */
+    /** Returns the fields for the venue's questions about one order, or null if there are no questions.
+     * @param {BasketItem} item */
     #questionsOf({ questions, event }) {
         if (!questions) return null;
         questions.element.addEventListener("input", () => {
@@ -136,7 +139,7 @@ class Checkout {
         await Promise.all(extended);
     }
 
-    /** Returns the name of the plugin through which the buyer pays, or AT_DOOR. */
+    /** Returns the name of the plugin through which the buyer pays, or AT_DOOR if nothing is paid through a plugin. */
     #provider() { return amountDue(this.#orders()) > 0 && this.methods ? this.methods.value() : AT_DOOR; }
 
     #showPrice() {
@@ -192,8 +195,8 @@ class Checkout {
         });
     }
 
-    /** Completes the checkout. It starts the online payment, or books the orders directly if they are free or paid at
-     * the door. */
+    /** Completes the checkout. It starts the online payment, or books the orders directly if they cost nothing or will
+     * be paid at the door. */
     async #complete() {
         const orders = this.#orders(), contact = this.contact.read(), { checkout } = this.settings, provider = this.#provider();
         if (checkout || provider !== AT_DOOR) {
@@ -242,7 +245,7 @@ class Checkout {
 /** The checkout on display, whose countdown must stop when another view replaces it. @type {Checkout|null} */
 let current = null;
 
-/** Stops the checkout on display, if there is one. */
+/** Stops the countdown of the checkout that is on display, if there is one, and forgets that checkout. */
 export function stopCheckout() {
     current?.countdown.stop();
     current = null;

@@ -136,7 +136,8 @@ class OrderPage {
             h("a", { class: "button primary", href: eventPath(event) }, translate("to-event", { event: titleOf(event) }))));
     }
 
-    /** Returns the forms of the guest commands for the buyer's order. A command may change the order, so each success reloads it.
+    /** Returns the forms with which the buyer runs the venue's custom commands on an order. A command may change the
+     * order, so the order is reloaded after each successful command.
      * @param {Order} order */
     async #forms(order) {
         const done = async (/** @type {string} */ text) => {

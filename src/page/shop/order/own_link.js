@@ -13,7 +13,8 @@ export async function rememberOrder(id) {
     if (id && !key) key = await request("GET", "/shop/key").then((response) => response.key, () => "");
 }
 
-/** Returns the link that continues the buyer's session at `origin`. It points to their order, or else to the current page.
+/** Returns the link that continues the buyer's session at `origin`. It points to their order if they have one and its
+ * key is known, and otherwise to the current page.
  * @param {string} origin */
 export const privateLink = (origin) => origin + (orderPath && key ? `${orderPath}#${key}` : location.pathname + location.hash);
 

@@ -88,7 +88,8 @@ export async function showOneTicket(main, code) {
         ticketCode({ ...ticket, code }))));
 }
 
-/** Tells the buyer whether the tickets also come by email. @param {import("../what.js").Order} order */
+/** Returns a note that tells the buyer whether the tickets also come by email.
+ * @param {import("../what.js").Order} order */
 function mailNote(order) {
     const email = sendsMail() && order.contact?.email;
     return h("p", { class: "soft mail-note no-print" }, email ? translate("mailed", { email }) : translate("not-mailed"));

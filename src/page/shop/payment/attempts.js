@@ -35,8 +35,8 @@ export const fetchAttempt = ({ provider, payment }) => callProvider("GET", provi
 export const cancelAttempt = ({ provider, payment }) =>
     callProvider("POST", provider, `cancel/${encodeURIComponent(payment)}`, {});
 
-/** Returns the order's open payment attempt, or else its newest one. Returns null if there is none, or if its provider
- * is not one of the shop's payment methods.
+/** Returns the order's open payment attempt, or its newest attempt if none is open. Returns null if there is no
+ * attempt, or if the attempt's provider is not one of the shop's payment methods.
  * @param {Order} order @returns {Promise<AttemptId & Pick<Attempt, "status">|null>} */
 export async function latestAttempt(order) {
     if (paymentMethods().length === 0) return null;

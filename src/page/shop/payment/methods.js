@@ -29,7 +29,7 @@ export function createMethodChoice(offerDoor) {
     return {
         element: h("fieldset", { class: "methods" }, h("legend", null, translate("payment-method")),
             inputs.map((input, i) => h("label", { class: "choice" }, input, h("bdi", null, choices[i][1])))),
-        /** Returns the name of the chosen plugin, or AT_DOOR. */
+        /** Returns the name of the chosen payment plugin, or AT_DOOR if the buyer chose to pay at the door. */
         value: () => choices[inputs.findIndex((input) => input.checked)][0],
     };
 }

@@ -22,7 +22,8 @@ function dateBadge(date) {
         h("strong", null, timeOf(date, { day: "numeric" })), " ", h("span", null, timeOf(date, { month: "short" })));
 }
 
-/** Returns the list item that links to a date. Within one production, it shows the time instead of the title.
+/** Returns the list item that links to a performance. If the list is limited to one production, the item shows the time
+ * instead of the title.
  * @param {Performance} date @param {Options} options */
 function dateItem(date, { production, current }) {
     const time = timeOf(date, { ...production && { weekday: "long" }, hour: "numeric", minute: "2-digit" });
@@ -90,7 +91,8 @@ export class DateList {
         return this.#groups.appendChild(h("ul", { class: "events" }));
     }
 
-    /** Creates the buttons for the months once, and marks the chosen one. @param {string[]} months */
+    /** Creates a button for each month on the first call, and marks the button of the chosen month.
+     * @param {string[]} months */
     #showMonths(months) {
         if (!this.#months.firstChild) {
             this.#months.hidden = months.length < 2 && !this.#month;

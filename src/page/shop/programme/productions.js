@@ -24,7 +24,8 @@ function poster({ production, title, picture }) {
     return h("span", { class: `poster c${color}`, "aria-hidden": "true", "data-initial": [...title][0] });
 }
 
-/** Returns the period from a production's first date to its last, or "". @param {Production} production */
+/** Returns the period from a production's first date to its last, or "" if it has no dates.
+ * @param {Production} production */
 const runOf = ({ first_at: first, last_at: last, time_zone: zone }) => first && last ? formatPeriod(first, last, zone) : "";
 
 /** Returns a production's lowest price and the state of its sale. @param {Production} production */

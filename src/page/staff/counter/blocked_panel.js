@@ -1,5 +1,5 @@
-/* The panels that sell or unblock blocked seats, and that set seats aside as house seats. House seats stay blocked
- * until shortly before each performance. */
+/* The panels that sell or unblock blocked seats, and that set seats aside for the venue's own guests. These "house
+ * seats" stay blocked until shortly before each performance. */
 import { fill, h } from "../../shared/dom.js";
 import { can } from "../data/access.js";
 import { fetchEvents, runCommand } from "../data/ask.js";
@@ -24,7 +24,7 @@ export function blockedPanel(desk, { seats }) {
         desk.set({ kind: "start" });
         desk.announce(t("unblocked", { seats: seats.join(", ") }));
     };
-    /** Lists the selected seats, with the release time of each house seat among them.
+    /** Lists the selected seats, and shows when each house seat (a seat set aside for the venue's guests) goes on sale.
      * @param {{ seat: string, release_at?: number }[]} house The event's house seats. */
     function draw(house) {
         const times = new Map(house.map((one) => [one.seat, one.release_at]));

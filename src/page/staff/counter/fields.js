@@ -55,7 +55,7 @@ export function focusFault(form) {
     return true;
 }
 
-/** Returns the error for a phone number, or "". @param {string} text */
+/** Returns the error message for an invalid phone number, or "" if it is valid or empty. @param {string} text */
 export const phoneFault = (text) => !text || /^[\d +\-./()x]+$/.test(text) && /\d.*\d.*\d/.test(text) ? "" : t("phone-fault");
 
 /** Creates the fields for a customer's name, email address and phone number. They keep `details` up to date.

@@ -38,7 +38,7 @@ function settlement(before, after, choose) {
     if (after.status !== "booked" || due <= 0 && owed <= 0) {
         return [after.paid !== before.paid && h("p", { class: "small soft" }, t("difference-as-paid"))];
     }
-    // By default, a refund goes back to the original payment, which a payment provider's plugin refunds automatically.
+    // A refund defaults to the original payment method ("open"). A provider's plugin then pays it automatically.
     const usual = due > 0 ? usualMethod() : "open", amount = money(Math.max(due, owed), after.currency);
     const select = (/** @type {string} */ one) => choose(one === "open" ? undefined : one);
     select(usual);
@@ -109,7 +109,7 @@ export function swapPanel(desk, task) {
         done: t("moved"), back: () => desk.showOrder(order) });
 }
 
-/** Returns the panel that lists the dates to which tickets can be exchanged. Each links to the counter of that date.
+/** Returns the panel that lists the dates to which tickets can be exchanged. Each date links to its box office view.
  * @param {Desk} desk @param {Extract<Task, { kind: "dates" }>} task */
 export function datesPanel(desk, { order, seats, places }) {
     const { event, currency } = desk.event, list = h("ul", { class: "dates" }), body = h("div", { class: "stack" });

@@ -135,8 +135,8 @@ function orderActions(desk, { order, seats }, places) {
     errorSlot];
 }
 
-/** Returns the selected part of an order at one event. The order's standing places are included only if all of its
- * numbered seats are selected.
+/** Returns the places of an order that staff have selected at one event. The order's standing places are included only
+ * if all of its numbered seats are selected.
  * @param {Order} order @param {string} event @param {string[]} seats The selected labels. */
 export function chosenPlaces(order, event, seats) {
     const all = seats.length === seatsOf(order, event).length;

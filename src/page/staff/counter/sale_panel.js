@@ -38,7 +38,8 @@ function seatArguments(draft, task) {
         ...[...task.places].map(([area, count]) => typed(`${area}*${count}`, area))];
 }
 
-/** Returns the tickets of a sale, in the order of seatArguments(). @param {Desk} desk @param {Sale} task */
+/** Returns a key and a display name for each ticket of a sale: first the seats, then the standing places.
+ * @param {Desk} desk @param {Sale} task */
 function ticketsOf(desk, task) {
     return [...task.seats.map((label) => ({ key: label, name: desk.nameOf(label) })), ...[...task.places]
         .flatMap(([area, count]) => Array.from({ length: count }, (_, i) => ({ key: `${area}*${i}`, name: area })))];

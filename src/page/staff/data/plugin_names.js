@@ -1,4 +1,5 @@
-/* The names under which the box office shows plugins and their settings. Those of the shipped plugins are translated. */
+/* The names under which the box office shows plugins and their settings. The names are translated for the plugins that
+ * ship with Usher. */
 import { useWords } from "../parts/assets.js";
 import { capitalize } from "./words.js";
 

@@ -34,7 +34,7 @@ export const venueZone = () => zone;
  * @param {string} text "2031-05-01T19:30", the value of a datetime-local input */
 export const localStart = (text) => ({ start: zone === "UTC" ? `${text}Z` : `${text} ${zone}`, zone });
 
-/** @param {Event} event */
+/** Returns an event's `title` or `name` attribute, or a label with its ID if it has neither. @param {Event} event */
 export function titleOf(event) {
     const { title, name } = event.attributes ?? {};
     return String(title ?? name ?? t("event-name", { event: event.event }));
@@ -67,7 +67,7 @@ export function dateAndTime(when) {
 /** Formats a date and time, but omits the date if it is today. @param {Moment|number} when */
 export const shortTime = (when) => isSameDay(when, Date.now()) ? timeOfDay(when) : dateAndTime(when);
 
-/** Checks whether an event is on today. Yesterday's events count until five in the morning.
+/** Checks whether an event takes place today. Until 5 a.m., yesterday's events also count as today's.
  * @param {Event} event @param {number} [now] */
 export function isToday(event, now = Date.now()) {
     const start = startOf(event);

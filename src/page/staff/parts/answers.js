@@ -10,7 +10,8 @@ const t = useWords("common");
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../../shop/fields.js").Question} Question */
 
-/** Formats an answer. `question` is undefined if the policy no longer asks it.
+/** Formats a buyer's answer to one of the venue's questions. `question` is undefined if the venue no longer asks that
+ * question.
  * @param {any} value @param {Question|undefined} question @param {string|null} currency */
 function answerText(value, question, currency) {
     if (typeof value === "boolean") return t(value ? "yes" : "no");

@@ -5,7 +5,8 @@ import { h } from "../../shared/dom.js";
 import { publicPath } from "../../shared/paths.js";
 import { loadTranslations, translate } from "../../shared/text.js";
 
-/** The languages of the box office, with their own names. Every folder in words/ has one file for each. */
+/** The languages of the box office, each with its name in that language. Every folder in words/ has one file for
+ * each. */
 export const LANGUAGES = { en: "English", de: "Deutsch", fr: "Français", es: "Español" };
 
 /** @type {Map<string, Promise<unknown>>} */

@@ -29,7 +29,7 @@ const SIGNS = { go: "✓", due: "!", stop: "✕" };
 /** Matches the server's error for a ticket that has already been used. It captures the seat, the time and the door. */
 const ADMITTED = /^(.+?) was admitted at (\S+Z)(?:, door (.+))?$/;
 
-/** Returns the URL that checks in a whole order without its tickets. @param {string} order */
+/** Returns the URL that checks in a whole order whose guests cannot show their tickets. @param {string} order */
 export const withoutTicketsUrl = (order) => `${staffUrl("door", order)}?override`;
 
 /** Returns the large result panel, and announces its heading to screen readers.
@@ -51,8 +51,8 @@ function replacePanel(old, next) {
 /** Returns a paragraph with the name of an order's customer, or null without an order. @param {Order|null} order */
 const customerLine = (order) => order && h("p", { class: "who" }, h("bdi", null, nameOf(order)));
 
-/** Resolves to a function that converts seat labels to full names. If the names cannot be fetched, it keeps the labels, because
- * the check-in has already happened and its result must be shown.
+/** Resolves to a function that converts seat labels to full names. If the names cannot be fetched, that function
+ * returns the labels unchanged, because the check-in has already happened and its result must be shown.
  * @param {Party} party @param {{ seat: string }[]} places */
 const seatNames = (party, places) => fetchSeatNames(party.event, places).catch(() => (/** @type {string} */ label) => label);
 
@@ -62,7 +62,7 @@ const seatNames = (party, places) => fetchSeatNames(party.event, places).catch((
  * @param {() => HTMLElement|Promise<HTMLElement>} next @param {Child[]} details */
 function collectPanel({ order, balance = 0, currency }, text, next, details) {
     const errorSlot = h("div");
-    /** Returns a button that records the payment of the balance by this method. @param {string} method */
+    /** Returns a button that records that the balance was paid by `method`, such as "cash". @param {string} method */
     const button = (method) => actionButton({ class: "large" }, t(`paid-${method}`), errorSlot, async () => {
         await runCommand("usher:collect", { order, amount: balance, method });
         replacePanel(panel, await next());
@@ -117,7 +117,7 @@ async function admittedPanel(session, party, order) {
         party.places > 1 && h("p", { class: "small" }, t("undo-help"))]);
 }
 
-/** Returns the result panel for a ticket of another event. @param {string} id That event's ID. */
+/** Returns the panel that tells door staff that a ticket is for another event. @param {string} id That event's ID. */
 async function wrongEventPanel(id) {
     const other = (await fetchEvents([id]).catch(() => null))?.get(id), start = other && startOf(other);
     return resultPanel("stop", t("wrong-event"), h("p", { class: "who" }, h("bdi", null, other ? titleOf(other) : id)),
@@ -162,7 +162,8 @@ export async function checkInTicket(code, session) {
     return party instanceof Error ? rejectionPanel(party, order, ticket?.event) : scannedPanel(code, party, order);
 }
 
-/** Returns a button that admits the remaining guests of an order, or null unless the order is partly checked in.
+/** Returns a button that admits the remaining guests of a partly checked-in order. Returns null if none or all of its
+ * guests are checked in.
  * @param {string} id @param {CheckInSession} session @param {Order|null} order */
 async function admitRemainingButton(id, session, order) {
     const [party] = /** @type {Party[]} */ (await runCommand("admissions", { event: session.event, order: id }).catch(() => []));

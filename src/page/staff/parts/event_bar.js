@@ -63,8 +63,8 @@ export function eventHeader(event, currentTab) {
             "aria-current": part === currentTab ? "page" : null }, t(key)))));
 }
 
-/** Returns the header and counts for views without a seat map. They are laid out as in the view with the map, so
- * that nothing moves when the user switches tabs.
+/** Returns the header and counts for views without a seat map. They have the same layout as in the event's seat map
+ * view, so that nothing moves when the user switches tabs.
  * @param {Event} event @param {string} currentTab */
 export function eventHeaderWithCounts(event, currentTab) {
     return h("div", { class: "desk-top" }, eventHeader(event, currentTab), countsLine(event).element);

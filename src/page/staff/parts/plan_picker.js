@@ -13,7 +13,8 @@ import { errorBox } from "./problem.js";
 const t = useWords("plans");
 
 const PREVIEW_DELAY_MS = 400, FILE_BYTES_MAX = 15 * 1024 * 1024;
-/** The limit for workbooks is lower, because base64 encoding makes them a third larger. */
+/** The size limit for an uploaded spreadsheet. It is lower than for a text file, because base64 encoding makes a
+ * spreadsheet a third larger. */
 const WORKBOOK_BYTES_MAX = 11 * 1024 * 1024;
 const EXAMPLE = "Stalls\nA 1-12\nB 1-14\nBalcony C: 1-8";
 
@@ -129,14 +130,16 @@ export class PlanPicker {
     /** Returns the chosen chart's ID, which is empty for a new plan. */
     chartId() { return this.#chart.value; }
 
-    /** Selects a chart that has just been stored from the new plan. @param {string} chart */
+    /** Adds a chart to the menu and selects it, after the imported seating plan has been stored as that chart.
+     * @param {string} chart */
     selectStored(chart) {
         this.#chart.append(h("option", { value: chart }, chart));
         this.#chart.value = chart;
         this.#importFields.hidden = true;
     }
 
-    /** Returns the chosen chart's ID, the uploaded workbook or the typed plan. It is empty if there is none. */
+    /** Returns the first of these that is set: the chosen chart's ID, the uploaded workbook, the typed plan. Returns ""
+     * if none is set. */
     source() { return this.#chart.value || this.#workbook || this.#text.value; }
 
     /** Returns the import options as command arguments. They do not apply to an existing chart. */

@@ -23,7 +23,7 @@ function difference(kind, sum, currency) {
 /** Removes the --metadata option from a command line, to keep it short. @param {string} command */
 const withoutMetadata = (command) => command.replace(/--metadata (\{([^{}]|\{[^{}]*\})*\}|'[^']*'|\S+) /, "");
 
-/** Returns the table row for one example request. @param {any} one */
+/** Returns the table row for one past request that the new policy would have handled differently. @param {any} one */
 function example(one) {
     return h("tr", null, h("td", { class: "request" }, withoutMetadata(one.command)),
         h("td", null, t(one.was === "granted" ? "accepted" : "rejected")),

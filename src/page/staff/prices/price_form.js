@@ -233,8 +233,8 @@ class PriceForm {
             h("div", null, h("h3", null, t(part)), h("p", { class: "help" }, t(`${part}-help`))), first, rows, add);
     }
 
-    /** Shows the total that a buyer pays below each price field, if fees or taxes make it differ from the entered
-     * price.
+    /** Below each price field, shows the total that a buyer pays, if fees or taxes make that total differ from the
+     * entered price.
      * @param {import("./price_preview.js").TicketPrice[]} prices */
     #showAllIn(prices) {
         const { types, currency } = this.#list.definition;
@@ -246,7 +246,8 @@ class PriceForm {
         }
     }
 
-    /** Returns the form control for a field path such as "fees[1].amount", or else the first control below that path.
+    /** Returns the form control for a field path such as "fees[1].amount", or, if no control has exactly that path, the
+     * first control whose path starts with it.
      * @param {string} path */
     #field(path) {
         const controls = [.../** @type {NodeListOf<HTMLElement>} */ (this.element.querySelectorAll("[data-field]"))];
@@ -274,7 +275,8 @@ class PriceForm {
         return true;
     }
 
-    /** Shows a rejection beside its field, or else below the form. @param {unknown} error */
+    /** Shows an error beside the field that it names, or below the form if it names no field of the form.
+     * @param {unknown} error */
     #showError(error) {
         const path = error instanceof Problem && error.json.field;
         const message = path && faultText(path, error.code, this.currency());

@@ -79,7 +79,7 @@ export function createPreview(definition, onPrices) {
         }
     }
 
-    /** Refreshes the preview once the user has paused. A list without prices needs no request. */
+    /** Refreshes the preview once the user has stopped typing. No request is sent if the price list has no prices. */
     function update() {
         clearTimeout(timer);
         latest++;

@@ -40,7 +40,8 @@ function textField(entry, key, path, attributes = {}, convert = (text) => text) 
     return input;
 }
 
-/** Returns a field for a limit. Text that is not a number is kept, so that the server rejects it.
+/** Returns a number field for a promotion code's usage limit. Text that is not a number is kept, so that the server
+ * rejects it.
  * @param {Entry} entry @param {string} key @param {string} path */
 const limitField = (entry, key, path) => textField(entry, key, `${path}.${key}`,
     { inputmode: "numeric", placeholder: t("unlimited") }, (text) => /^\d{1,12}$/.test(text) ? Number(text) : text);
@@ -61,7 +62,8 @@ function checkbox(label, checked, onChange) {
     return h("label", { class: "choice cell" }, box, label);
 }
 
-/** Returns a field for the amount or percentage of a fee or a code, and a select box that says which of them it is.
+/** Returns a field for the size of a fee or a discount, and a select box that says whether that size is an amount or a
+ * percentage.
  * @param {Entry} entry @param {string} path @param {"fee"|"discount"} kind */
 function amountOrPercent(entry, path, kind) {
     const key = () => "percent" in entry ? "percent" : "amount";

@@ -30,7 +30,8 @@ const isLive = (order) => order.status === "held" || order.status === "booked";
  * @returns {Column[]} */
 const orderColumns = () => [[t("event")], [t("seats"), "wide"], [t("status")], [t("price"), "number wide"]];
 
-/** Returns an order's cells for orderColumns(). @param {Row} order @param {Map<string, Event>} events */
+/** Returns the table cells for an order: its event, seats, status and price.
+ * @param {Row} order @param {Map<string, Event>} events */
 function orderCells(order, events) {
     const event = events.get(order.seats[0]?.event), due = isLive(order) ? order.balance ?? 0 : 0;
     const amount = (/** @type {string} */ key, /** @type {number} */ value) =>

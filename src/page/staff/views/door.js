@@ -37,7 +37,7 @@ async function matchList(orders, event) {
  * may match several.
  * @param {string} text @param {string} event @param {HTMLElement} results */
 async function lookUp(text, event, results) {
-    if (isTicket(text) || (isTicketCode(text) && /\d|^\S+$/.test(text))) { // Not a 20-letter full name.
+    if (isTicket(text) || (isTicketCode(text) && /\d|^\S+$/.test(text))) { // Excludes 20-letter names.
         return navigate(staffUrl("door", ticketOf(text)));
     }
     const byId = await runCommand("order", { order: text.toUpperCase() }).catch(() => null);
@@ -70,7 +70,7 @@ function lookupForm(session) {
     } }, h("label", { for: "ticket" }, t("lookup")), h("div", { class: "line search" }, field, button), results);
 }
 
-/** Creates the counter that shows how many of the sold tickets have been checked in. @param {string} event */
+/** Creates the status line that shows how many of the sold tickets have been checked in. @param {string} event */
 function checkInCounter(event) {
     const element = h("p", { class: "inside", role: "status" });
     async function refresh() {

@@ -51,7 +51,8 @@ class GuestList {
         this.complete = true;
     }
 
-    /** Returns the newest guest list entries that match a search text. `complete` is false if there are more matches.
+    /** Returns the newest guest list entries that match a search text. In the result, `complete` is false if there are
+     * more matches.
      * @param {string} text */
     async find(text) {
         /** @type {{ order: string, status: string, more?: true }[]} */

@@ -49,7 +49,9 @@ function settingsForm(plugin, result, dirtyChecks) {
         const control = controlFor(setting);
         return { ...describeSetting(plugin.name, setting), control, saved: control.value };
     }).sort((a, b) => a.position - b.position);
-    /** Returns the grid with either the advanced or the other settings, or false if there are none. @param {boolean} wanted */
+    /** Returns a grid of the advanced settings if `wanted` is true, and otherwise of the basic settings. Returns false
+     * if there are no such settings.
+     * @param {boolean} wanted */
     function grid(wanted) {
         const cells = fields.filter(({ advanced }) => advanced === wanted).map(({ label, help, control }) => {
             const id = `help-${plugin.name}-${control.name}`;

@@ -15,8 +15,8 @@ const t = useWords("admin");
 
 const MAIN = "policy.lua", DAY_MS = 86400000;
 
-/** Fetches the source files of a policy version. For version 0, the default, only the policy file is returned, because the
- * default commands are not part of the policy.
+/** Fetches the source files of a policy version. Version 0 is the built-in default policy. For it, only the main file
+ * is returned, because the built-in commands are not part of the policy.
  * @param {number} version @returns {Promise<Record<string, string>>} */
 async function filesOf(version) {
     const { files } = await runCommand("policies", { version, only: version === 0 ? MAIN : undefined });

@@ -27,7 +27,7 @@ function stateOf(event) {
     return state && t(`state-${state}`);
 }
 
-/** Formats an event's day, with the year unless it is the current one. @param {Date} start */
+/** Formats an event's day. The year is included unless it is the current year. @param {Date} start */
 function dayOf(start) {
     const year = format(start, { year: "numeric" });
     return year === format(Date.now(), { year: "numeric" }) ? day(start) : `${day(start)} ${year}`;

@@ -18,7 +18,8 @@ import { pictureField } from "./picture_field.js";
 
 const t = useWords("productions");
 
-/** Returns the fields that describe the show, and a function that reads them as command options.
+/** Returns the fields for a production's title, description, picture and duration, and a function that reads them as
+ * command options.
  * @param {Partial<Production>} initial */
 function showFields(initial) {
     const title = h("input", { required: true, maxlength: 200, autocomplete: "off", pattern: ".*\\S.*", value: initial.title });
@@ -86,7 +87,7 @@ class ProductionForm {
     #zone;
     #plan;
     #prices;
-    /** The dates that are still to be added. @type {DatesField|null} */
+    /** The fields for performance dates that have not been saved yet. @type {DatesField|null} */
     #dates;
     #edits;
 
@@ -122,7 +123,8 @@ class ProductionForm {
         this.unsaved = this.#edits.unsaved;
     }
 
-    /** Returns the form's buttons. The Enter key triggers the first one, which never publishes. */
+    /** Returns the form's buttons. The Enter key triggers the first button, which is therefore never the Publish
+     * button. */
     #buttons() {
         const back = this.#id ? staffUrl("productions", this.#id) : staffUrl("productions");
         return h("div", { class: "actions" },

@@ -33,7 +33,8 @@ function figures(production) {
         .map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value))));
 }
 
-/** Returns the URL of the report on a production's sales of the last year, by date. @param {string} production */
+/** Returns the URL of the report on a production's sales in the past year, per performance.
+ * @param {string} production */
 function salesUrl(production) {
     const from = new Date(Date.now() - YEAR_MS).toISOString().slice(0, 8) + "01";
     return `${staffUrl("reports", "sales")}?${new URLSearchParams({ from, by: "event", production })}`;
@@ -102,7 +103,8 @@ class Overview {
                         t("view-in-shop"))]));
     }
 
-    /** Returns the list item for one date, with its sale state and a button that changes the date. @param {ProgrammeDate} date */
+    /** Returns the list item for one performance, with its sale state and a button that changes the performance.
+     * @param {ProgrammeDate} date */
     #dateRow(date) {
         const when = formatLocal(localStartOf(date));
         return h("li", { class: "production-date" }, h("a", { href: staffUrl("events", date.event) }, when),
@@ -111,7 +113,7 @@ class Overview {
             this.#button(t("change"), { "aria-label": t("change-date", { when }) }, () => changeDate(date)));
     }
 
-    /** Returns the list of dates with its first page, and a button that loads the next. */
+    /** Returns a list with the first page of the production's performances, and a button that loads the next page. */
     async #dateList() {
         const list = h("ul", { class: "shows" }), more = h("button", null, t("show-more"));
         /** @type {string|undefined} */

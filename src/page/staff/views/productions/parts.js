@@ -20,7 +20,7 @@ import { useStyles, useWords } from "../../parts/assets.js";
 const t = useWords("productions");
 useStyles("productions");
 
-/** The path segment of the form for a new production. No production can have it as its ID. */
+/** The URL path segment that opens the form for a new production. No production can have this ID. */
 export const NEW = "_new";
 
 /** @type {Record<string, string>} */
@@ -45,7 +45,8 @@ export function runOf(production) {
     return [...new Set(days)].join(" – ");
 }
 
-/** Returns the range of a production's prices as text, which is empty if it has none. @param {Production} production */
+/** Returns the range of a production's prices as text, or "" if the production has no prices.
+ * @param {Production} production */
 export function pricesOf({ price_from: from, price_to: to, currency }) {
     return [...new Set([from, to].flatMap((price) => price === undefined ? [] : money(price, currency)))].join(" – ");
 }

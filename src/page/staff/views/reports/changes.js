@@ -27,7 +27,8 @@ function wordFor(prefix, word) {
  * @param {AuditEntry} entry */
 const authorOf = ({ user }) => user.startsWith("key:") ? t("with-key", { name: user.slice(4) }) : user || t("local-admin");
 
-/** Returns the name of what was changed: the title of a production or date, and otherwise the subject's ID.
+/** Returns the name of the object that an audit entry is about: its title, or its ID if it has no title. A start time
+ * is appended if the object has one.
  * @param {AuditEntry} entry */
 const subjectOf = ({ subject, title, starts_at: start }) => (title || subject) + (start ? `, ${dateAndTime(start)}` : "");
 

@@ -81,7 +81,8 @@ function groupTable(page, filters) {
     /** @type {import("../../parts/table.js").Column[]} */
     const columns = [[t(`by-${by}`)], [t("tickets"), "number"], [t("ticket-prices"), "number wide"],
         [t("charges"), "number wide"], [t("total"), "number"]];
-    /** Returns the table row for one group. A production's name links to the report of its dates. @param {Sales} row */
+    /** Returns the table row for one group. A production's name links to its sales per performance.
+     * @param {Sales} row */
     function render(row) {
         const name = h("bdi", null, groupName(row, by));
         const dates = by === "production" && row.production
@@ -110,7 +111,7 @@ async function load(filters) {
         readGroups(filters), runCommand("usher:takings", { ...selection(filters), method: "comp", by: "currency" })]);
     if (series.length === 0 && groups.rows.length === 0) return emptyReport(t("no-sales"));
     const periods = periodsBetween(from, to, unit);
-    // Events without prices would get an empty chart of their own, so they appear only in the table.
+    // Leave events without prices out of the bar charts, where they would add an empty one. The table lists them.
     const priced = series.filter((row) => row.currency || row.total !== 0);
     return h("div", { class: "stack" }, [...new Set(priced.map((row) => row.currency))]
         .map((currency) => overview(series.filter((row) => row.currency === currency), periods, unit, comps)),

@@ -14,7 +14,7 @@ import { dayField, emptyReport, filteredReport, formatDay, today, userName } fro
 
 const t = useWords("reports");
 
-/** The payment methods that have a translated name. Any other is the name of a payment provider. */
+/** The payment methods that have a translated name. Any other method is the name of a payment provider. */
 const METHODS = ["cash", "card", "comp", "elsewhere", "gift-card"];
 
 /** @param {string} [method] */
