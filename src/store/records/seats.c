@@ -198,14 +198,14 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
     uint32_t word = (uint32_t)(booked ? SEAT_BOOKED : SEAT_HELD) << WORD_SHIFT | slot;
     struct customer *customer = customer_of(o);
     struct event_object *ev = NULL;
-    int64_t run = 0;
+    int64_t event_delta = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
         const struct place *p = &o->places[i];
         if (ev == NULL || ev->pub.number != p->event) {
-            if (run != 0) {
-                customer_add_places(s, customer, ev->pub.number, booked, run);
+            if (event_delta != 0) {
+                customer_add_places(s, customer, ev->pub.number, booked, event_delta);
             }
-            run = 0;
+            event_delta = 0;
             ev = event_at(s, p->event);
             ASSERT(ev != NULL);
         }
@@ -217,13 +217,13 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
             seat_set(s, ev, p->number, take ? word : 0);
         }
         int64_t count = take ? (int64_t)p->count : -(int64_t)p->count;
-        run += count;
+        event_delta += count;
         if (p->type != 0) {
             pair_add(s, p->event, ticket_type_customer(p->type), booked, count);
         }
     }
-    if (run != 0) {
-        customer_add_places(s, customer, ev->pub.number, booked, run);
+    if (event_delta != 0) {
+        customer_add_places(s, customer, ev->pub.number, booked, event_delta);
     }
 }
 
