@@ -102,20 +102,20 @@ static void fail_overdue(const struct sweep *w, struct pending *p)
 void deadlines_check(struct service *s)
 {
     struct sweep w = { .now = service_now(s) };
-    struct buf found = BUF_INIT;
+    struct buf overdue_requests = BUF_INIT;
     w.leaderless = s->leader[0] == 0 && w.now >= s->leaderless_ms + LEADERLESS_MS;
     w.deaf = s->cluster != NULL && cluster_leader_deaf(s->cluster);
     for (struct pending *p = pending_newest(s); p != NULL; p = p->older) {
         if (is_overdue(&w, p)) {
-            buf_put(&found, &p, sizeof p);
+            buf_put(&overdue_requests, &p, sizeof p);
         }
     }
-    for (size_t at = 0; at < found.len; at += sizeof(struct pending *)) {
+    for (size_t at = 0; at < overdue_requests.len; at += sizeof(struct pending *)) {
         struct pending *p;
-        memcpy(&p, found.data + at, sizeof p);
+        memcpy(&p, overdue_requests.data + at, sizeof p);
         fail_overdue(&w, p);
     }
-    buf_free(&found);
+    buf_free(&overdue_requests);
 }
 
 /* ---- Explaining why there is no leader ------------------------------------------------------- */

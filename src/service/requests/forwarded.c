@@ -103,13 +103,13 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
  * follower of an older version builds those from the hint and would otherwise show them twice. */
 static struct span fields_without_offers(const struct answer *a)
 {
-    uint64_t offers = facts_read(a->facts).offer_bytes;
-    if (offers == 0) {
+    uint64_t skipped = facts_read(a->facts).offer_bytes;
+    if (skipped == 0) {
         return a->fields;
     }
-    offers++; /* Also skip the comma after the suggestions. */
-    return offers < a->fields.len ? span_make(a->fields.data + offers, a->fields.len - offers)
-                                  : SPAN_EMPTY;
+    skipped++; /* Also skip the comma after the suggestions. */
+    return skipped < a->fields.len ? span_make(a->fields.data + skipped, a->fields.len - skipped)
+                                   : SPAN_EMPTY;
 }
 
 /* Encodes the result of a forwarded request for the node that sent it. */

@@ -150,15 +150,15 @@ static enum event_update_kind deliver_state(struct event_reader *r, struct event
         out->error = &st->error;
         return is_transient(st->error.code) ? UPDATE_LATER : UPDATE_FAILED;
     }
-    bool reaches = r->after == EVENT_READER_NEW || st->index >= r->after;
+    bool is_recent_enough = r->after == EVENT_READER_NEW || st->index >= r->after;
     /* Keep `state_shared` set only if the state that another reader requested is too old for this
      * reader. The flag then makes this reader request the state itself. */
-    r->state_shared = r->state_shared && !reaches;
-    if (r->validating && reaches) {
+    r->state_shared = r->state_shared && !is_recent_enough;
+    if (r->validating && is_recent_enough) {
         r->index_valid = true;
         return UPDATE_NONE;
     }
-    if (!reaches && r->state_shared) {
+    if (!is_recent_enough && r->state_shared) {
         /* The state that another reader requested is too old, so this reader will request the state
          * itself. */
         return UPDATE_NONE;
