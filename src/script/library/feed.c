@@ -56,8 +56,11 @@ static void on_item(void *arg, uint64_t index, struct span json)
     } else if (f->items.len - f->at + json.len > FEED_BYTES_MAX) {
         lose_feed(f, "the reader is too slow, so the buffer overflowed");
     } else {
-        if (f->at > 0 && f->at == f->items.len) {
-            buf_clear(&f->items);
+        /* Drop the items that were read, once that frees at least as much as it copies. */
+        size_t unread = f->items.len - f->at;
+        if (f->at > 0 && f->at >= unread) {
+            memmove(f->items.data, f->items.data + f->at, unread);
+            f->items.len = unread;
             f->at = 0;
         }
         buf_put_varint(&f->items, index);
