@@ -111,6 +111,7 @@ static void read_gains(lua_State *L, struct side *side, const struct side *from)
     } /* If the policy gives no current prices, `before` keeps the prices that were paid. */
     lua_settop(L, top);
     side->old_quote.places = before;
+    /* Each of this order's tickets keeps its type and price, and gets the other order's seat. */
     for (uint32_t i = 0; i < gives->count; i++) {
         const struct place *seat = &from->seats->place[i];
         side->gains->place[i] = gives->place[i];
