@@ -15,8 +15,8 @@ struct change_feed {
     bool reported; /* A change has been reported for the current order. */
 };
 
-/* Returns the event with this number. If an uncommitted log entry has removed the event, it is
- * taken from that entry's undo records. */
+/* Returns the event with this number. If an uncommitted log entry has removed the event, the event
+ * is taken from that entry's undo records. */
 static const struct event *find_event_even_if_removed(const struct store *s, uint32_t number)
 {
     const struct event_object *ev = event_at(s, number);

@@ -27,8 +27,8 @@ enum job_state {
  * owner, `id3` the job name and `id` the job's ID. These numbers are stored, so they must never
  * change. */
 enum job_action {
-    /* Adds a job with the data `text` and the deduplication key `request`. `number` is the maximum
-     * number of attempts, or 0 for the default. */
+    /* Adds a job. In the effect, `text` is the job's data and `request` is its deduplication key.
+     * `number` is the maximum number of attempts, or 0 for the default. */
     JOB_ADD,
     /* JOB_REMOVE deletes a job, and JOB_RETRY returns a failing or dead job to JOB_WAITING. If the
      * effect has no job ID, its `set` is a job state, and the action applies to the first `number`
@@ -90,7 +90,7 @@ struct span jobs_key_holder(const struct store *s, const struct job_queue *q, st
 bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state state,
                struct span after, struct job *out);
 /* Like jobs_next(), but in the order in which jobs are due. `after` is the previous job, or NULL to
- * get the first. It may be the same as `out`. `state` must not be JOB_DEAD. */
+ * get the first. `after` and `out` may point to the same struct. `state` must not be JOB_DEAD. */
 bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_state state,
                    const struct job *after, struct job *out);
 /* Returns when the queue's earliest job is due, or 0 if the queue has no waiting or failing job. */

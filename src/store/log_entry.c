@@ -188,8 +188,8 @@ static int apply_transactions(struct store *s, struct reader *r, uint32_t transa
     return rc;
 }
 
-/* Applies a committed Raft log entry, after checking that the store has the state that the leader
- * had before the entry. On error, the store is unchanged. */
+/* Applies a committed Raft log entry, after checking that the store is in the same state as the
+ * leader's store was before that entry. On error, the store is unchanged. */
 int entry_apply(struct store *s, const void *data, size_t len, uint64_t index, struct error *e)
 {
     struct reader r;

@@ -15,7 +15,8 @@
  * value deletes a field.
  *
  * An order from before feature level 3 lacks ORDER_TYPED until it is migrated. Some of its fields
- * are stored as JSON in the key-value data, in its "note". store_order_field() reads both forms. */
+ * are then stored in the key-value data, as a JSON object called the order's "note".
+ * store_order_field() reads both forms. */
 #ifndef USHER_STORE_ORDER_FIELDS_H
 #define USHER_STORE_ORDER_FIELDS_H
 
@@ -91,8 +92,8 @@ struct order_field_def {
 /* Returns the declaration of the field with this tag, or NULL if there is none. */
 const struct order_field_def *order_field_def(unsigned tag);
 
-/* One decoded record of an order field, such as a charge. Each column uses either `number` or
- * `text`, which points into the encoded row. */
+/* One decoded record of an order field, such as a charge. A column's value is either in `number` or
+ * in `text`. The texts point into the encoded row. */
 struct order_row {
     int64_t number[ORDER_COLUMNS_MAX];
     struct span text[ORDER_COLUMNS_MAX];

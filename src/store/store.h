@@ -202,7 +202,7 @@ void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c
 /* Like store_changes(), but also reports orders that kept their places while their customer,
  * metadata, price or ticket types changed. Those places are reported with a count of 0. */
 void store_order_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
-/* Calls `cb` for each event that is removed by the log entry that is about to commit. */
+/* Calls `cb` for each event that the next log entry to commit removes. */
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev),
                           void *arg);
 
@@ -265,9 +265,9 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
                                    struct span customer, int category);
 /* Counts the places of a ticket type in all held and booked orders for an event, in O(1). */
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type);
-/* The filter for store_orders(), which calls cb for each matching order, in order of creation,
- * until cb returns false. It uses the customer or event index if the filter allows. The listing
- * resumes after the order with ID `after`, unless that is empty. If that order no longer exists,
+/* The filter for store_orders(). That function calls cb for each matching order, oldest first,
+ * until cb returns false. It uses the customer or event index if the filter allows. If `after` is
+ * not empty, the listing resumes after the order with that ID. If that order no longer exists,
  * nothing is listed. */
 struct order_filter {
     struct span customer;      /* Empty for any customer. */
@@ -288,8 +288,8 @@ size_t store_holds_before(const struct store *s, uint64_t time_ms);
 const struct order *store_oldest_ended(const struct store *s);
 
 bool store_kv(const struct store *s, struct span key, struct span *value);
-/* Calls cb for each key that starts with `prefix` and sorts after `after`, in bytewise order, until
- * cb returns false. */
+/* Calls cb for each key that starts with `prefix` and is greater than `after`, in bytewise order,
+ * until cb returns false. */
 void store_keys(const struct store *s, struct span prefix, struct span after,
                 bool (*cb)(void *arg, const struct kv *kv), void *arg);
 /* Returns the key at `position`, counted from 0, among the keys that start with `prefix`, or an

@@ -1,7 +1,8 @@
 /* Verifies the invariants listed in store.h, and the store's indexes, by recomputing everything.
  *
  * check_order() verifies one order. Debug builds run it on every order that a transaction touched.
- * store_check() verifies the whole store, and needs time and memory in proportion to its size. */
+ * store_check() verifies the whole store, and needs time and memory in proportion to the store's
+ * size. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -125,8 +126,8 @@ static void count_place(struct customer_use *use, const struct order *o, const s
     *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
 }
 
-/* Recounts a customer's held and booked places at their first event (c->home) from their orders,
- * and compares the result with the counts stored in the customer. */
+/* Verifies the counts of held and booked places that are stored in a customer. They cover only the
+ * customer's first event (c->home), and are recomputed from the customer's orders. */
 static int check_home_counts(const struct store *s, const struct customer *c, struct error *e)
 {
     struct customer_use use = { 0, 0 };
@@ -144,8 +145,8 @@ static int check_home_counts(const struct store *s, const struct customer *c, st
                                 span_make(c->id, c->len));
 }
 
-/* Adds the order item `p` to the recomputed count in `use` for its event and `customer`. Returns
- * false if the store has no counter for that event and customer. */
+/* Adds the order item `p` to the array `use`, which holds the recomputed ticket counts per event
+ * and customer. Returns false if the store has no counter for that event and customer. */
 static bool count_in_pair(const struct store *s, struct customer_use *use, const struct order *o,
                           const struct place *p, uint32_t customer)
 {
@@ -173,7 +174,8 @@ static int count_in_pairs(const struct store *s, struct customer_use *use, const
     return 0;
 }
 
-/* Recounts the places of every (event, customer) pair and compares them with the stored counts. */
+/* Recounts each customer's held and booked tickets at each event, and compares the results with the
+ * stored counts. */
 static int check_pairs(const struct store *s, struct error *e)
 {
     uint32_t n = s->pairs.next;
@@ -203,7 +205,7 @@ static int check_pairs(const struct store *s, struct error *e)
     return rc;
 }
 
-/* Verifies every customer's list of orders and counts of places. */
+/* Verifies every customer's order list, and the customer's counts of held and booked tickets. */
 static int check_customers(const struct store *s, struct error *e)
 {
     uint64_t listed = 0;

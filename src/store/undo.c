@@ -280,7 +280,8 @@ void store_group_seal(struct store *s)
     s->group_open = false;
 }
 
-/* Reverts and removes the newest uncommitted group, restoring the store's time and index. */
+/* Reverts and removes the changes of the newest uncommitted log entry, and restores the store's
+ * time and index. */
 static void undo_newest_group(struct store *s)
 {
     struct undo_group *g = group_newest(s);

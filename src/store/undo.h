@@ -26,8 +26,9 @@ enum undo_kind {
     UNDO_NAME,   /* A name was interned. */
     UNDO_POLICY, /* A policy was added. `old` is the policy that it evicted, if any. */
     UNDO_RECORD,
-    /* A ledger entry was added for the order in slot `number`. `word` is the serial of that order's
-     * previous entry, and `flags_new` is 1 if a refund for the order is outstanding. */
+    /* A ledger entry was added for the order in slot `number`. The field `word` is the serial
+     * number of that order's previous entry, and `flags_new` is 1 if a refund for the order is
+     * outstanding. */
     UNDO_LEDGER,
 };
 
@@ -38,7 +39,7 @@ struct undo {
     /* Offset of the effect that caused this change, in the transaction's encoded effects. */
     uint32_t effects_at;
     uint32_t number; /* Order slot or event number. */
-    uint32_t word;   /* Seat number or result count. */
+    uint32_t word;   /* A seat number, or a number of stored request results. */
     union undo_side {
         void *p;
         uint64_t u;
@@ -52,8 +53,9 @@ struct undo_group {
 };
 
 bool undo_reserve(struct store *s, size_t count);
-/* Applies (`forward`) or reverts an undo record. It never allocates, so it cannot fail. `first` is
- * true when the change is made for the first time. */
+/* Applies the change in an undo record if `forward` is true, and otherwise reverts the change. It
+ * never allocates, so it cannot fail. `first` is true when the change is made for the first
+ * time. */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first);
 /* Applies a new change and keeps its undo record. apply_change() has already written that record
  * into the first unused element of the newest group's array. */
@@ -61,7 +63,8 @@ void apply_next_record(struct store *s);
 void undo_discard(struct store *s, const struct undo *u, bool committed);
 /* Lets a snapshot in progress save the object that u is about to change. */
 void snapshot_barrier(struct store *s, const struct undo *u);
-/* Reverts and discards the newest group's undo records until `len` are left. */
+/* Reverts and discards the undo records of the newest uncommitted log entry, until their number is
+ * down to `len`. */
 void undo_down_to(struct store *s, size_t len);
 /* Returns the i-th uncommitted group, where 0 is the oldest. */
 struct undo_group *group_nth(const struct store *s, unsigned i);

@@ -263,8 +263,8 @@ static int read_rows(struct chart *c, struct reader *r, struct error *e)
     return seats == c->seats ? 0 : fail_corrupt(e, "the rows do not add up to the number of seats");
 }
 
-/* Initializes n from an array of name lengths, which must each be between `shortest` and `longest`.
- * Sets *bytes to the total length of the names. */
+/* Initializes the name list `n` from an array of name lengths. Each length must be between
+ * `shortest` and `longest`. Sets *bytes to the total length of the names. */
 static int init_names(struct chart *c, struct chart_names *n, const uint8_t *lens, uint32_t count,
                       unsigned shortest, unsigned longest, uint64_t *bytes, struct error *e)
 {

@@ -64,8 +64,8 @@ uint8_t chart_seat_flags(const struct chart *c, uint32_t seat);
 /* Returns true if the chart has seat coordinates. In that case every seat's coordinates are valid,
  * including (0, 0). */
 bool chart_has_xy(const struct chart *c);
-/* Returns the number of the seat with this label or alias, or -1. Without an exact match, it
- * accepts a unique case-insensitive match. */
+/* Returns the number of the seat with this label or alias, or -1. If no label matches exactly, a
+ * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find(const struct chart *c, struct span label);
 /* Returns the first address that chart_find() will read for `label`, for prefetching, or NULL. */
 const void *chart_label_bucket(const struct chart *c, struct span label);

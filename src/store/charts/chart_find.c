@@ -177,8 +177,8 @@ int64_t chart_find_category(const struct chart *c, struct span name)
     return folded_count == 1 ? folded : -1;
 }
 
-/* Copies src to `out`, replacing the `cut` bytes at offset `at` with the put_len bytes of `put`.
- * Returns the result. */
+/* Copies src to `out`, with one edit: at offset `at`, it removes the number of bytes given by
+ * `cut`, and inserts the text `put`. Returns the result. */
 static struct span edit_text(char *out, struct span src, size_t at, size_t cut, const char *put,
                              size_t put_len)
 {
@@ -189,8 +189,8 @@ static struct span edit_text(char *out, struct span src, size_t at, size_t cut, 
 }
 
 /* Finds a seat whose label is one edit away from `label`, by looking up every single-character
- * edit. That cost does not depend on the chart's size, whereas computing the distance to every
- * label of a stadium would block the event loop. */
+ * edit. The cost of these lookups does not depend on the chart's size, whereas computing the
+ * distance to every label of a stadium would block the event loop. */
 struct span chart_nearest(const struct chart *c, struct span label)
 {
     static const char alphabet[] = "0123456789abcdefghijklmnopqrstuvwxyz-_.";

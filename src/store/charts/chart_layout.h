@@ -87,9 +87,9 @@ static inline struct span chart_name(const struct chart_names *n, uint32_t i)
 uint64_t chart_hash(struct span name);
 /* Allocates an index for n names. Returns false if out of memory. */
 bool chart_index_init(struct chart_index *ix, uint32_t n);
-/* Adds name `number` to the index. Returns ERR_BADARG if it is a duplicate, if too many names
- * differ from it only in case, or if too many names collide with it. `what` describes the name in
- * the error message. */
+/* Adds the name at position `number` of `names` to the index. Returns ERR_BADARG if it is a
+ * duplicate, if too many names differ from it only in case, or if too many names collide with it.
+ * `what` describes the name in the error message. */
 int chart_index_add(struct chart_index *ix, const struct chart_names *names, uint32_t number,
                     const char *what, struct error *e);
 struct chart_match chart_index_find(const struct chart_index *ix, const struct chart_names *names,

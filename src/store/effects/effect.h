@@ -35,15 +35,15 @@
     X(EFFECT_POLICY_PUT, 19)    /* adds the next policy version */                                 \
     X(EFFECT_RECORD_SET, 20)    /* sets a cluster record */                                        \
     X(EFFECT_EMIT, 21)          /* carries tx:emit data to hooks; no change */                     \
-    X(EFFECT_CHART_REMOVE, 22)  /* removes an unused chart (level 2) */                            \
-    X(EFFECT_EVENT_RECHART, 23) /* changes the chart, mapping old seats to new (level 2) */        \
-    X(EFFECT_GIVE, 24)          /* gives a live order to another customer (level 2) */             \
-    X(EFFECT_ORDER_FIELDS, 25)  /* replaces optional fields of an order (level 3) */               \
-    X(EFFECT_ORDER_MIGRATE, 26) /* gives an older order its typed fields (level 3) */              \
-    X(EFFECT_LEDGER, 28)        /* records a sale, payment, refund or transfer (level 3) */        \
-    X(EFFECT_REINSTATE, 29)     /* books an order of a removed event again (level 3) */            \
-    X(EFFECT_JOB, 32)           /* adds or changes jobs; see store/jobs.h (level 3) */             \
-    X(EFFECT_FORGET_ORDER, 33)  /* like EFFECT_FORGET, for one order (level 3) */
+    X(EFFECT_CHART_REMOVE, 22)  /* removes an unused chart (feature level 2) */                    \
+    X(EFFECT_EVENT_RECHART, 23) /* maps the seats to a new chart (feature level 2) */              \
+    X(EFFECT_GIVE, 24)          /* gives a live order to another customer (feature level 2) */     \
+    X(EFFECT_ORDER_FIELDS, 25)  /* replaces optional fields of an order (feature level 3) */       \
+    X(EFFECT_ORDER_MIGRATE, 26) /* gives an older order its typed fields (feature level 3) */      \
+    X(EFFECT_LEDGER, 28)        /* adds an entry to the ledger (feature level 3) */                \
+    X(EFFECT_REINSTATE, 29)     /* books an order of a removed event again (feature level 3) */    \
+    X(EFFECT_JOB, 32)           /* adds or changes jobs; see store/jobs.h (feature level 3) */     \
+    X(EFFECT_FORGET_ORDER, 33)  /* like EFFECT_FORGET, for one order (feature level 3) */
 
 enum effect_kind {
 #define X(name, tag) name = tag,
@@ -126,9 +126,9 @@ struct effect {
      * fields (ORDER_TYPED), and EFFECT_EVENT_REMOVE saves the event's seat names in its orders. */
     bool typed;
     /* For EFFECT_LEDGER (ledger.h), `code` is an enum ledger_kind, `price` is the amount and `text`
-     * is the reference. `number` is the serial of the payment to refund or transfer, and `id2` is
-     * the order that receives a transfer. A nonzero `time_ms` backdates the entry. The store
-     * derives the sale lines from the order. */
+     * is the reference. `number` is the serial number of the payment to refund or transfer, and
+     * `id2` is the order that receives a transfer. A nonzero `time_ms` backdates the entry. The
+     * store derives the sale lines from the order. */
     /* For a sale or payment in the ledger: true if the order is paid outside Usher. */
     bool elsewhere;
     /* For a sale or payment in the ledger: the amount of non-refundable charges that the venue

@@ -1,5 +1,5 @@
-/* Implements the effects on key-value data, results, policies and cluster records, and interns
- * names. */
+/* Implements the effects on key-value data, request results, policies and cluster records. It also
+ * interns names (ticket types and block reasons). */
 #include <string.h>
 
 #include "base/text.h"

@@ -2,9 +2,9 @@
  *
  * An event can change its chart only if the new chart has every held, booked and blocked seat, and
  * enough capacity in every area in use. EFFECT_EVENT_SET matches seats by label, and
- * EFFECT_EVENT_RECHART carries an explicit mapping. The seat states are copied into a new body, and
- * each order gets a new version with the new seat numbers. An ended order loses any seat that the
- * new chart lacks. */
+ * EFFECT_EVENT_RECHART carries an explicit mapping. The seat states are copied into a new version
+ * of the event's state, and each order gets a new version with the new seat numbers. An ended order
+ * loses any seat that the new chart lacks. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -308,8 +308,9 @@ static int renumber_orders(struct store *s, struct event_object *ev, const struc
 }
 
 /* Replaces the event's settings and seat state (its body) with `to`, and takes ownership of `to`.
- * If `to` has a different chart, the seat states and orders are moved to that chart. `seats` maps
- * each old seat to its new number + 1. If `seats` is NULL, seats are matched by label. */
+ * If `to` has a different chart, the seat states and orders are moved to that chart. For each old
+ * seat number, `seats` holds the new seat number plus 1. If `seats` is NULL, seats are matched by
+ * label. */
 static int change_body(struct store *s, struct event_object *ev, struct body *to,
                        const uint32_t *seats, struct error *e)
 {

@@ -64,9 +64,9 @@ static int divide_first_order(struct exchange *x, const struct order *first,
     return 0;
 }
 
-/* Removes the seat `want` from the second order's places in x->second. Only the first `own` entries
- * are searched, because they are the places that the order had before the exchange. Returns
- * ERR_CONFLICT if the seat is not among them. */
+/* Removes the seat `want` from the second order's places in x->second. `own` is the number of
+ * places that the order had before the exchange. They come first in the array, and only they are
+ * searched. Returns ERR_CONFLICT if the seat is not among them. */
 static int take_from_second(struct exchange *x, const struct order *second, uint32_t own,
                             const struct place *want, struct error *e)
 {
@@ -116,8 +116,8 @@ static int exchange_init(struct store *s, const struct order *first, const struc
     return rc;
 }
 
-/* Records in an order version when the exchange happened, which policy version evaluated it, and
- * whether the policy's rules were skipped (`unjudged`). */
+/* Stores three facts about an exchange in the order `o`: its time, the policy version that
+ * evaluated it, and whether the policy's rules were skipped (`unjudged`). */
 static void mark_exchanged(const struct store *s, const struct effect *f, struct order *o)
 {
     set_changed_now(s, o);

@@ -1,9 +1,9 @@
 /* Implements the effects that set an order's fields and migrate an order, and keeps the fields up
  * to date when other effects change the order.
  *
- * Each helper receives a draft, which is an order version that is not installed yet. It returns
- * that draft, or frees it and returns one with other fields. NULL means out of memory, both as the
- * argument and as the result, so calls can be chained. */
+ * Each helper receives a draft, which is an order version that is not in the store yet. The helper
+ * either returns that draft, or frees it and returns a new draft with different fields. NULL means
+ * out of memory, both as the argument and as the result, so calls can be chained. */
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
@@ -191,9 +191,9 @@ struct order *draft_follow_tickets(struct store *s, struct order *draft, const s
     return copy_ticket_rows(s, draft, from, new.partner, new.count);
 }
 
-/* Copies the per-ticket data of the order version `from` to `draft`, except for the tickets of each
- * place i for which dropped[i] is true. Returns the version to use instead of `draft`, or NULL if
- * out of memory. */
+/* Copies the per-ticket data of the order version `from` to `draft`, but skips the tickets of place
+ * i if dropped[i] is true. Returns the version to use instead of `draft`, or NULL if out of
+ * memory. */
 struct order *draft_drop_tickets(struct store *s, struct order *draft, const struct order *from,
                                  const bool *dropped)
 {

@@ -133,8 +133,8 @@ static int unlink_job(struct store *s, const struct job *job, struct job_queue *
     return rc;
 }
 
-/* Adds the job that the effect describes, and counts it in `change`. Returns ERR_CONFLICT if its ID
- * or its deduplication key is in use. */
+/* Adds the job that the effect describes, and adds it to the job counts in `change`. Returns
+ * ERR_CONFLICT if its ID or its deduplication key is in use. */
 static int add_job(struct store *s, const struct effect *f, struct job_queue *change,
                    struct error *e)
 {
@@ -173,8 +173,8 @@ static struct job after_failure(const struct store *s, const struct effect *f, s
     return job;
 }
 
-/* Returns a copy of the job, set back to waiting for a manual retry. If the job was dead, its
- * failure count is reset. */
+/* Returns a copy of the job, set back to waiting for a manual retry. If the job was dead (it had no
+ * attempts left), its failure count is reset. */
 static struct job after_retry(struct job job)
 {
     job.failures = job.state == JOB_DEAD ? 0 : job.failures;
@@ -183,8 +183,8 @@ static struct job after_retry(struct job job)
     return job;
 }
 
-/* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to one job. `change` accumulates the resulting changes
- * to its queue's counts. */
+/* Applies JOB_REMOVE, JOB_RETRY or JOB_FAIL to one job. The resulting differences in the queue's
+ * job counts are added to `change`. */
 static int change_job(struct store *s, const struct effect *f, const struct job *job,
                       struct job_queue *change, struct error *e)
 {
@@ -225,7 +225,8 @@ static int change_jobs(struct store *s, const struct effect *f, struct job_queue
     return rc;
 }
 
-/* Stores the key of the first entry that a scan visits in the span `arg`, and stops the scan. */
+/* Scan callback that stops at the first entry, and stores that entry's key in the span that `arg`
+ * points to. */
 static bool take_first_key(void *arg, const struct kv *entry)
 {
     *(struct span *)arg = entry->key;

@@ -11,7 +11,8 @@
 
 /* ---- Deriving the sale ---- */
 
-/* Returns the i-th scratch total. Each sums the tickets of one event, category and ticket type. */
+/* Returns element `i` of the ledger's temporary array of totals. Each total sums the tickets of one
+ * event, category and ticket type. */
 static struct ledger_line *total_at(struct ledger *l, size_t i)
 {
     return (struct ledger_line *)(void *)l->totals.data + i;
@@ -59,9 +60,10 @@ static void add_booked_places(struct store *s, const struct order *o)
     }
 }
 
-/* Sets entry->sold and entry->lines to the reversal of the order's charges at `event`, and returns
- * false, because the sale itself needs another entry. If `entry` is a payment, it must keep the
- * order's current event, so it gets no reversal and the next entry makes it. */
+/* Makes `entry` cancel the charges that the ledger has recorded for an order at its previous event,
+ * `event`. A payment entry must keep the order's current event, so for a payment the cancellation
+ * is left to the next entry. Always returns false, which tells the caller that the sale itself
+ * needs another entry. */
 static bool reverse_charges(struct ledger_entry *entry, struct span event, int64_t charges)
 {
     bool is_payment = entry->kind == LEDGER_PAYMENT;
@@ -145,9 +147,9 @@ static void set_event_and_currency(const struct store *s, const struct order *o,
     }
 }
 
-/* Initializes the next ledger entry of order `id` from the effect, the order and its previous
- * entry, but does not store it. Sets *slot to the order's slot, or to 0 if the order has been
- * dropped. */
+/* Initializes a new ledger entry for order `id`, without storing the entry. The values come from
+ * the effect, the order and the order's previous entry. Sets *slot to the order's slot, or to 0 if
+ * the order has been dropped. */
 static int begin_entry(struct store *s, const struct effect *f, struct span id,
                        struct ledger_entry *entry, uint32_t *slot, struct error *e)
 {
@@ -205,7 +207,8 @@ static int append_entry(struct store *s, uint32_t slot, struct ledger_entry *ent
 }
 
 /* Sets a ledger entry's kind, and copies the amount, method and reference from the effect. It also
- * sets entry->payment to the related payment, which for a payment is the entry itself. */
+ * sets entry->payment to the payment that the entry belongs to. An entry that records a payment
+ * refers to itself. */
 static void set_money(const struct effect *f, enum ledger_kind kind, struct ledger_entry *entry)
 {
     entry->kind = kind;

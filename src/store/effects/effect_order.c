@@ -164,7 +164,7 @@ int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
 }
 
 /* Checks that the events of the places exist and, if `must_be_open` is true, are open for sale.
- * They must also use the same currency, because an order has a single total. */
+ * The events must also use the same currency, because an order has a single total. */
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e)
 {

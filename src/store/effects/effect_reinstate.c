@@ -8,9 +8,9 @@
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
 
-/* Moves an order's places from a removed event to `ev`, which is that event added again under the
- * same ID. It changes `places`, a copy of the order's places. Sets *old_number to the removed
- * event's number. */
+/* Moves an order's places from a removed event to `ev`, the restored event with the same ID. The
+ * change is made in `places`, which is a copy of the order's places. Sets *old_number to the
+ * removed event's number. */
 static int move_places(const struct order *o, const struct event *ev, struct place *places,
                        uint32_t *old_number, struct error *e)
 {

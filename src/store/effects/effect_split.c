@@ -42,7 +42,7 @@ static void move_part(struct parts *p, struct place *from, uint32_t count)
     p->taken_price += to->price;
 }
 
-/* Moves the places that `want` describes from p->kept to p->taken. Returns ERR_NOTFOUND if the
+/* Moves the requested places (`want`) from p->kept to p->taken. Returns ERR_NOTFOUND if the
  * order does not have them. */
 static int take_part(const struct store *s, const struct order *o, struct parts *p,
                      const struct place *want, struct error *e)
@@ -94,7 +94,7 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
 }
 
 /* Splits order `o` in two. The order keeps the places in p->kept, and a new order with the ID
- * f->id2 gets those in p->taken. */
+ * f->id2 gets the places in p->taken. */
 static int split_off(struct store *s, const struct order *o, uint32_t slot, const struct effect *f,
                      const struct parts *p, struct error *e)
 {

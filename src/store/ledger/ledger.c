@@ -12,8 +12,8 @@
 struct ledger_page {
     char *data;
     uint32_t cap;
-    /* The times of all ledger entries in this page lie within these bounds. Undoing an entry does
-     * not narrow them. */
+    /* Lower and upper bounds for the times of the ledger entries in this page. The bounds stay as
+     * they are when an entry is undone. */
     uint64_t earliest_ms, latest_ms;
     /* One bit per entry, which is set if the entry is the newest of its order and a refund for that
      * order is still outstanding. */
@@ -102,8 +102,8 @@ static bool grow_page(struct store *s, struct ledger_page *page, uint32_t positi
     return true;
 }
 
-/* Copies an encoded entry into the ledger's memory, where ledger_link() can add it without
- * allocating. Returns false if out of memory. */
+/* Copies an encoded entry into the ledger's memory, so that ledger_link() can later add the entry
+ * without allocating. Returns false if out of memory. */
 bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes)
 {
     ASSERT(entry->serial == s->ledger.count + 1);
@@ -154,9 +154,10 @@ static void set_owing(struct store *s, uint32_t serial, bool owing)
     *word = owing ? *word | bit : *word & ~bit;
 }
 
-/* Adds the entry from ledger_stage() to the ledger if `present` is true, and otherwise removes the
- * newest entry. `slot` is the slot of the entry's order or 0, and `previous` is the serial of that
- * order's previous entry. `owing` is true if a refund is outstanding after the entry. */
+/* If `present` is true, adds the entry that ledger_stage() prepared to the ledger. Otherwise
+ * removes the newest entry. `slot` is the slot of the entry's order, or 0 if the order is no longer
+ * stored. `previous` is the serial number of that order's previous entry. `owing` is true if a
+ * refund is outstanding after the entry. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present)
 {
     uint32_t serial = present ? ++s->ledger.count : s->ledger.count--;
@@ -223,8 +224,8 @@ void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *ou
     ASSERT(valid);
 }
 
-/* Reads the first ledger entry after serial `after` whose time is in [from_ms, until_ms). Returns
- * false if there is none. */
+/* Reads the first ledger entry that has a serial number greater than `after` and a time in
+ * [from_ms, until_ms). Returns false if there is none. */
 bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_ms,
                            uint64_t until_ms, struct ledger_entry *out)
 {
@@ -256,8 +257,8 @@ uint32_t ledger_next_owing(const struct store *s, uint32_t after)
     return 0;
 }
 
-/* Returns the serial of the newest ledger entry of the order with this ID, or 0. If the order has
- * been dropped, the ledger is searched backward. */
+/* Returns the serial number of an order's newest ledger entry, or 0 if it has none. If the order is
+ * no longer in the store, the ledger is searched backward. */
 uint32_t ledger_newest(const struct store *s, struct span order)
 {
     uint32_t slot = order_find(s, order);

@@ -32,7 +32,7 @@ enum ledger_kind {
     LEDGER_SALE,         /* Tickets were sold, changed or cancelled, and no money moved. */
     LEDGER_PAYMENT,      /* The venue received `amount`. The entry may also record a sale. */
     LEDGER_REFUND_OWED,  /* The venue owes the customer `amount`. No money has moved yet. */
-    LEDGER_REFUND,       /* The venue paid `amount` back. This settles owed refunds first. */
+    LEDGER_REFUND,       /* The venue refunded `amount`, which first reduces what it owes. */
     LEDGER_TRANSFER_OUT, /* `amount` moved to `other_order`, which was split off this order. */
     LEDGER_TRANSFER_IN,  /* `amount` came from `other_order`. */
     /* An owed refund of `amount` was withdrawn, so the amount counts as paid again. */
@@ -51,7 +51,8 @@ struct ledger_account {
     /* Non-refundable charges that the venue kept when tickets were cancelled. They are part of
      * `paid`. */
     int64_t kept;
-    /* The client handles payments outside Usher, including those for later price changes. */
+    /* True if the order is paid outside Usher. That also covers payments for later price
+     * changes. */
     bool elsewhere;
 };
 
@@ -63,9 +64,8 @@ struct ledger_entry {
      * entry's own serial. */
     uint32_t payment;
     enum ledger_kind kind;
-    /* When the sale or payment happened. For an imported booking, or a booking from before feature
-     * level 3, it is the original booking time, so entries are not strictly sorted by this
-     * field. */
+    /* When the sale or payment happened. For a booking that was imported or made before feature
+     * level 3, this is the original booking time. Entries are not strictly sorted by this field. */
     uint64_t time_ms;
     uint64_t recorded_ms;  /* When the entry was written. It never decreases. */
     uint64_t order_serial; /* Distinguishes orders that had the same ID at different times. */
@@ -110,8 +110,9 @@ void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *ou
 /* Removes the next line from entry->lines and decodes it. Returns false if there is none. */
 bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out);
 
-/* Decodes the first entry after serial `after` with from_ms <= time_ms < until_ms. Returns false if
- * there is none. Blocks of entries outside the period are skipped without being read. */
+/* Decodes the first entry that has a serial number greater than `after` and a time in [from_ms,
+ * until_ms). Returns false if there is none. Blocks of entries outside the period are skipped
+ * without being read. */
 bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_ms,
                            uint64_t until_ms, struct ledger_entry *out);
 /* Finds the next order with an outstanding refund, and returns the serial of its newest ledger

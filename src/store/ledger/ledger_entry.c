@@ -85,8 +85,8 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out)
     buf_put(out, entry->lines.data, entry->lines.len);
 }
 
-/* Appends the encoding of one sale line. `event` is the event of the ledger entry, and the line's
- * event is omitted if it is the same. */
+/* Appends the encoding of one sale line. `event` is the event of the ledger entry. The line's own
+ * event is encoded only if it differs from `event`. */
 void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out)
 {
     size_t texts = line->event.len + line->category.len + line->type.len;

@@ -9,8 +9,8 @@ struct ledger {
     struct ledger_page **pages;
     uint32_t pages_len, pages_cap;
     uint32_t count;
-    /* The serial and account totals of the entry most recently passed to ledger_stage(). They are
-     * cached so that the response to a booking does not have to decode that entry. */
+    /* The serial number and the account totals of the entry most recently passed to ledger_stage().
+     * They are cached so that the response to a booking does not have to decode that entry. */
     uint32_t staged;
     struct ledger_account staged_account;
     struct buf entry, lines, totals; /* Scratch space for the entry that is being written. */
@@ -22,7 +22,7 @@ struct ledger {
  * from the entry's position in the ledger. */
 void ledger_encode(const struct ledger_entry *entry, struct buf *out);
 /* Encodes one line of a sale and appends it to `out`. `event` is the event of the ledger entry. The
- * line's event ID is omitted if it is the same. */
+ * line's own event is encoded only if it differs from `event`. */
 void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out);
 /* Decodes an entry but not its lines. Returns false if it is malformed. */
 bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out);
@@ -31,8 +31,8 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
 
 void ledger_close(struct store *s);
 struct span ledger_bytes(const struct store *s, uint32_t serial);
-/* Stores `bytes`, the encoding of `entry`, after the newest entry. It is not part of the ledger
- * until ledger_link() adds it. Returns false if out of memory. */
+/* Stores `bytes`, the encoding of `entry`, after the newest entry. The new entry is not part of the
+ * ledger until ledger_link() adds it. Returns false if out of memory. */
 bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes);
 /* Adds the entry from ledger_stage() to the ledger if `present` is true, and otherwise removes the
  * newest entry. `slot` is the slot of the entry's order or 0, and `previous` is the serial of that

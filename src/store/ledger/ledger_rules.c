@@ -36,8 +36,9 @@ static void read_previous(const struct store *s, const struct ledger_entry *entr
     }
 }
 
-/* Returns how much of the payment with serial `payment` still counts as paid for an order, and how
- * much of it must still be refunded. `newest` is the serial of the order's newest entry. */
+/* Returns two amounts for one payment of an order: how much still counts as paid, and how much must
+ * still be refunded. `payment` is the payment's serial number in the ledger, and `newest` is the
+ * serial number of the order's newest entry. */
 struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment)
 {
     struct payment_share share = { 0 };

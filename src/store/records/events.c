@@ -253,8 +253,8 @@ void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
     s->events_sum += ev->hash;
 }
 
-/* Sets the log index of an event's last change and whether it has had an order, and updates the
- * digest. */
+/* Records the log index of an event's last change, and whether the event has ever had an order
+ * (`sold`). It also updates the digest. */
 void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, bool sold)
 {
     s->sum -= event_touch_hash(ev);
@@ -381,7 +381,7 @@ const struct chart *store_chart(const struct store *s, struct span id)
     return c != NULL ? c->chart : NULL;
 }
 
-/* Calls `cb` for each chart ID that sorts after `after`, until `cb` returns false. */
+/* Calls `cb` for each chart ID that is greater than `after`, until `cb` returns false. */
 void store_charts(const struct store *s, struct span after, bool (*cb)(void *arg, struct span id),
                   void *arg)
 {

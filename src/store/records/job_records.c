@@ -4,7 +4,7 @@
  * jobs of a queue are therefore sorted by due time without an index, and adding one usually appends
  * to that range. Only failing jobs need a second entry for the time of their next attempt.
  *
- * A policy can write any key, so a malformed entry is skipped instead of being asserted on. */
+ * A policy can write any key, so a malformed entry is skipped and does not fail an assertion. */
 #include "store/records/job_records.h"
 
 #include "base/assert.h"
@@ -102,8 +102,8 @@ static inline struct span append(struct job_key *k, struct span text)
     return (struct span){ k->text, k->len };
 }
 
-/* Sets `k` to `prefix`, followed by "OWNER/" if `owner` is not empty and by "NAME/" if `name` is
- * not empty. */
+/* Starts the key `k` with `prefix`, "OWNER/" and "NAME/". An empty `owner` or `name` is left out
+ * together with its slash. */
 static inline struct span begin_key(struct job_key *k, const char *prefix, struct span owner,
                                     struct span name)
 {
@@ -242,8 +242,8 @@ static bool entry_after(const struct store *s, struct span prefix, struct span a
     return true;
 }
 
-/* Calls cb for each job queue that is encoded in `value`, the stored counts of one owner. Stops and
- * returns false if cb returns false. */
+/* Calls cb for each job queue that is encoded in `value`, which is the stored record of one owner's
+ * queues and their job counts. Stops and returns false if cb returns false. */
 static bool each_queue_of(struct span owner, struct span value,
                           bool (*cb)(void *arg, const struct job_queue *q), void *arg)
 {
@@ -329,8 +329,8 @@ struct span jobs_key_holder(const struct store *s, const struct job_queue *q, st
     return store_kv(s, job_deduplication_key(&k, &job), &id) ? id : SPAN_EMPTY;
 }
 
-/* Reads the queue's first job in `state` whose ID sorts after `after`. Returns false if there is
- * none. */
+/* Reads the queue's first job that is in `state` and has an ID greater than `after`. Returns false
+ * if there is none. */
 bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state state,
                struct span after, struct job *out)
 {

@@ -10,7 +10,8 @@
 /* Order serials have 48 bits, which is enough for a million orders per second for nine years. */
 #define SERIAL_MAX (((uint64_t)1 << 48) - 1)
 
-/* The slot of an order. The slot number identifies the order while its versions change. */
+/* The slot that holds an order. An order keeps its slot number when a new version of it replaces
+ * the old one. */
 struct order_record {
     /* The current version. NULL if the slot is free, or if the order was dropped and the slot is
      * only kept for undo. */
@@ -78,7 +79,9 @@ struct body {
     /* The event's seat counts, which are saved here while another version of its settings is
      * current. */
     uint32_t counts[SEAT_STATUS_COUNT];
-    uint64_t seat_sum; /* The sum of the event's seat hashes, saved in the same way as `counts`. */
+    /* The sum of the event's seat hashes. Like `counts`, it is saved here while another version of
+     * the settings is current. */
+    uint64_t seat_sum;
     bool open;
     uint8_t ruleset_len, currency_len;
     uint32_t attributes_len;
@@ -134,8 +137,8 @@ struct ring {
     uint32_t pages_cap;
     uint64_t head, tail; /* The current results are at positions [head, tail). */
     uint64_t committed;  /* The position of the oldest result if uncommitted drops are ignored. */
-    /* The position of the oldest result that is still in memory. A snapshot may need results that
-     * were already dropped. */
+    /* The position of the oldest result that is still in memory. A dropped result stays in memory
+     * while a snapshot still needs it. */
     uint64_t keep;
 };
 
@@ -160,7 +163,9 @@ struct blob_object { /* A cluster record. */
 
 /* An entry in a heap of orders sorted by time (order_times.c). */
 struct heap_entry {
-    uint32_t key; /* The time in units of 1024 ms. Ties are resolved by reading the orders. */
+    /* The order's time in units of 1024 ms. If two keys are equal, the orders' exact times are
+     * compared. */
+    uint32_t key;
     uint32_t slot;
 };
 struct heap {

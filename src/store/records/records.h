@@ -34,8 +34,9 @@ static inline struct customer *customer_of(const struct order *o)
 {
     return (struct customer *)((uintptr_t)o->customer - offsetof(struct customer, id));
 }
-/* These add `places`, which may be negative, to a customer's held or booked count at an event. They
- * may need a new counter (struct pair), which the caller must have reserved in s->pairs. */
+/* These functions add the number `places`, which may be negative, to a customer's held or booked
+ * count at an event. They may need a new counter (struct pair), which the caller must have reserved
+ * in s->pairs. */
 void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
                          int64_t places);
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places);
@@ -54,7 +55,7 @@ static inline struct order_record *record_at(const struct store *s, uint32_t slo
 }
 uint32_t order_find(const struct store *s, struct span id); /* Returns the order's slot, or 0. */
 /* Allocates an order version with copies of the given ID, places and metadata, and takes a
- * reference to the customer. Everything else is copied from `head`, or zeroed if it is NULL.
+ * reference to the customer. Everything else is copied from `head`, or zeroed if `head` is NULL.
  * Returns NULL if out of memory. */
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,

@@ -171,7 +171,7 @@ static void remove_from_table(struct store *s, uint64_t at)
     table_remove(&s->result_table, key_hash(r), number_of(at));
 }
 
-/* Adds the request result from result_push() to the store if `present` is true, and otherwise
+/* If `present` is true, adds the request result that result_push() prepared to the store. Otherwise
  * removes the newest result. */
 void results_link(struct store *s, bool present)
 {
@@ -191,7 +191,7 @@ void results_drop(struct store *s, uint64_t count)
     }
 }
 
-/* Undoes results_drop() for the last `count` results that it removed. */
+/* Restores the `count` request results that results_drop() removed most recently. */
 void results_restore(struct store *s, uint64_t count)
 {
     while (count-- > 0) {

@@ -127,8 +127,9 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
     return 0;
 }
 
-/* If `out` is true, subtracts the standing places of the order in `slot` from the area counts, so
- * that they count as free during a check. If it is false, adds them back. */
+/* Makes the standing places of the order in `slot` count as free during an availability check. Call
+ * it with `out` true to subtract them from the areas' counts, and with `out` false to add them
+ * back. */
 static void exclude_own_area_places(struct store *s, uint32_t slot, bool out)
 {
     const struct order *o = slot != 0 ? record_at(s, slot)->v : NULL;

@@ -60,9 +60,9 @@ struct snapshot_meta {
     uint32_t next_event;
 };
 
-/* These encode and decode single items (snapshot_item.c). The put functions write the kind byte,
- * whereas the get functions expect the caller to have read it. The get functions return false for
- * malformed input. */
+/* These functions encode and decode single items (snapshot_item.c). The put functions write the
+ * kind byte, whereas the get functions expect the caller to have read it. The get functions return
+ * false for malformed input. */
 void item_put_name(struct buf *out, const struct name *n);
 void item_put_record(struct buf *out, const struct blob_object *b);
 void item_put_event(struct buf *out, const struct event_object *ev);

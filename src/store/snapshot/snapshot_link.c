@@ -90,7 +90,8 @@ static int link_event(struct store_loader *l, const struct event_item *it, struc
 }
 
 /* An event's number and its offset in the staging buffer. A snapshot can list events in any order,
- * but they must be added to the store by ascending number, so an array of these is sorted first. */
+ * but they must be added to the store by ascending number, so the loader first sorts an array of
+ * these structs. */
 struct staged_event {
     uint32_t number;
     uint32_t at;

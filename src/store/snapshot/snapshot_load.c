@@ -1,10 +1,10 @@
 /* Loads a snapshot into a new store, from input that arrives in pieces of any size.
  *
  * A block is processed once it is complete and its chained checksum is correct. Simple objects are
- * added to the store immediately. Events, blocked seats and orders are staged, because the objects
- * that they refer to may come later (snapshot_link.c). A correct checksum is not enough: every
- * field is validated as store_do() would validate it, and the digest and all invariants are
- * verified at the end.
+ * added to the store immediately. Events, blocked seats and orders are set aside until the end,
+ * because the objects that they refer to may come later (snapshot_link.c). A correct checksum is
+ * not enough: every field is validated as store_do() would validate it, and the digest and all
+ * invariants are verified at the end.
  *
  * Invariants
  *   1 Memory use is proportional to the bytes received.
@@ -301,7 +301,8 @@ static int load_counts(struct store_loader *l, struct reader *r, struct error *e
     return 0;
 }
 
-/* Dispatches a block of the snapshot by its type, and checks that it is in a valid position. */
+/* Loads one snapshot block according to its type, and checks that a block of that type may occur at
+ * this point. */
 static int load_block(struct store_loader *l, uint8_t type, struct reader *r, struct error *e)
 {
     if (l->ended || (type == BLOCK_META) == l->meta_seen) {

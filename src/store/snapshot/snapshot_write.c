@@ -1,10 +1,10 @@
 /* Writes a snapshot incrementally while the store keeps changing.
  *
  * The snapshot contains the committed state at the time it began. store_snapshot_begin() rewinds to
- * that state and writes the few objects that in-flight groups have touched. From then on, every
- * unwritten object is still in its original state, because the store calls snapshot_before_*()
- * before any change, and that writes the old version. A cursor writes all other objects in bounded
- * steps.
+ * that state and writes the few objects that uncommitted log entries have touched. From then on,
+ * every unwritten object is still in its original state, because the store calls
+ * snapshot_before_*() before any change, and that writes the old version. A cursor writes all other
+ * objects in bounded steps.
  *
  * How each kind of object is tracked:
  *   orders            One bit per slot is set once the slot needs no more writing.
@@ -70,7 +70,7 @@ struct snapshot {
     uint32_t chart, charts_len, charts_cap;
     struct policy_object *policies[POLICIES_KEPT];
     uint32_t policy, policies_len;
-    size_t blob_at; /* Bytes of the current chart or policy written so far. */
+    size_t blob_at; /* How many bytes of the current chart or policy have been written. */
     bool blob_open;
     uint32_t event, seat;
     uint64_t *written; /* One bit per order slot. */
@@ -175,8 +175,8 @@ static bool write_blocked(struct snapshot *n, struct event_object *ev, uint32_t 
     return end < seats;
 }
 
-/* Writes an event's remaining blocked seats to the snapshot in progress. Call it before they
- * change. */
+/* Writes an event's blocked seats to the snapshot in progress, except those that it already
+ * contains. Call it before the blocked seats change. */
 void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
@@ -188,8 +188,9 @@ void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
     }
 }
 
-/* Call this before a key-value entry changes. It writes the entry `old` to the snapshot in
- * progress, and marks its replacement `fresh` so that the snapshot skips it. Either may be NULL. */
+/* Call this before a key-value entry changes. `old` is the current entry and `fresh` is its
+ * replacement. Either may be NULL. The snapshot in progress writes `old` now, and will skip
+ * `fresh`. */
 void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fresh)
 {
     struct snapshot *n = s->snapshot;
@@ -546,8 +547,8 @@ static void write_step(struct snapshot *n)
     }
 }
 
-/* Continues writing a snapshot for a bounded time, and appends up to `bytes` bytes of it to `out`.
- * Sets *done once the whole snapshot has been returned. */
+/* Continues writing a snapshot for a bounded time, and appends the next part to `out`. That part
+ * has a size of at most `bytes`. Sets *done once the whole snapshot has been returned. */
 int store_snapshot_next(struct snapshot *n, size_t bytes, struct buf *out, bool *done,
                         struct error *e)
 {

@@ -5,10 +5,10 @@
  * `buckets`. An element is in bucket (hash mod 2m) if that bucket exists, and otherwise in bucket
  * (hash mod m).
  *
- * Lookups in a large table are dominated by cache misses, and reading an element costs one. Buckets
- * therefore store the hashes next to the numbers, so splits and lookups of absent keys normally
- * read no elements. Only elements that overflow a full bucket are chained through a field of the
- * element.
+ * Lookups in a large table are dominated by cache misses, and reading an element causes one more
+ * miss. Buckets therefore store the hashes next to the numbers, so splits and lookups of absent
+ * keys normally read no elements. Only elements that overflow a full bucket are chained through a
+ * field of the element.
  *
  * Invariants
  *   1 Insertion never fails. If the table cannot grow, the overflow chains get longer.
@@ -208,7 +208,7 @@ static bool add_bucket(struct table *t)
     return true;
 }
 
-/* Grows the table so that it suits `count` elements, as far as memory allows. Growing is cheap
+/* Grows the table to the right size for `count` elements, as far as memory allows. Growing is cheap
  * while the table is empty. */
 void table_reserve(struct table *t, uint32_t count)
 {

@@ -79,8 +79,9 @@ static uint32_t recount_edge(struct tree_node *t, bool right)
     return total;
 }
 
-/* Inserts a node into the treap. It descends until the node's rank (the hash of its key) is higher
- * than the subtree's, and splits that subtree into the node's two children. */
+/* Inserts a node into the treap. It descends to the first subtree whose root has a lower rank than
+ * the new node (a rank is the hash of a key), and splits that subtree into the node's two
+ * children. */
 void tree_insert(struct tree_node **root, struct tree_node *n)
 {
     n->rank = (uint32_t)(hash64(n->key.data, n->key.len) >> 32);

@@ -48,7 +48,7 @@ bool customers_init(struct store *s)
                       s);
 }
 
-/* Returns the customer with this ID, whose hash the caller has computed, or NULL. */
+/* Returns the customer with this ID, or NULL. `hash` is the precomputed hash of the ID. */
 static struct customer *find_hashed(const struct store *s, struct span id, uint64_t hash)
 {
     struct table_search q = table_search(&s->customer_table, hash);
@@ -166,8 +166,8 @@ void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, i
     }
 }
 
-/* Adds `places`, which may be negative, to a customer's booked or held count at an event. The
- * counts for the customer's first event (c->home) are stored in the customer itself. */
+/* Adds the number `places`, which may be negative, to a customer's booked or held count at an
+ * event. The counts for the customer's first event (c->home) are stored in the customer itself. */
 void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
                          int64_t places)
 {

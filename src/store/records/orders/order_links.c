@@ -39,8 +39,8 @@ static uint32_t *previous_link(const struct list *l, struct order_record *r)
     return l->kind == LIST_OF_EVENT ? &r->event_prev : &r->customer_prev;
 }
 
-/* Returns the linked list of orders for the event of the order's first place. The list's `first`
- * and `last` pointers are NULL if there is no such event. */
+/* Returns the per-event list that an order belongs in. The event is taken from the order's first
+ * place. The list's `first` and `last` pointers are NULL if there is no such event. */
 static struct list event_list(const struct store *s, const struct order *o)
 {
     struct event_object *ev = o->places_count > 0 ? event_at(s, o->places[0].event) : NULL;
@@ -91,7 +91,8 @@ static void list_restore(struct store *s, const struct list *l, uint32_t slot)
     join_slots(s, l, slot, b);
 }
 
-/* Inserts an order into a list by serial. The position is nearly always at one of the ends. */
+/* Inserts an order into a list that is sorted by creation order (serial number). The position is
+ * nearly always at one of the ends. */
 static void list_insert(struct store *s, const struct list *l, uint32_t slot)
 {
     struct order_record *r = record_at(s, slot);
@@ -113,8 +114,9 @@ static void list_insert(struct store *s, const struct list *l, uint32_t slot)
 
 /* ---- Orders with places at several events ---- */
 
-/* Returns true if places[i] is the order's first place at an event other than the event of
- * places[0]. Callers use this to visit each additional event once. `i` must be at least 1. */
+/* Returns true if places[i] is at an event at which none of the order's earlier places is. For an
+ * order that spans several events, callers use this to visit each additional event once. `i` must
+ * be at least 1. */
 static bool is_first_of_extra_event(const struct order *o, uint32_t i)
 {
     uint32_t event = o->places[i].event;
@@ -232,8 +234,8 @@ static uint32_t first_event(const struct order *o)
     return o->places_count > 0 ? o->places[0].event : 0;
 }
 
-/* Moves an order between the lists by customer and by event after its version has changed from
- * `from` to `to`. */
+/* Updates an order's position in the per-customer and per-event lists after the order has changed.
+ * `from` is its old version and `to` is its new version. */
 void lists_move(struct store *s, uint32_t slot, const struct order *from, const struct order *to)
 {
     if (from->customer != to->customer) {

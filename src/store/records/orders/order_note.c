@@ -120,7 +120,7 @@ static bool read_charge(struct json_scan *scan, struct parsed_row *p)
 }
 
 /* Reads one charge, refund, code or check-in from an order's legacy JSON note into p->row. `first`
- * is its first token. Returns false if it is malformed. */
+ * is the element's first JSON token. Returns false if the element is malformed. */
 static bool read_element(struct json_scan *scan, enum json_token first, struct parsed_row *p)
 {
     p->row = (struct order_row){ 0 };
@@ -267,8 +267,8 @@ static void put_member(struct buf *out, enum order_field tag, struct span value)
     buf_put_u8(out, tag == ORDER_CHARGES ? ']' : '}');
 }
 
-/* Appends the JSON object (the "note") in which an unmigrated order stores these fields and its
- * booking time. Appends nothing if the object would be empty. */
+/* Appends the JSON object (the "note") in which an unmigrated order stores its optional fields and
+ * its booking time. Appends nothing if the object would be empty. */
 void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
 {
     size_t start = out->len;
@@ -322,7 +322,7 @@ bool order_put_guest_contact(struct buf *out, struct span customer, struct span 
 /* ---- Reading either form ---- */
 
 /* Converts the legacy JSON note and the guest contact details of an unmigrated order to encoded
- * fields, in s->converted. Returns the booking time in the note, or 0. */
+ * fields, and stores those in s->converted. Returns the booking time in the note, or 0. */
 static uint64_t convert_order(const struct store *s, const struct order *o)
 {
     /* The buffer is a cache, and not a part of the state. */
@@ -368,8 +368,9 @@ bool store_order_row(const struct store *s, const struct order *o, enum order_fi
     return order_row_next(tag, &value, row);
 }
 
-/* Returns the booking time of an unmigrated order, or 0 if it has none. `noted_ms` is the time in
- * its JSON note, which is set only if the order has changed since it was booked. */
+/* Returns the booking time of an unmigrated order, or 0 if it has none. `noted_ms` is the booking
+ * time in the order's JSON note. The note has that time only if the order has changed since it was
+ * booked. */
 static uint64_t untyped_booked_ms(const struct order *o, uint64_t noted_ms)
 {
     if (o->status == ORDER_BOOKED) {
@@ -434,7 +435,8 @@ int store_migrate_order(struct store *s, const struct order *o, struct error *e)
         rc = store_do(s, &drop_note, e);
     }
     if (rc == 0 &&
-        /* Record a booked order in the ledger as paid outside Usher at its booking time. */
+        /* A booked order gets a ledger entry, dated at its booking time, which says that it was
+         * paid outside Usher. */
         o->status == ORDER_BOOKED) {
         struct effect sale = { .kind = EFFECT_LEDGER,
                                .code = o->price > 0 ? LEDGER_PAYMENT : LEDGER_SALE,

@@ -67,8 +67,8 @@ uint32_t store_next_changed_slot(const struct store *s, uint32_t from)
     return 0;
 }
 
-/* Marks an order slot as processed, so that store_next_changed_slot() skips it until it changes
- * again. */
+/* Marks an order slot as processed, so that store_next_changed_slot() skips it until its order
+ * changes again. */
 void store_acknowledge_slot(struct store *s, uint32_t slot)
 {
     s->changed_slots[slot / 64] &= ~((uint64_t)1 << (slot % 64));

@@ -21,9 +21,9 @@ uint64_t store_order_serial(const struct store *s, struct span id);
  * first call for a store. The caller must then discard what it has indexed, because this store has
  * replaced the previous one. All of its orders count as changed. */
 bool store_claim_changes(struct store *s);
-/* Returns the lowest slot, starting at `from`, whose order was created, changed or removed since
- * the last store_acknowledge_slot() for it. Returns 0 if there is none. Undoing a change also
- * counts as a change. */
+/* Returns the first changed slot at or after `from`, or 0 if there is none. A slot is changed if
+ * its order was created, modified or removed since store_acknowledge_slot() was last called for
+ * that slot. Undoing a change also counts as a change. */
 uint32_t store_next_changed_slot(const struct store *s, uint32_t from);
 void store_acknowledge_slot(struct store *s, uint32_t slot);
 

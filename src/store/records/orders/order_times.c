@@ -10,8 +10,8 @@
 #include "base/heap.h"
 #include "store/records/records.h"
 
-/* Returns the time by which an order is sorted in its heap: the expiry of a hold, or else its last
- * change. */
+/* Returns the time by which an order is sorted in its heap: the expiry time for a hold, and the
+ * time of the last change for any other order. */
 static uint64_t exact_time(const struct order *o)
 {
     return o->status == ORDER_HELD ? o->expires_ms : o->changed_ms;
@@ -76,7 +76,8 @@ void heap_insert(struct store *s, struct heap *h, uint32_t slot)
     heap_put(&by_time, s, h->entries, h->len, h->len - 1, &entry);
 }
 
-/* Removes an order from the heap. Its slot must still hold the version that was inserted. */
+/* Removes an order from the heap. The order's slot must still hold the version of the order that
+ * was inserted into the heap. */
 void heap_remove(struct store *s, struct heap *h, uint32_t slot)
 {
     uint32_t at = record_at(s, slot)->pos;

@@ -82,8 +82,8 @@ const struct order *store_order(const struct store *s, struct span id)
     return slot != 0 ? record_at(s, slot)->v : NULL;
 }
 
-/* Returns the size of an order with `places` places and `text_len` bytes of ID, metadata and
- * fields. */
+/* Returns the size of an order in bytes. `places` is its number of places, and `text_len` is the
+ * total length of its ID, metadata and fields. */
 static size_t version_bytes(uint32_t places, size_t text_len)
 {
     return sizeof(struct order) + sizeof(struct place) * places + text_len;
@@ -95,7 +95,8 @@ size_t order_bytes(const struct order *o)
     return version_bytes(o->places_count, (size_t)o->id_len + o->metadata_len + o->fields_len);
 }
 
-/* Like order_make_with_fields(), but copies the optional fields from the order `head`, if given. */
+/* Like order_make_with_fields(), but copies the optional fields from the order `head`. If `head` is
+ * NULL, the new order has no optional fields. */
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,
                          struct span metadata)
@@ -182,8 +183,8 @@ static struct heap *heap_of(struct store *s, const struct order *o)
     return o->status == ORDER_HELD ? &s->held : &s->ended;
 }
 
-/* Returns an upper bound on the number of per-event counters, by customer and by ticket type, that
- * places_apply() creates for the order. */
+/* Returns an upper bound on the number of counters that places_apply() creates for the order. Each
+ * counter holds the tickets of one customer or one ticket type at one event. */
 static uint32_t count_pairs(const struct order *o)
 {
     uint32_t pairs = 0;
@@ -218,8 +219,8 @@ static bool same_seats(const struct order *a, const struct order *b)
     return a->status == b->status && a->customer == b->customer && same_places(a, b);
 }
 
-/* Adds `by` to the store's counts of live, ended and unmigrated orders, whichever apply to `o`.
- * Pass (uint64_t)-1 to subtract one. `o` may be NULL. */
+/* Updates the store's counts of live, ended and unmigrated orders. Each count that includes `o` is
+ * increased by the argument `by`. Pass (uint64_t)-1 to subtract one. `o` may be NULL. */
 static void count_order(struct store *s, const struct order *o, uint64_t by)
 {
     if (o != NULL) {
@@ -229,8 +230,8 @@ static void count_order(struct store *s, const struct order *o, uint64_t by)
 }
 
 /* Replaces version `from` of the order in `slot` with `to`, and updates the seats, indexes and
- * digest. NULL on one side creates or removes the order. `first` is true for a new change, and
- * false for an undo or a replay. */
+ * digest. If `from` is NULL the order is created, and if `to` is NULL it is removed. `first` is
+ * true for a new change, and false for an undo or a replay. */
 void order_swap(struct store *s, uint32_t slot, struct order *from, struct order *to, bool first)
 {
     struct order_record *r = record_at(s, slot);
