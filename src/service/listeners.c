@@ -62,7 +62,8 @@ void notify_fatal(struct service *s, const struct error *e, bool stop_process)
     NOTIFY(s, fatal, e, stop_process);
 }
 
-/* Notifies the listeners that a request has finished with `code` after `took_ns`. */
+/* Notifies the listeners that a request has finished. `code` is its result code and `took_ns` is
+ * its duration. */
 void notify_answered(struct service *s, const char *command, int code, uint64_t took_ns)
 {
     NOTIFY(s, answered, command, code, took_ns);

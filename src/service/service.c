@@ -192,8 +192,8 @@ void service_cancel(struct service *s, struct request *r)
     if (p != NULL) {
         r->impl = NULL;
         p->r = NULL;
-        /* Marking the request as responded prevents its evaluation. The queue that holds it frees
-         * it later. */
+        /* A request with the `responded` flag is not evaluated. It is freed later by the queue that
+         * holds it. */
         p->responded = true;
         node_command_cancel(p);
     }

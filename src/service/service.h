@@ -28,7 +28,8 @@ struct service_options {
     struct cluster *cluster; /* May be NULL and set later with service_attach(). */
     struct policy *policy;
     struct registry *registry;
-    service_node_cb node_command; /* If NULL, node commands are rejected. */
+    /* Runs a command as a script on this node. If it is NULL, such commands are rejected. */
+    service_node_cb node_command;
     /* Asks a node command to stop because its client has disconnected. May be NULL. The command
      * must still call service_answer(), and its `request` and `call` stay valid until then. */
     void (*node_cancel)(void *arg, struct request *r);
@@ -40,9 +41,9 @@ struct service_options {
     uint64_t keep_ended_ms; /* How long ended orders are kept, or 0 for ENDED_KEEP_MS. */
 };
 
-/* Creates the service. Create it before the cluster, whose events it receives. Free it after the
- * listener, the cluster and the scripts, so that no cluster callback or node command is
- * outstanding. */
+/* Creates the service. Create the service before the cluster, because it receives the cluster's
+ * events. Free the service after the listener, the cluster and the scripts, so that no cluster
+ * callback or node command is outstanding. */
 int service_new(const struct service_options *o, struct service **out, struct error *e);
 /* Stops the service's timers after the cluster has closed. Background jobs may still complete. */
 void service_detach(struct service *s);

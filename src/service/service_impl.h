@@ -33,7 +33,8 @@ struct service {
 
     int role;                           /* The enum cluster_role that the cluster last reported. */
     char leader[ADDRESS_BYTES_MAX + 1]; /* The leader's address, or "" if unknown. */
-    uint64_t leaderless_ms; /* Monotonic time since which no leader is known, or 0 if one is. */
+    /* Monotonic time since which this node has known no leader. It is 0 while a leader is known. */
+    uint64_t leaderless_ms;
     /* True after a leadership check has failed. Requests are then not evaluated until the node's
      * role changes or service_tick() runs, because immediate retries could loop forever. */
     bool leadership_check_failed;

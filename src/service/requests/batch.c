@@ -38,9 +38,9 @@
  * GATHER_REQUESTS requests are queued, but for at most GATHER_NS after it proposed that entry. */
 #define GATHER_REQUESTS 32
 #define GATHER_NS       (2ull * 1000 * 1000)
-/* If commits take less than QUICK_COMMIT_NS, waking from sleep causes a fifth of their latency, so
- * the leader polls instead of sleeping. It polls for as long as the previous commit took, plus
- * NEXT_REQUEST_NS, which a nearby client needs to send its next request. */
+/* If commits take less than QUICK_COMMIT_NS, the leader polls instead of sleeping, because waking
+ * up would account for a fifth of the latency. It polls for as long as the previous commit took,
+ * plus NEXT_REQUEST_NS, which is the time that a nearby client needs to send its next request. */
 #define QUICK_COMMIT_NS (700ull * 1000)
 #define NEXT_REQUEST_NS (150ull * 1000)
 
@@ -58,7 +58,8 @@ struct batches {
 /* Creates the state for batching writes. Returns NULL if memory runs out. */
 struct batches *batches_new(void) { return mem_zalloc(sizeof(struct batches)); }
 
-/* Frees the state for batching writes, including uncommitted responses. `b` may be NULL. */
+/* Frees the state for batching writes, including responses that are still waiting for their log
+ * entry to commit. `b` may be NULL. */
 void batches_free(struct batches *b)
 {
     if (b != NULL) {
@@ -122,8 +123,8 @@ static void release_ready_rounds(struct service *s)
 }
 
 /* Handles the result of the leadership check for a group of requests that wrote nothing. If the
- * check failed, the requests are queued again, and evaluation pauses until the next role change or
- * service_tick(). */
+ * check failed, the requests are queued again, and evaluation pauses until the node's Raft role
+ * changes or service_tick() runs. */
 static void on_round_confirmed(void *group, int status)
 {
     struct response_group *g = group;

@@ -238,8 +238,8 @@ static bool is_full(struct service *s, const struct batch *b)
            s->env->ops->mono_ns(s->env) >= b->stop_ns;
 }
 
-/* Passes the next queued requests to the policy, so that it can prefetch the data that they
- * need. */
+/* Passes the next queued requests to the policy, so that it can prefetch the data for those
+ * requests. */
 static void look_ahead(struct service *s)
 {
     const struct call *calls[POLICY_LOOK_AHEAD];

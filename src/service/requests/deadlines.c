@@ -1,7 +1,8 @@
 /* Fails requests that have waited too long, and explains why no leader is available.
  *
- * Requests wait while there is no leader. After LEADERLESS_MS, those that cannot be in any log get
- * NOQUORUM. The others wait until their deadline and then get UNKNOWN. */
+ * Requests wait while there is no leader. After LEADERLESS_MS, requests that cannot have reached
+ * any node's Raft log get NOQUORUM. All other requests wait until their deadline and then get
+ * UNKNOWN. */
 #include <stdio.h>
 #include <string.h>
 
@@ -98,7 +99,8 @@ static void fail_overdue(const struct sweep *w, struct pending *p)
 
 /* Sends an error to every overdue request. The overdue requests are collected first, because a
  * response callback may finish a node command, which frees that command's request during the loop.
- * Node commands are never overdue, so the collected requests stay valid. */
+ * Such commands run as scripts on this node and are never overdue, so none of the collected
+ * requests is freed in this way. */
 void deadlines_check(struct service *s)
 {
     struct sweep w = { .now = service_now(s) };

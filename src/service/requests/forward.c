@@ -68,8 +68,8 @@ void forwarding_free(struct forwarding *f)
 
 /* ---- Slots ----------------------------------------------------------------- */
 
-/* Adds a request to the table of forwarded requests, and gives it the number that its response will
- * carry. Returns false if the table is full. */
+/* Adds a request to the table of forwarded requests, and assigns it a number, which the leader
+ * repeats in the response. Returns false if the table is full. */
 static bool acquire_slot(struct forwarding *f, struct pending *p)
 {
     if (f->slots_used * 2 >= f->slots_count) {
@@ -176,8 +176,9 @@ static void put_request(struct forwarding *f, struct pending *p)
     }
 }
 
-/* Returns true if the request relies on its user's staff role, but the leader may run a version
- * without staff roles. An older leader would reject the request with a misleading message. */
+/* Returns true if the request relies on its user's staff role and the leader may be running a
+ * version that has no staff roles. An older leader would reject the request with a misleading
+ * message. */
 static bool needs_newer_leader(const struct pending *p)
 {
     return p->user.staff_role != STAFF_UNSET && p->parsed != 0 &&
@@ -185,8 +186,8 @@ static bool needs_newer_leader(const struct pending *p)
            store_feature_level(cluster_store(p->service->cluster)) < LEVEL_ORDERS_AND_PLUGINS;
 }
 
-/* Adds a request to the next frame for the leader, and keeps it until the leader responds. If that
- * is not possible, the request is rejected and freed. */
+/* Adds a request to the next frame for the leader, and keeps the request until the leader responds.
+ * If the request cannot be forwarded, the request is rejected and freed. */
 void forward_send(struct pending *p)
 {
     struct service *s = p->service;
@@ -234,7 +235,8 @@ void forward_flush(struct service *s)
     }
 }
 
-/* Sets may_be_in_log if the request is a write that has already been sent to a leader. */
+/* Records that the request may be in the Raft log, if it is a write that has already been sent to a
+ * leader. */
 static void mark_if_sent(struct pending *p)
 {
     p->may_be_in_log = p->may_be_in_log || (p->sent && !p->is_read);

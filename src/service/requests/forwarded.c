@@ -19,7 +19,8 @@
 /* A node that forwards requests to this one. */
 struct forwarding_peer {
     struct forwarding_peer *next;
-    struct buf responses; /* The frame of responses that is sent at the end of this iteration. */
+    /* The frame of responses that is sent at the end of this event loop iteration. */
+    struct buf responses;
     struct buf facts; /* Scratch space for the metadata of one response (command/answer_facts.h). */
     char address[ADDRESS_BYTES_MAX + 1];
 };
@@ -229,7 +230,7 @@ static void set_roles(struct policy_user *user, const char *const *roles)
     user->roles = roles + (guest || staff);
 }
 
-/* Queues a request that another node has forwarded. It is dropped if the queue is full. */
+/* Queues a request that another node has forwarded. The request is dropped if the queue is full. */
 static void accept_request(struct service *s, struct forwarding_peer *from,
                            struct shared_args *args, const struct forwarded_request *in,
                            const struct span *argv)

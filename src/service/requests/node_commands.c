@@ -1,4 +1,5 @@
-/* Runs node commands by passing them to the scripts through service_options.node_command.
+/* Runs node commands, which execute as scripts on this node. They are passed to the scripts through
+ * service_options.node_command.
  *
  * If the client disconnects, the script is asked to stop. The command's state stays allocated until
  * the script has responded. */
@@ -23,8 +24,8 @@ struct node_commands *node_commands_new(const struct service_options *o)
     return c;
 }
 
-/* A running node command. It has its own copy of the request, because the client may disconnect
- * before the command finishes. */
+/* A running command that executes as a script on this node. It has its own copy of the request,
+ * because the client may disconnect before the command finishes. */
 struct node_run {
     struct request proxy; /* The copy of the request that the script receives. */
     struct shared_args *args;

@@ -81,8 +81,8 @@ void old_leader_result(struct buf *facts, struct span json)
     put_index(facts, json);
 }
 
-/* Appends to `facts` the metadata of an error, recovered from the text that a leader before version
- * 0.3.0 sent. */
+/* Appends to `facts` the metadata of an error. A leader older than version 0.3.0 sends errors only
+ * as text, so the metadata is recovered from that text. */
 void old_leader_error(struct buf *facts, int code, struct span message, struct span hint,
                       struct span fields)
 {

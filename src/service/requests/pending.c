@@ -47,8 +47,8 @@ struct pending_pool {
 #define TO(state) (1u << (state))
 
 static const unsigned transitions[PENDING_STATES] = {
-    /* A request goes from PENDING_FREE straight to PENDING_FREE if it was forwarded to this node,
-     * which is no longer the leader. */
+    /* A request can be freed without ever leaving PENDING_FREE. That happens if it was forwarded to
+     * this node after the node stopped being the leader. */
     [PENDING_FREE] = TO(PENDING_QUEUED) | TO(PENDING_READ) | TO(PENDING_NODE) | TO(PENDING_FREE),
     [PENDING_QUEUED] =
         TO(PENDING_FREE) | TO(PENDING_FLIGHT) | TO(PENDING_FORWARDED) | TO(PENDING_READ),
@@ -189,9 +189,10 @@ void service_start_tick(struct service *s)
     }
 }
 
-/* Tells the sender of a request to retry it, because this node is not the leader. It then frees the
- * request and returns true. The sender is the node that forwarded the request, or the transaction
- * that contains it. For a local client's request, it does nothing and returns false. */
+/* Tells the sender of a request to retry it, because this node is not the leader. The sender is the
+ * node that forwarded the request, or the transaction that contains it. The function then frees the
+ * request and returns true. For a local client's request, the function does nothing and returns
+ * false. */
 bool pending_reject_if_forwarded(struct pending *p)
 {
     if (p->origin->reject_as_not_leader == NULL) {
@@ -270,8 +271,8 @@ const struct command_def *pending_find_command(struct pending *p, struct error *
 
 /* ---- Responses -------------------------------------------------------------------- */
 
-/* Delivers a response to the request's sender and counts it, unless the request already has a
- * response. */
+/* Delivers a response to the request's sender and updates the statistics. Does nothing if the
+ * request already has a response. */
 void pending_respond(struct pending *p, const struct answer *a)
 {
     struct service *s = p->service;

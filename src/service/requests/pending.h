@@ -94,11 +94,11 @@ struct pending {
     /* The request is a linearizable read, and leadership has been confirmed for it. */
     bool confirmed;
     bool sent; /* The request has been sent to the leader. */
-    /* The read waits for `min_index` only because this node has already returned that log index to
-     * another client. */
+    /* True if the read waits for `min_index` only because this node has already returned that log
+     * index to another client. */
     bool waits_for_others;
-    /* The read has already waited once for this node to catch up, so it does not wait again for
-     * other clients' writes. */
+    /* True if the read has already waited once for this node to catch up. It then does not wait
+     * again for other clients' writes. */
     bool waited_for_others;
     bool reached; /* This node has reached the log index that the read waited for. */
 
@@ -138,8 +138,8 @@ void pending_make_id(struct pending *p);
 /* Puts the request into s->queue or s->reads to be evaluated. If this node is not the leader, a
  * forwarded request is rejected instead, so that its sender retries. */
 void pending_route(struct pending *p);
-/* If another node forwarded this request, tells that node to retry it, frees it and returns true.
- * For a local client's request, it does nothing and returns false. */
+/* If another node forwarded this request, the function tells that node to retry, frees the request
+ * and returns true. For a local client's request, the function does nothing and returns false. */
 bool pending_reject_if_forwarded(struct pending *p);
 
 /* These functions send the response or error, but do not free the request. The queue or group that

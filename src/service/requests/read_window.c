@@ -46,7 +46,8 @@ struct window {
 /* Creates the state for batching reads. Returns NULL if memory runs out. */
 struct read_windows *read_windows_new(void) { return mem_zalloc(sizeof(struct read_windows)); }
 
-/* Frees the state for batching reads, including unconfirmed responses. `w` may be NULL. */
+/* Frees the state for batching reads, including responses that are still waiting for a leadership
+ * check. `w` may be NULL. */
 void read_windows_free(struct read_windows *w)
 {
     if (w != NULL) {
@@ -57,7 +58,7 @@ void read_windows_free(struct read_windows *w)
 }
 
 /* Temporarily reverts the store's uncommitted changes, so that reads see only committed data. It
- * does nothing if this pass over the reads has already done so. */
+ * does nothing if the changes are already reverted for this group of reads. */
 static void open_window(struct window *w)
 {
     if (!w->open) {
@@ -222,7 +223,7 @@ static void run_read(struct service *s, struct window *w, struct pending *p)
     }
     if (!p->confirmed && cluster_local_ready(s->cluster, &e) != 0) {
         if (s->role == ROLE_FOUNDING) {
-            error_no_leader(s, &e); /* It lists the bootstrap nodes that are missing. */
+            error_no_leader(s, &e); /* This error lists the missing bootstrap nodes. */
         }
         reject_read(w, p, &e);
         return;
@@ -271,9 +272,9 @@ static void on_reads_confirmed(void *group, int status)
     service_wake(s);
 }
 
-/* Ends a pass over the reads. It reapplies the store's uncommitted changes and queues the
- * responses. For the reads that were not evaluated, it starts waiting for their log index or for a
- * leadership check. */
+/* Finishes serving a group of reads. It reapplies the store's uncommitted changes and queues the
+ * responses. Each read that was not evaluated then waits for its log index or for a leadership
+ * check. */
 static void close_window(struct service *s, struct window *w)
 {
     struct pending *p;

@@ -75,7 +75,8 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
  * them as roles. */
 #define FORWARD_GUEST_MARK '\1'
 /* In the role list of a forwarded request, a first entry that starts with this byte holds the name
- * of the user's staff role. An older leader ignores it, and sees a user with public access. */
+ * of the user's staff role. An older leader ignores that entry, and sees a user with public
+ * access. */
 #define FORWARD_STAFF_MARK '\2'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */

@@ -18,8 +18,8 @@
 
 #define FORMAT "~%" PRIx64 ".%x.%" PRIx64 ".%" PRIx64
 
-/* Encodes the data that identifies a possible automatic retry as a request ID, which resend_read()
- * decodes on the leader. */
+/* Builds a request ID that lets the leader recognize a client's automatic retry. The leader decodes
+ * the ID with resend_read(). */
 void resend_id(const struct resend *r, char out[RESEND_ID_BYTES])
 {
     (void)snprintf(out, RESEND_ID_BYTES, FORMAT, r->window_ms, r->back, r->name, r->unique);
@@ -85,8 +85,8 @@ static uint64_t count_identical(const struct store *store, struct span user, con
     return low;
 }
 
-/* Returns the ID under which the result of an earlier write is stored, if the write `r` is a retry
- * of that write. Otherwise returns an empty span. */
+/* If the write `r` is a retry of an earlier write, returns the ID under which the earlier result is
+ * stored. Otherwise returns an empty span. */
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {

@@ -1,9 +1,9 @@
 /* Deduplicates writes that a client library retries automatically without a request ID.
  *
- * A user in the profile may have a `resends` window. Within that time, identical arguments on a new
- * connection to any node count as the same request. The node that receives such a user's write
- * gives it an ID made by resend_id(). The leader decodes that ID and compares the write with the
- * stored results of identical writes. */
+ * A user in the profile may have a `resends` window. Within that time, a write that is repeated
+ * with identical arguments on a new connection, to any node, counts as the same request. The node
+ * that receives such a user's write gives it an ID made by resend_id(). The leader decodes that ID
+ * and compares the write with the stored results of identical writes. */
 #ifndef USHER_SERVICE_REQUESTS_RESEND_H
 #define USHER_SERVICE_REQUESTS_RESEND_H
 
@@ -14,8 +14,8 @@
 
 struct resend {
     uint64_t window_ms;
-    /* Selects the earlier identical write that this write may be a retry of: 1 for the latest, 2
-     * for the one before, and so on. 0 means that this write is certainly not a retry. */
+    /* Tells which earlier identical write this write may be repeating: 1 for the most recent, 2 for
+     * the second most recent, and so on. 0 means that this write is certainly not a retry. */
     unsigned back;
     uint64_t name;   /* A hash of the name that the client has given its connection. */
     uint64_t unique; /* A value that is unique to this write. */

@@ -1,7 +1,8 @@
 /* Stores responses until they may be sent, and then sends them.
  *
- * A response is stored as bytes in the group's buffer, with offsets in the request. Once the
- * buffers have grown, a batch of a thousand bookings therefore needs no allocation. */
+ * A response is stored as bytes in the group's buffer, and the request holds the offsets of those
+ * bytes. Once the buffers have grown, a batch of a thousand bookings therefore needs no
+ * allocation. */
 #include "service/requests/response_group.h"
 
 #include <string.h>

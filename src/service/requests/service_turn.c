@@ -70,8 +70,8 @@ void service_turn(void *arg)
     forwarded_flush(s);
 }
 
-/* Periodically fails overdue requests and resends forwarded ones. It also resumes evaluation after
- * a failed leadership check. */
+/* Periodically fails overdue requests and resends forwarded requests that have no response yet. It
+ * also resumes evaluation after a failed leadership check. */
 void service_tick(void *arg)
 {
     struct service *s = arg;

@@ -87,8 +87,8 @@ static void respond(struct transaction *t, struct response_group *g)
 }
 
 /* Counts one command of a transaction as finished. After the last command, it responds to the
- * transaction, or retries the transaction if leadership was lost. The request is freed with its
- * response group and never here, because callers may be iterating over requests. */
+ * transaction, or retries the transaction if leadership was lost. The transaction's request is not
+ * freed here but later, with its response group, because callers may be iterating over requests. */
 static void finish_part(struct transaction *t)
 {
     struct pending *p = t->request;
@@ -185,9 +185,9 @@ static void free_parts(struct pending_list *parts)
     }
 }
 
-/* Creates one request for each command of the transaction and appends it to `out`, without queueing
- * it. The requests share a copy of the arguments, because the client may disconnect while they run.
- * Returns false if memory runs out. */
+/* Creates one request for each command of the transaction, and appends these requests to `out`
+ * without queueing them. The requests share a copy of the arguments, because the client may
+ * disconnect while they run. Returns false if memory runs out. */
 static bool make_parts(struct transaction *t, const struct transaction_scan *found,
                        struct pending_list *out)
 {
@@ -233,7 +233,7 @@ static bool ran_before(const struct pending_list *parts, const struct store *sto
         struct result known;
         struct error e;
         if (pending_parse(part, &e) == 0 && part->call.def->read == READ_NONE &&
-            !part->call.dry_run) { /* The first write shows whether the transaction ran. */
+            !part->call.dry_run) { /* The transaction ran if its first write has a result. */
             struct span id = part->call.request.len > 0 ? part->call.request : part->id;
             return store_result(store, part->user.name, id, &known) && known.index > after &&
                    known.args_digest == call_digest(&part->call);
@@ -242,9 +242,9 @@ static bool ran_before(const struct pending_list *parts, const struct store *sto
     return false;
 }
 
-/* Puts the transaction's commands at the front of the queue if the watched events are unchanged, or
- * if an earlier attempt has already begun to run the commands. Sets *started to whether the
- * commands were queued. Returns 0, ERR_BUSY or ERR_NOMEM. */
+/* Puts the transaction's commands at the front of the queue. It does so only if the watched events
+ * are unchanged or an earlier attempt has already begun to run the commands. Sets *started to
+ * whether the commands were queued. Returns 0, ERR_BUSY or ERR_NOMEM. */
 static int start_parts(struct service *s, struct pending *p, const struct transaction_scan *found,
                        bool *started, struct error *e)
 {

@@ -10,13 +10,13 @@
 
 #define TRANSACTION_COMMAND "USHER.TRANSACTION"
 
-/* The state of an event when the client started watching it. The guard "holds" while the event is
- * unchanged, and is "broken" afterwards. */
+/* A guard records the state of an event at the time when the client started watching it. The guard
+ * "holds" as long as the event is unchanged, and is "broken" once the event changes. */
 struct event_guard {
     uint64_t index; /* The event counts as changed if it was modified after this log index. */
     bool exists;    /* The event existed when it was watched, so its removal counts as a change. */
 };
-/* A guard that treats the event as unchanged whatever happens to it. It is used to find out only
+/* A guard that treats the event as unchanged whatever happens to it. Use it if the only question is
  * whether the event exists. */
 #define EVENT_GUARD_NONE ((struct event_guard){ UINT64_MAX, false })
 

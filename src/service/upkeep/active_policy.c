@@ -1,5 +1,5 @@
 /* Manages the policy that this node runs. It supplies the first policy of a new cluster, and loads
- * each policy and each change to the plugins that commits.
+ * the policy again whenever a new policy or a change to the plugins is committed.
  *
  * If a policy fails to load, the error is logged and the node keeps its current policy. */
 #include <string.h>
@@ -16,13 +16,13 @@ struct active_policy {
     struct buf first;   /* Policy bundle for a new cluster, or empty. */
     char *first_path;   /* The bundle's path, or NULL if unknown. */
     bool first_checked; /* The bundle in `first` is known to compile. */
-    /* The last active policy version that was compared with the policy from this node's profile
-     * (`first`). */
+    /* The version of the active policy when it was last compared with the policy from this node's
+     * profile, whose source is in `first`. */
     uint32_t compared_version;
 
     bool stale;                /* The committed version may be newer than the loaded one. */
-    uint32_t failed_version;   /* A committed version that failed to load on this node, or 0. */
-    uint32_t reported_version; /* The version last reported to the listeners. */
+    uint32_t failed_version;   /* A policy version that failed to load on this node, or 0. */
+    uint32_t reported_version; /* The policy version last reported to the listeners. */
 
     /* The last runtime error of the active policy. If a policy failed to load, this holds the
      * location of that failure instead. */
@@ -107,8 +107,8 @@ void active_policy_report_error(struct service *s, const struct error *e)
         return;
     }
     if (a->failed_version == 0) {
-        /* Store this error's FILE:LINE, but never overwrite that of a policy that failed to
-         * load. */
+        /* Store this error's FILE:LINE. The location of a failure to load the policy is never
+         * overwritten. */
         policy_errors_set_location(&a->errors, e);
     }
     policy_errors_log(&a->errors, service_now(s), policy_version(s->policy), e);
@@ -146,8 +146,8 @@ bool first_policy_is_due(const struct service *s, const struct store *store)
            store_event_total(store) == 0;
 }
 
-/* Builds the effect that deploys the policy from this node's profile as version 1. Returns false if
- * that policy does not compile. */
+/* Builds the effect that deploys the cluster's first policy (version 1), which is the one named in
+ * this node's profile. Returns false if that policy does not compile. */
 bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HEX_BYTES])
 {
     struct active_policy *a = s->active;
@@ -247,7 +247,7 @@ static void load_policy(struct service *s, const struct policy_record *rec, bool
               e.message);
 }
 
-/* Loads the plugins of `store` if they have changed or `reload` is true, and logs a failure. */
+/* Loads the plugins of `store` if they have changed or `reload` is true. Any failure is logged. */
 static void load_plugins(struct service *s, const struct store *store, bool reload)
 {
     const struct error *why;

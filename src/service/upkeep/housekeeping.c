@@ -20,9 +20,10 @@
 #define RESULT_SLICE_MS    50
 /* The housekeeping timer fires at least this often on the leader. */
 #define LOOK_AHEAD_MS      60000
-/* Delay after a failed action, which prevents a busy loop. */
+/* The delay before failed background work is retried. It prevents a busy loop. */
 #define PAUSE_MS           5000
-/* One batch migrates at most this many orders, and stops when its effects reach this size. */
+/* Limits for migrating orders from the legacy format: the number of orders in one batch, and the
+ * size of effects at which the batch stops. */
 #define MIGRATE_ORDERS_MAX 256
 #define MIGRATE_BYTES_MAX  (128 * 1024)
 
@@ -41,7 +42,8 @@ struct housekeeping {
     uint32_t migration_cursor; /* Where the search for orders to migrate continues. */
 };
 
-/* Marks housekeeping as due, and wakes the service to open a batch. */
+/* Marks the leader's background work as due, and wakes the service so that it starts a batch for
+ * that work. */
 static void on_timer(void *arg)
 {
     struct housekeeping *h = arg;
@@ -100,8 +102,8 @@ static void add_transaction(struct housekeeping *h, const char *command, struct 
     h->added++;
 }
 
-/* Applies one effect and adds it to the entry as a transaction. Returns false if the store rejects
- * it. */
+/* Applies one effect and adds it to the open log entry as a transaction. Returns false if the store
+ * rejects the effect. */
 static bool add_effect(struct service *s, const char *command, const struct effect *f)
 {
     struct store *store = cluster_store(s->cluster);
@@ -183,8 +185,8 @@ static void drop_ended_orders(struct service *s, struct store *store, uint64_t t
     }
 }
 
-/* Returns true if orders remain in the legacy format and the feature level allows migrating
- * them. */
+/* Returns true if some orders are still in the legacy format and the cluster's feature level allows
+ * migrating them. */
 static bool migration_due(const struct store *store)
 {
     return store_untyped_orders(store) > 0 &&
@@ -217,9 +219,10 @@ static void migrate_orders(struct housekeeping *h, struct store *store)
     store_tx_end(store);
 }
 
-/* Adds a transaction to the open log entry. It is the callback for expiring holds and for the
- * policy's periodic work. Returns false if this batch's time is used up, so that slow hooks or long
- * waiting lists do not delay heartbeats. The remaining work then runs in a later batch. */
+/* Adds a transaction to the open log entry. This callback is used both when holds expire and when
+ * the policy does its periodic work. Returns false if this batch's time is used up, so that slow
+ * hooks or long waiting lists do not delay heartbeats. The remaining work then runs in a later
+ * batch. */
 static bool on_expired(void *arg, const char *command, struct span effects)
 {
     struct service *s = arg;
@@ -258,7 +261,7 @@ static bool tick_due(const struct service *s, const struct store *store, uint64_
            (time_ms / POLICY_TICK_MS > h->tick && policy_wants_tick(s->policy, store));
 }
 
-/* Starts or continues the policy's periodic tick in the open entry, if it is due. */
+/* Starts or continues the policy's periodic tick in the open log entry, if the tick is due. */
 static void run_tick(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;

@@ -161,8 +161,8 @@ void recorder_free(struct recorder *r)
     mem_free(r);
 }
 
-/* Buffers a rejected request, and schedules writing it to disk. It is dropped if the buffer is
- * full. */
+/* Buffers a rejected request, and schedules writing it to disk. The record is dropped if the buffer
+ * is full. */
 void recorder_add(struct recorder *r, const struct rejection_record *one)
 {
     if (r == NULL) {

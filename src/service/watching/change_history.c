@@ -193,7 +193,7 @@ static struct stored_change *next_of_event(const struct stored_change *at, struc
     return k;
 }
 
-/* Returns the oldest change of `event` whose log index is above `after`, or NULL. */
+/* Returns the first change to `event` that has a log index greater than `after`, or NULL. */
 static struct stored_change *find_first_after(const struct change_history *h, struct span event,
                                               uint64_t after)
 {
@@ -233,8 +233,8 @@ static bool view_change(struct change_history *h, struct stored_change *k, struc
     return true;
 }
 
-/* Gets the oldest change of `event` whose log index is above `after`. `cursor` remembers the
- * position for the next call. Returns false if there is no such change or memory runs out. */
+/* Gets the first change to `event` that has a log index greater than `after`. `cursor` remembers
+ * the position for the next call. Returns false if there is no such change or memory runs out. */
 bool history_next(struct change_history *h, struct span event, uint64_t after,
                   struct history_cursor *cursor, struct change_view *out)
 {

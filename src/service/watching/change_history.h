@@ -38,7 +38,7 @@ void history_discard_through(struct change_history *h, uint64_t index);
 void history_reset(struct change_history *h);
 
 /* Gets the range of log indexes, (from, reached], for which the history has every change. Returns
- * false if no entry has been added since creation or history_reset(). */
+ * false if no entry has been added since the history was created or reset. */
 bool history_range(const struct change_history *h, uint64_t *from, uint64_t *reached);
 /* A reader's position, which lets history_next() continue without a search. Initialize it to
  * zero. */
@@ -57,8 +57,8 @@ bool history_next(struct change_history *h, struct span event, uint64_t after,
 struct stored_change *history_next_of_all(struct change_history *h, struct stored_change *k,
                                           uint64_t after, struct change_view *out);
 bool history_has(const struct change_history *h, struct span event, uint64_t after);
-/* Returns whether the changes of `event` above index `after` amount to more than roughly `bytes` of
- * JSON. */
+/* Returns whether the changes to `event` since log index `after` would be larger than `bytes` when
+ * encoded as JSON. The size is an estimate. */
 bool history_exceeds(const struct change_history *h, struct span event, uint64_t after,
                      size_t bytes);
 

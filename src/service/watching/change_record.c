@@ -55,7 +55,7 @@ void change_record_json(struct buf *out, struct span event, uint64_t index, stru
     buf_put_str(out, removed ? "],\"removed\":true}" : "]}");
 }
 
-/* Estimates how many bytes of JSON a binary change record of `record_bytes` bytes becomes. */
+/* Estimates the size of a change record as JSON, given the size of its binary encoding. */
 size_t change_text_bytes(size_t record_bytes)
 {
     /* For example, seat A12 takes 5 bytes in a record and 32 as JSON. */

@@ -26,7 +26,8 @@ struct event_reader {
     struct history_cursor cursor;
     /* The event's full state that is delivered next. It may still be loading. */
     struct event_state *state;
-    /* The full state that was delivered last, kept alive until the next event_reader_next(). */
+    /* The full state of the event that the reader most recently returned. It stays allocated until
+     * the next event_reader_next(). */
     struct event_state *delivered;
     /* Links in the state's list of waiting readers. */
     struct event_reader *next, *prev;
@@ -41,7 +42,7 @@ struct event_reader {
     bool validating;
     bool state_shared; /* The state was requested by another reader, so it may be older than
                           `after`. */
-    bool index_valid;  /* `after` is known to be a valid index of this cluster. */
+    bool index_valid;  /* The log index in `after` is known to exist in this cluster. */
     bool missing;      /* This node does not have the event, but the leader might. */
     uint32_t id_len;
     char id[ID_BYTES_MAX];
@@ -106,8 +107,7 @@ static void stop_waiting(struct event_reader *r)
     }
 }
 
-/* Tells a reader's owner that the event state that the reader was waiting for has finished
- * loading. */
+/* Notifies the owner of a waiting reader that the event's state has finished loading. */
 void event_reader_wake(struct event_reader *r)
 {
     stop_waiting(r);
@@ -132,8 +132,8 @@ static bool is_transient(int code)
 }
 
 /* Delivers the event's full state, which has finished loading, as the reader's next update. Returns
- * the kind of update. It returns UPDATE_NONE if the state is too old or was loaded only to validate
- * the reader's log index. The caller must then call next_need() again. */
+ * the kind of update. The result is UPDATE_NONE if the state is too old or was loaded only to
+ * validate the reader's log index. In that case the caller must call next_need() again. */
 static enum event_update_kind deliver_state(struct event_reader *r, struct event_update *out)
 {
     r->delivered = r->state;
@@ -184,8 +184,8 @@ static bool is_unknown_event(const struct event_reader *r)
            !history_has(watch_history(r->service), event_of(r), r->after);
 }
 
-/* Decides what a reader needs before it can get changes from the history: nothing, a check of its
- * index, or the event's full state. */
+/* Decides what a reader needs before it can get changes from the history: nothing, a check that its
+ * log index is valid, or the event's full state. */
 static enum need next_need(struct event_reader *r)
 {
     const struct change_history *h = watch_history(r->service);
@@ -208,9 +208,9 @@ static enum need next_need(struct event_reader *r)
     return NEED_NOTHING;
 }
 
-/* Requests the event's full state, from the leader if `newest` is true. Returns UPDATE_NONE if it
- * is available immediately, UPDATE_LATER if the reader must wait, or UPDATE_FAILED if the reader
- * lacks access. */
+/* Requests the event's full state, from the leader if `newest` is true. Returns UPDATE_NONE if the
+ * state is available immediately, UPDATE_LATER if the reader must wait, or UPDATE_FAILED if the
+ * reader lacks access. */
 static enum event_update_kind request_state(struct event_reader *r, bool newest,
                                             struct event_update *out)
 {

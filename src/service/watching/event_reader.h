@@ -14,8 +14,8 @@ enum event_update_kind {
     UPDATE_NONE,   /* There is no update. The reader's callback runs when one arrives. */
     UPDATE_LATER,  /* There is nothing yet, because the full state is still loading. */
     UPDATE_CHANGE, /* The changes of one log entry. */
-    /* The event's full state, as the `seats` command returns it. It includes all changes up to its
-     * log index. */
+    /* The event's full state, as the `seats` command returns it. The state includes all changes up
+     * to the log index of this update. */
     UPDATE_STATE,
     UPDATE_REMOVED, /* The event was removed. This is its last change. */
     UPDATE_FAILED   /* The state cannot be read, and retrying would not help. */
@@ -29,7 +29,8 @@ struct event_update {
     const struct error *error; /* Set for UPDATE_FAILED. */
 };
 
-/* The `after` value for a client that has seen nothing yet. It receives the full state first. */
+/* The `after` value for a client that has seen nothing yet. Such a client receives the event's full
+ * state first. */
 #define EVENT_READER_NEW UINT64_MAX
 
 /* Signals that an update may be available. It may be called during a commit, and it may close the

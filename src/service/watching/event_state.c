@@ -91,7 +91,7 @@ static void load_state(struct event_state *st)
         .arg = st,
     };
     /* If the event is a draft, read it with operator access. That is safe, because
-     * event_reader_next() has already turned away readers who are not operators. */
+     * event_reader_next() has already rejected readers who are not operators. */
     if (st->request.user.access < ACCESS_OPERATOR &&
         event_state_is_draft(st->service, st->argv[1])) {
         st->request.user.access = ACCESS_OPERATOR;
@@ -116,9 +116,9 @@ static bool can_reuse(const struct event_state *st, struct span event, uint64_t 
            !history_exceeds(h, event, st->index, EVENT_BACKLOG_BYTES_MAX / 4);
 }
 
-/* Returns a reference to an event's full seat state as of log index `index` or later, which may
- * still be loading. `shared` allows reusing a cached state, and `newest` requires a read through
- * the leader. Returns NULL if memory runs out. */
+/* Returns a reference to an event's full seat state as of log index `index` or later. The state may
+ * still be loading. If `shared` is true, a cached state may be reused. If `newest` is true, the
+ * state must be read through the leader. Returns NULL if memory runs out. */
 struct event_state *event_state_get(struct service *s, struct span event, uint64_t index,
                                     bool newest, bool shared)
 {

@@ -34,7 +34,7 @@ struct watch {
     struct watch **list; /* The list that this watch is in. */
     struct service *service;
     watch_cb cb;  /* Set for service_watch(). */
-    feed_cb feed; /* Set instead of `cb` for a script's feed. */
+    feed_cb feed; /* Replaces `cb` if the subscriber is a script. */
     void *arg;
     bool paused;
     bool sees_drafts;
@@ -43,8 +43,8 @@ struct watch {
     char id[ID_BYTES_MAX]; /* The event ID, or empty for all events. */
 };
 
-/* Watches of a single event are kept in BUCKETS lists, selected by the hash of the event ID. The
- * lists for all other watches come after those, at these indexes. */
+/* Indexes into the array of subscription lists. The first BUCKETS lists hold the subscriptions to
+ * single events, by the hash of the event ID. The lists named here come after them. */
 enum { LIST_ALL = BUCKETS, LIST_REQUESTS, LIST_COMMITS, LIST_PAUSED, LISTS };
 
 #define WATCH_BUFFER_KEPT_BYTES ((size_t)1 << 20)
@@ -98,7 +98,8 @@ static struct watch **list_of_event(struct watching *w, struct span event)
     return &w->lists[event.len == 0 ? LIST_ALL : hash64(event.data, event.len) % BUCKETS];
 }
 
-/* Returns the list that a watch of this kind belongs in. */
+/* Returns the list that holds the subscriptions of the given kind: to requests, to commits, or to
+ * the changes of `event`. */
 static struct watch **list_of_feed(struct watching *w, int kind, struct span event)
 {
     switch (kind) {
@@ -162,8 +163,9 @@ static void replay_missed(struct service *s, uint64_t after, feed_cb cb, void *a
     }
 }
 
-/* Subscribes a script to seat changes, requests or commits, depending on `kind`. A subscriber to
- * the changes of all events first gets the changes after log index `after`, unless that is 0. */
+/* Subscribes a script to seat changes, requests or commits, depending on `kind`. If the script
+ * subscribes to the changes of all events and `after` is not 0, it first receives the past changes
+ * since that log index. */
 struct watch *feed_open(struct service *s, int kind, struct span event, uint64_t after, feed_cb cb,
                         void *arg)
 {
@@ -288,8 +290,8 @@ void watch_notify_gap(struct service *s)
 
 /* ---- Seat changes of an entry ----------------------------------------------------------- */
 
-/* A copy of one seat change. The changes are sorted by event, and `at` preserves their order within
- * an event. */
+/* A copy of one seat change. The changes are sorted by event, and the field `at` holds the original
+ * position, which preserves their order within an event. */
 struct seat_change {
     uint32_t event, at, number, count;
     uint8_t from, to;
@@ -371,7 +373,7 @@ static void put_change(struct buf *record, const struct chart *chart, const stru
     }
 }
 
-/* Calls each watch in `list` that follows `event`. */
+/* Calls the callback of each subscription in `list` that follows `event`. */
 static void notify_matching(struct watch *list, struct span event, uint64_t index, struct span json)
 {
     for (struct watch *w = list, *next; w != NULL; w = next) {
