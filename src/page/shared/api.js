@@ -50,7 +50,8 @@ export function setLogin(authorization) { login = authorization; }
 /** @type {Set<(unreachable: boolean) => void>} */
 const listeners = new Set();
 
-/** Registers a callback that gets true when a request fails and is being retried, and false when the server responds again.
+/** Registers a callback for connection problems. It is called with true when a request fails and is being retried, and
+ * with false when the server responds again.
  * @param {(unreachable: boolean) => void} listener */
 export function onConnectionChange(listener) { listeners.add(listener); }
 

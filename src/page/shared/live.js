@@ -1,12 +1,14 @@
 /* Streams the seat changes of an event. Browsers allow only six connections per host across all tabs, so the stream is closed
  * while the page is hidden. It later resumes after the last log index received.
  *
- * A stream can fail without an error: a proxy may buffer it, or its node may hang. An idle stream therefore carries heartbeats,
- * and a silent one is reopened. As long as no stream delivers anything, the seats are polled. */
+ * A stream can fail without an error: a proxy may buffer it, or its node may hang. The node therefore sends heartbeats
+ * on an idle stream, and the page reopens a stream that stays silent. While no stream is working, the page polls the
+ * seats. */
 import { Problem, request, setUnreachable } from "./api.js";
 import { publicPath } from "./paths.js";
 
-/** A change in availability: either `seat` has a new status, or `count` places in `area` changed from `was` to `status`.
+/** A change in availability: either `seat` has a new status, or some standing places in `area` have. For an area,
+ * `count` is the number of places and `was` is their previous status.
  * @typedef {{ seat?: string, area?: string, status: string, count?: number, was?: string }} Change */
 
 const OPEN_MS = 4000; // The timeout for opening the stream. A node sends the response headers within 3 s.

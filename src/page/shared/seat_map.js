@@ -13,8 +13,8 @@ import { translate } from "./text.js";
 /** @typedef {import("./map/house.js").Layout} Layout */
 /** @typedef {import("./map/house.js").Seat} PlacedSeat */
 /** @typedef {import("./map/house.js").Area} Area */
-/** A seat as it is passed to the callbacks. `state` is "free" or the seat's value in `taken`. `mine` is true if the current
- * customer holds the seat.
+/** A seat as it is passed to the callbacks. `state` is "free" or the seat's status in the map's `taken` option. `mine`
+ * is true if the current customer holds the seat.
  * @typedef {PlacedSeat & { state: string, selected: boolean, mine: boolean }} MapSeat */
 /** @typedef {object} Options
  * @property {Layout} layout
@@ -32,7 +32,8 @@ import { translate } from "./text.js";
 const CLICK_PX = 22; // The smallest seat that a finger can hit reliably. Tapping a smaller seat zooms in instead.
 const NUMBER_PX = 19; // Seats show their numbers if they are at least this wide. The digits are then 9 px high.
 const ROW_NAME_PX = 8; // A large map shows row names if its seats are at least this wide. Small maps always do.
-const SMALL_MAP_SEATS = 1500; // Up to this many seats, screen readers can reach every seat at any zoom level.
+// In a map with at most this many seats, screen readers can reach every seat at any zoom level.
+const SMALL_MAP_SEATS = 1500;
 const ROWS_PER_FRAME = 12; // How many rows of a large map get seat numbers and clickable seats per animation frame.
 
 /** Tracks which seats are taken, selected or held by the customer, and which rows must be redrawn as a result. */

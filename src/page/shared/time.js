@@ -35,8 +35,8 @@ export function dateFormat(locale, options, timeZone) {
     return format;
 }
 
-/** Formats a point in time. If `when` has a UTC `offset`, that offset is used. Otherwise the time is shown in
- * `zone`, which defaults to this device's time zone.
+/** Formats a point in time. If the argument `when` includes a UTC offset, that offset is used. Otherwise the time is
+ * shown in `zone`, which defaults to this device's time zone.
  * @param {Moment|number} when @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string} [zone] */
 export function formatTime(when, locale, options, zone) {
     const offset = typeof when === "number" ? undefined : when.offset;

@@ -17,7 +17,8 @@ let render = () => {};
  * because some requests, such as removing a seat, succeed without using the code. */
 let isPresale = false;
 
-/** Saves the codes for this tab and updates the code field. @param {string} [failure] Why codes were removed. */
+/** Saves the codes for this tab and updates the code field.
+ * @param {string} [failure] The reason, if codes were removed. */
 function changed(failure) {
     tabStore.setItem(STORAGE_KEY, JSON.stringify([...codes]));
     render(failure);

@@ -26,8 +26,8 @@ export const slotModules = (name) =>
 /** Returns whether buyers get their tickets by email. */
 export const sendsMail = () => features.some((one) => one.sends_mail);
 
-/** Returns the URL path at which a plugin resends tickets or registers a waiting buyer's email address, depending on
- * `name`. Returns null if no plugin offers that.
+/** Returns the URL path of a plugin's route, or null if no plugin offers the route. "resend_route" resends tickets, and
+ * "waiting_route" registers the email address of a buyer on the waiting list.
  * @param {"resend_route"|"waiting_route"} name */
 export function featureRoute(name) {
     const feature = features.find((one) => one[name]);

@@ -7,7 +7,7 @@ import { language, locale, localized, translate } from "../shared/text.js";
 
 /** @typedef {import("../shared/text.js").Label} Label */
 /** @typedef {string|number|boolean|null} Answer */
-/** A question, or an argument of a guest command.
+/** A question, or an argument of a custom command that buyers can run.
  * @typedef {{ name: string, type: "text"|"choice"|"amount"|"date"|"checkbox"|"number", per?: "order"|"ticket", label: Label,
  *   help?: Label, required: boolean, default?: Answer, choices?: { value: string, label: Label }[],
  *   min?: any, max?: any }} Question */

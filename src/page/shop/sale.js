@@ -25,7 +25,8 @@ export function fetchProgramme(filter) {
     return request("GET", `/shop/usher:programme?${new URLSearchParams(given)}`);
 }
 
-/** Fetches the programme's entry for one event. Resolves to undefined if the request fails, as it may during an upgrade.
+/** Fetches the programme's entry for one event. Resolves to undefined if the request fails, which can happen during an
+ * upgrade.
  * @param {string} event @returns {Promise<Performance|undefined>} */
 export const fetchPerformance = (event) => fetchProgramme({ event }).then((page) => page.dates[0], () => undefined);
 

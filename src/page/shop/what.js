@@ -111,8 +111,8 @@ export function typesOf(prices, category) {
 /** Returns a seat's display name, such as "Stalls, Row C, seat 4". @param {import("../shared/map/house.js").Seat} seat */
 export const placeName = (seat) => seatName({ ...seat, section: seat.row.section, row: seat.row.name });
 
-/** Returns a seat's full description, such as "Row C, seat 4, Stalls, 35 euros, available". If `spoken` is false, the price has a
- * currency symbol instead.
+/** Returns a seat's full description, such as "Row C, seat 4, Stalls, 35 euros, available". If `spoken` is false, the
+ * price is written with a currency symbol instead of the currency's name.
  * @param {import("../shared/seat_map.js").MapSeat} seat @param {Prices|undefined} prices @param {boolean} [spoken] */
 export function describeSeat(seat, prices, spoken = true) {
     const price = priceOf(prices, seat.category);

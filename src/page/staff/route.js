@@ -20,7 +20,8 @@ async function download(response) {
  * @param {SubmitEvent} event */
 function submit(event) {
     const form = /** @type {HTMLFormElement} */ (event.target);
-    /** Returns a form attribute such as `action`, unless the submit button overrides it with one such as `formaction`.
+    /** Returns the value of a form attribute such as `action`. An override on the submit button, such as `formaction`,
+     * takes precedence.
      * @param {string} name */
     const attribute = (name) => event.submitter?.getAttribute(`form${name}`) ?? form.getAttribute(name) ?? "";
     const action = new URL(attribute("action"), location.href);

@@ -1,8 +1,9 @@
 /* The views of the box office and the links to them. Each view is available only to users who may run the command
  * that its route names. */
 
-/** A view: the pattern of its path, its module, the command that the user needs, and the exported function that opens it, which
- * is `open` by default. The groups of the pattern become the view's `params`.
+/** The route of a view. Its four elements are the pattern of the URL path, the view's module, the command that the user
+ * must be allowed to run, and the exported function that opens the view (`open` by default). The groups of the pattern
+ * become the view's `params`.
  * @typedef {[pattern: RegExp, module: string, command: string, opener?: string]} Route */
 
 /** @type {Route[]} */

@@ -95,7 +95,7 @@ async function openCurrentView(user, venue) {
     return module[opener]({ params, query: new URLSearchParams(location.search), user, venue });
 }
 
-/** Returns whether the address differs from that of the current view only in its fragment. */
+/** Returns whether the browser's URL and the current view's URL differ in nothing but the fragment. */
 const isSameView = () => location.href !== shown.address && location.href.split("#")[0] === shown.address.split("#")[0];
 
 /** Returns whether the current view may be replaced. If it has unsaved changes, the user is asked to confirm. The
@@ -110,7 +110,7 @@ async function mayLeave() {
 }
 
 /** Replaces the current view with the one for the current URL. If the user navigates again while the new view is
- * loading, that view is discarded.
+ * loading, the view that is loading is discarded.
  * @param {User} user @param {string} venue @param {boolean} first True on page load, when the focus must not be
  * moved. */
 async function show(user, venue, first) {
@@ -170,7 +170,7 @@ async function start() {
     await loadPermissions();
     document.body.append(topBar(user, venue), main);
     document.addEventListener("click", handleLinkClick);
-    // A link to a fragment, such as the skip link, also fires popstate, but must not replace the view.
+    // A link to a fragment, such as the skip link, also fires popstate, but the view must not be replaced in that case.
     window.addEventListener("popstate", (event) => event.isTrusted && isSameView() || show(user, venue, false));
     window.addEventListener("beforeunload", (event) => { if (current?.unsaved?.()) event.preventDefault(); });
     await show(user, venue, true);

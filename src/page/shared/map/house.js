@@ -89,7 +89,7 @@ function placeTables(rows, top) {
     return top + Math.ceil(tables.size / columns) * size;
 }
 
-/** Places sections side by side, starting at `top`, and returns their bottom edge.
+/** Places sections side by side, starting at `top`, and returns the y coordinate of their bottom edge.
  * @param {Row[][]} blocks @param {number} top */
 function placeBlocks(blocks, top) {
     if (blocks.length === 1 && blocks[0].every((row) => row.seats.every((seat) => seat.table))) {
@@ -176,8 +176,8 @@ function centerStage(seats, box) {
     return { left: x - width * 0.85, right: x + width * 0.85, top: y - height * 0.85, bottom: y + height * 0.85, flipped: false };
 }
 
-/** Returns the position of the stage. It is in the middle of the venue if there are no seats there. Otherwise it is
- * above or below the seats, whichever is nearer to the first row.
+/** Returns the position of the stage. If the middle of the venue has no seats, the stage goes there. Otherwise the
+ * stage is above or below the seats, whichever is nearer to the first row.
  * @param {Seat[]} seats @param {Box} seated The bounds of the seats.
  * @param {Box} box The bounds of the seats and the standing areas. @returns {Stage} */
 function placeStage(seats, seated, box) {

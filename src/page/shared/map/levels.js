@@ -10,7 +10,7 @@ const MIDDLE = /^(cent(er|re|ral|ro)|middle|mitte|milieu|face|side|seite|cote|la
 const LEVEL = /^(balcon[y]?|balkon|circle|gallery|galerie|galeria|rang|tier|level|floor|etage|piso|anfiteatro|mezzanine|deck)$/;
 const BLOCK_NUMBER = /^(\d+|[a-z]|[ivx]+)$/;
 
-const LEVEL_SEATS_MAX = 80; // Sections are placed side by side until together they are this many seats wide.
+const LEVEL_SEATS_MAX = 80; // The greatest total width, in seats, of sections that are placed side by side.
 
 /** Splits a section's name into its `side` (-1 for left, 1 for right) and its `stem`, which is the part that
  * neighboring sections have in common. "Block 2" has the stem "block", but "Balcony 2" keeps its number, because it
@@ -24,7 +24,8 @@ function parseName(name) {
         stem: rest.filter((word) => namesLevel || !BLOCK_NUMBER.test(word)).join(" ") };
 }
 
-/** Returns whether more than half the row names of the smaller section also occur in the other section.
+/** Returns whether two sections have mostly the same row names: more than half of the smaller section's names must also
+ * occur in the other section.
  * @param {Rows} a @param {Rows} b */
 function shareRows(a, b) {
     const names = new Set(a.map((row) => row.name));

@@ -156,8 +156,8 @@ function repaintRow(drawn, appearance) {
     if (cells) drawn.row.seats.forEach((seat, at) => labelCell(cells[at], seat, appearance));
 }
 
-/** Adds seat numbers and clickable cells to the rows that need them, and removes them from the other rows. It adds them
- * to at most `limit` rows per call, and returns false if more rows still need them.
+/** Adds seat numbers and clickable cells to the rows that need them, and removes them from the other rows. One call
+ * fills at most `limit` rows, and returns false if more rows remain to be filled.
  * @param {DrawnRow[]} rows @param {Layers} layers @param {Appearance} appearance
  * @param {{ needsNumbers: RowFilter, needsCells: RowFilter, limit: number }} options */
 function updateDetails(rows, layers, appearance, { needsNumbers, needsCells, limit }) {
@@ -181,7 +181,7 @@ function updateDetails(rows, layers, appearance, { needsNumbers, needsCells, lim
     return true;
 }
 
-/** Draws a venue and returns the SVG element with methods that update it.
+/** Draws a venue. Returns an object that holds the SVG element and the methods that update the drawing.
  * @param {Geometry} geometry @param {Appearance} appearance */
 export function createPicture(geometry, appearance) {
     const { box } = geometry;
@@ -213,8 +213,8 @@ export function createPicture(geometry, appearance) {
         showRowNames(needsName, visible, seatPx) {
             drawRowNames(names, rows.filter((one) => needsName(one.row, one.box)).map((one) => one.row), visible, seatPx);
         },
-        /** Returns a seat's cell, which is the element that receives its clicks and focus. The cells of its row are
-         * created if necessary.
+        /** Returns a seat's cell, which is the element that receives clicks and focus for that seat. The cells of the
+         * seat's row are created if necessary.
          * @param {Seat} seat */
         cellOf(seat) {
             const drawn = rows[seat.row.index];

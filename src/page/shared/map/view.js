@@ -27,7 +27,7 @@ export class Viewport {
     scale = 0;
     /** Whether the latest pointer gesture was a drag. The click event that ends a drag must be ignored. */
     dragged = false;
-    /** When a gesture last reported the visible area, as a performance.now() timestamp. */
+    /** The time at which a gesture last reported the visible area, as a performance.now() timestamp. */
     reportedAt = 0;
     /** The position of the frame in the window. It is measured only when a gesture starts, because that forces a layout. */
     origin = { x: 0, y: 0 };

@@ -116,7 +116,8 @@ export class Basket {
             } catch (error) {
                 if (!(error instanceof Problem)) throw error;
                 if (error.code === "EXPIRED" || (this.#order && error.code === "NOTFOUND")) {
-                    this.#order = null; // The order is gone, so the next iteration holds the selection in a new one.
+                    // The order is gone, so the next iteration creates a new hold for the selected seats.
+                    this.#order = null;
                     continue;
                 }
                 this.#selection = this.#heldPlaces();
@@ -128,7 +129,8 @@ export class Basket {
         this.#on.changed();
     }
 
-    /** Replaces the selection. The result resolves once the node has accepted or rejected it. @param {Place[]} places */
+    /** Replaces the selection. Returns a promise that resolves once the node has accepted or rejected the selection.
+     * @param {Place[]} places */
     select(places) {
         this.#selection = places;
         this.#on.changed();

@@ -89,7 +89,8 @@ class EventPage {
     #refreshTimer = 0;
 
     /** @param {ShopEvent} event @param {import("../sale.js").Performance|undefined} performance @param {Layout} layout
-     * @param {Record<string, string>} taken @param {HTMLElement[]} forms The forms of the venue's guest commands. */
+     * @param {Record<string, string>} taken @param {HTMLElement[]} forms The forms of the custom commands that the
+     * venue offers to buyers. */
     constructor(event, performance, layout, taken, forms) {
         const id = this.id = event.event;
         this.event = event;
@@ -120,8 +121,8 @@ class EventPage {
         this.#showAreaCounts();
     }
 
-    /** Moves the notes about the sale to where buyers see them first: above the map on a phone, and beside it
-     * otherwise. */
+    /** Moves the notes about the sale to where buyers see them first: above the map on a phone, and beside the map on a
+     * wider screen. */
     #placeNotes() {
         if (NARROW.matches) this.element.querySelector(".event-top")?.after(this.notes);
         else this.element.querySelector(".side")?.prepend(this.notes);
@@ -356,8 +357,9 @@ class EventPage {
     }
 }
 
-/** Fetches the buyer's holds and groups them for an event's page. `basket` is the editable hold at this event,
- * `beingPaid` are this event's holds with a payment in progress, and `elsewhere` are the holds at other events.
+/** Fetches the buyer's holds and groups them for an event's page. The result has three fields. `basket` is the editable
+ * hold at this event, `beingPaid` lists this event's holds with a payment in progress, and `elsewhere` lists the holds
+ * at other events.
  * @param {string} id The event's ID. */
 async function fetchHolds(id) {
     /** @type {import("../what.js").Order[]} */

@@ -20,8 +20,9 @@ function freeRunFrom(seats, from, isFree) {
  * @param {Seat} seat @param {string|null} type @returns {Place} */
 const placeOf = (seat, type) => ({ seat: seat.label, ...type && { type } });
 
-/** Finds adjacent available seats that include `wheelchairs` wheelchair spaces and `others` other seats. If several
- * groups of seats qualify, it returns the one with the most companion seats. Returns null if none qualifies.
+/** Finds adjacent available seats for a group. `wheelchairs` is the number of wheelchair spaces needed, and `others` is
+ * the number of other seats. If several groups of seats qualify, it returns the one with the most companion seats.
+ * Returns null if none qualifies.
  * @param {Iterable<Seat>} allSeats All seats, in row order. @param {number} wheelchairs @param {number} others
  * @param {(seat: Seat) => boolean} isFree
  * @param {(category: string) => string|null} typeOf Returns the ticket type for a wheelchair user in a category.

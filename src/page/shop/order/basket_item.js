@@ -56,7 +56,7 @@ export class BasketItem {
     }
 
     /** Sends the buyer's valid answers to the venue's questions, unless the node already has those answers. Returns
-     * whether it sent them. */
+     * whether it sent anything. */
     async saveAnswers() {
         const answers = this.questions?.read(), text = JSON.stringify(answers);
         if (!answers || text === this.#savedAnswers) return false;

@@ -66,7 +66,8 @@ class Checkout {
     #typingTimer = 0;
     #busy = false;
 
-    /** @param {import("../main.js").Settings} settings @param {BasketItem[]} items The page's own order comes first.
+    /** @param {import("../main.js").Settings} settings @param {BasketItem[]} items The order in the page's URL is
+     * first.
      * @param {CheckoutOptions} options */
     constructor(settings, items, { reload, booked, message }) {
         this.settings = settings;
@@ -107,7 +108,8 @@ class Checkout {
             : h("fieldset", { class: "event-questions" }, h("legend", null, titleOf(event)), questions.element);
     }
 
-    /** Returns the seats and the receipt of one order in the basket. Only the first order also gets the code field.
+    /** Returns the seats and the receipt of one order in the basket. For the first order, it also includes the field in
+     * which the buyer enters a code.
      * @param {BasketItem} item */
     #summaryOf(item) {
         const codeField = item === this.items[0] && createCodeField(async () => { await this.applyCodes(); });

@@ -93,7 +93,8 @@ class OrderPage {
     };
 
     /** Renders the result of a payment attempt: the tickets if it was paid, and otherwise the order again.
-     * @param {Attempt} attempt @param {boolean} [abandoned] The buyer cancelled the payment, so no error is shown.
+     * @param {Attempt} attempt @param {boolean} [abandoned] True if the buyer cancelled the payment, in which case no
+     * error is shown.
      * @returns {Promise<void>} */
     showOutcome = async (attempt, abandoned) => {
         if (attempt.status === "paid") return this.#showBooked(attempt.orders);

@@ -1,4 +1,4 @@
-/* The venue's questions at the checkout: those about the order, and a group of questions for each ticket. */
+/* The venue's questions at the checkout: questions about the whole order, and a group of questions for each ticket. */
 import { request } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";

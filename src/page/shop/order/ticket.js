@@ -57,7 +57,8 @@ function ticketCode(ticket) {
 }
 
 /** Returns the QR codes for admission to an order's seats. Each ticket has its own code, which only the buyer may see.
- * An order from before ticket codes existed has a single QR code with its ID, which admits the whole party.
+ * An order that was booked before ticket codes existed has a single QR code, which contains the order's ID and admits
+ * everyone in the order.
  * @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order */
 async function codesOf(settings, order) {
     const id = encodeURIComponent(order.order);
@@ -98,8 +99,8 @@ function mailNote(order) {
 /** Renders the ticket page of a booked order.
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {import("../what.js").Order} order
  * @param {import("../what.js").ShopEvent} event
- * @param {{ forms: HTMLElement[], payment: () => import("../../shared/dom.js").Child }} parts The forms of the venue's guest
- * commands for this order, and a function that creates the card for its unpaid balance. */
+ * @param {{ forms: HTMLElement[], payment: () => import("../../shared/dom.js").Child }} parts The forms of the custom
+ * commands that the buyer can run on this order, and a function that creates the card for its unpaid balance. */
 export async function showTicket(main, settings, order, event, { forms, payment }) {
     const holder = order.metadata?.name;
     const codes = await codesOf(settings, order);

@@ -43,7 +43,8 @@ export function createPending(attempt, isBooked, ended) {
     const { url, instructions } = attempt, price = money(attempt.amount, attempt.currency);
     const errorNote = h("p", { class: "note bad", role: "alert", hidden: true });
 
-    /** Runs a button's action, and shows its error. @param {() => Promise<void>} action */
+    /** Wraps a button's action in a function that shows the error if the action fails.
+     * @param {() => Promise<void>} action */
     const reporting = (action) => () => action().catch((error) => {
         if (!(error instanceof Problem)) throw error;
         errorNote.textContent = paymentError(error);

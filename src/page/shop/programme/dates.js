@@ -48,7 +48,8 @@ export class DateList {
     #month = "";
     /** The cursor of the next page. @type {string|undefined} */
     #after;
-    /** Counts the requests, so that a response is dropped if the buyer has chosen another month in the meantime. */
+    /** The number of requests sent so far. It is used to drop a response if the buyer has chosen another month in the
+     * meantime. */
     #requests = 0;
 
     /** @param {Options} options */
@@ -64,8 +65,8 @@ export class DateList {
         return this;
     }
 
-    /** Fetches a page of dates, and returns its first list item. With the cursor `after`, the page is appended to
-     * the list. Otherwise it replaces the list.
+    /** Fetches a page of dates, and returns the page's first list item. If the cursor `after` is given, the page is
+     * appended to the list. Otherwise the page replaces the list.
      * @param {string} month A month such as "2027-03", or "" for all. @param {string} [after] */
     async #showPage(month, after) {
         const number = ++this.#requests;

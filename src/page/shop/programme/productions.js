@@ -15,8 +15,8 @@ import { DateList } from "./dates.js";
 
 const COLOR_COUNT = 6;
 
-/** Returns a production's picture. Without one, it returns a tile with the title's first letter, in a color that depends on the
- * production's ID.
+/** Returns a production's picture. If the production has no picture, it returns a tile with the title's first letter,
+ * in a color that depends on the production's ID.
  * @param {Production} production */
 function poster({ production, title, picture }) {
     if (picture) return h("img", { class: "poster", src: publicPath(picture), alt: "", loading: "lazy" });
@@ -24,7 +24,7 @@ function poster({ production, title, picture }) {
     return h("span", { class: `poster c${color}`, "aria-hidden": "true", "data-initial": [...title][0] });
 }
 
-/** Returns the period from a production's first date to its last, or "" if it has no dates.
+/** Returns the period from a production's first performance to its last, or "" if it has no dates.
  * @param {Production} production */
 const runOf = ({ first_at: first, last_at: last, time_zone: zone }) => first && last ? formatPeriod(first, last, zone) : "";
 

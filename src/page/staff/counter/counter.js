@@ -27,7 +27,7 @@ import { startPanel } from "./start_panel.js";
 /** @typedef {import("../data/ask.js").Place} Place */
 /** @typedef {import("../../shared/seat_map.js").MapSeat} MapSeat */
 /** The task that the side panel shows. In a sale, `places` maps each standing area to the number of places selected in it, and
- * `unblock` is set if it includes blocked seats. `override` is a manager's reason for skipping the rules.
+ * `unblock` is set if the selection includes blocked seats. `override` is a manager's reason for skipping the rules.
  * @typedef {{ kind: "start", note?: import("../../shared/dom.js").Child }
  *   | { kind: "sale", seats: string[], places: Map<string, number>, unblock?: true, override?: string }
  *   | { kind: "blocked", seats: string[] } | { kind: "house", seats: string[] }
@@ -37,8 +37,8 @@ import { startPanel } from "./start_panel.js";
  *   | { kind: "swap", order: Order, seats: string[], other: Order|null, to: string[] }} Task */
 /** What the view knows about its event. `hasLedger` is false while a node runs a version that cannot record payments.
  * @typedef {{ event: Event, prices: any, questions: import("./questions.js").Questions|null, hasLedger: boolean }} Facts */
-/** The interface through which the panels read and update the view. `showOrder` announces `text`, and displays `todo` as an
- * instruction for staff, such as a refund to pay.
+/** The interface through which the panels read and update the view. In `showOrder`, `text` is a message to announce,
+ * and `todo` is an instruction for staff, such as a refund to pay.
  * @typedef {Facts & { draft: import("./sale_panel.js").Draft, set(task: Task): void, task(): Task, refresh(): Promise<void>,
  *   showOrder(order: Order, text?: string, todo?: string): Promise<void>, announce(text: string): void,
  *   categoryOf(label: string): string, nameOf(label: string): string }} Desk */
@@ -235,8 +235,8 @@ async function startExchange(desk, query, isFree) {
     else desk.set({ kind: "move", order, places, from, to: same.every(isFree) ? same : [] });
 }
 
-/** Opens the view of an event. If the query has `order`, that order is shown in the panel. If it has `exchange`, the tickets of
- * that order are exchanged to this event.
+/** Opens the view of an event. The URL parameter `order` names an order to show in the panel. The parameter `exchange`
+ * names an order whose tickets staff want to exchange for tickets to this event.
  * @param {import("../staff.js").Context} context */
 export async function open({ params: [id], query }) {
     const event = await fetchEvent(id), path = `/v1/events/${encodeURIComponent(id)}`;

@@ -47,8 +47,8 @@ function settlement(before, after, choose) {
             ["open", t(due > 0 ? "method-later" : "method-original")]], usual, select)];
 }
 
-/** Builds the panel for a move or a swap. Once all seats are chosen, `request` is set. It is then sent as a dry run, and the
- * button is enabled if that succeeds.
+/** Builds the panel for a move or a swap. `request` is null until all seats are chosen. The panel sends the request as
+ * a dry run, and enables its button if the dry run succeeds.
  * @param {Desk} desk @param {{ title: string, lines: import("../../shared/dom.js").Child[], verb: string, order: Order,
  *   command: "move"|"swap", request: Record<string, any>|null, done: string, back: () => void,
  *   override?: (reason: string) => void }} options */
@@ -109,7 +109,8 @@ export function swapPanel(desk, task) {
         done: t("moved"), back: () => desk.showOrder(order) });
 }
 
-/** Returns the panel that lists the dates to which tickets can be exchanged. Each date links to its box office view.
+/** Returns the panel that lists the dates to which tickets can be exchanged. Each date is a link to the box office view
+ * of that date's event.
  * @param {Desk} desk @param {Extract<Task, { kind: "dates" }>} task */
 export function datesPanel(desk, { order, seats, places }) {
     const { event, currency } = desk.event, list = h("ul", { class: "dates" }), body = h("div", { class: "stack" });

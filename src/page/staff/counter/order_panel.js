@@ -143,7 +143,7 @@ export function chosenPlaces(order, event, seats) {
     return placesOf(order, event).filter((place) => all || seats.includes(place.seat));
 }
 
-/** Returns the counter's panel for an order, with its customer, its seats and the available actions.
+/** Returns the side panel that shows staff an order's customer, its seats and the available actions.
  * @param {Desk} desk @param {OrderTask} task */
 export function orderPanel(desk, task) {
     const { order, seats } = task, { event } = desk.event, here = placesOf(order, event);

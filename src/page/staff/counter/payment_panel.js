@@ -17,7 +17,8 @@ const t = useWords("counter");
 const SHOWN_KINDS = ["payment", "refund_owed", "refund", "transfer_out", "transfer_in", "refund_withdrawn"];
 const TRANSLATED_METHODS = ["cash", "card", "comp", "elsewhere"];
 
-/** Returns the list of an order's payments and refunds, which is filled in once it has loaded. @param {Order} order */
+/** Returns a list element for an order's payments and refunds. The element is filled in when the data arrives.
+ * @param {Order} order */
 function ledgerList(order) {
     const list = h("ul", { class: "small soft", id: "ledger" });
     const methodName = (method = "") => TRANSLATED_METHODS.includes(method) ? t(`ledger-${method}`) : method;

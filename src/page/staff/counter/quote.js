@@ -29,7 +29,8 @@ export function priceLines({ lines, currency }, prices) {
             : t("amount-included", { price: money(line.included, currency) }))))));
 }
 
-/** Asks a manager why the rules should be overridden. Resolves to the reason, or to "" if the dialog is dismissed.
+/** Asks a manager to enter the reason for overriding the rules. Resolves to the reason, or to "" if the dialog is
+ * dismissed.
  * @returns {Promise<string>} */
 function askReason() {
     return new Promise((resolve) => {

@@ -101,7 +101,8 @@ function saleFields(desk, task, changed) {
     const common = () => ({ event: event.event, customer: draft.customer, seats: seatArguments(draft, task),
         code: draft.code ? [draft.code] : undefined, answers: questions?.read(), override: task.override });
     const details = () => Object.fromEntries(Object.entries(draft.contact).filter(([, value]) => value));
-    /** Returns the arguments for the commands `book` and `hold`, which store the contact details in the metadata. */
+    /** Returns the arguments for the commands `book` and `hold`. For these commands, the contact details are passed as
+     * metadata. */
     const plain = () => ({ ...common(), metadata: Object.keys(details()).length > 0 ? details() : undefined });
     return {
         elements: [chosenList(desk, task, changed), contact.name,

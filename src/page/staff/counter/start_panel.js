@@ -1,4 +1,5 @@
-/* The panel that the counter shows while nothing is selected. It finds the best available seats, and closes or reopens sales. */
+/* The panel that staff see beside an event's seat map while nothing is selected. It finds the best available seats, and
+ * closes or reopens sales. */
 import { h } from "../../shared/dom.js";
 import { can } from "../data/access.js";
 import { runCommand, dryRun } from "../data/ask.js";
@@ -29,7 +30,8 @@ function salesSwitch(desk) {
         (state === "open" || state === "counter") && button("close-all", "close-event")), errorSlot);
 }
 
-/** Returns the counter's initial panel, which finds the best available seats and closes or reopens sales.
+/** Returns the panel that an event's box office view starts with. It lets staff find the best available seats, and
+ * close or reopen sales.
  * @param {Desk} desk @param {{ note?: import("../../shared/dom.js").Child }} task */
 export function startPanel(desk, task) {
     const errorSlot = h("div");

@@ -1,4 +1,5 @@
-/* Tells the views which commands the logged-in user may run, so that they offer only those. The server enforces the same list. */
+/* Tells the views which commands the logged-in user may run, so that the views offer only those commands. The server
+ * enforces the same list. */
 import { runCommand } from "./ask.js";
 
 /** @type {Set<string>} */

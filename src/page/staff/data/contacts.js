@@ -4,8 +4,8 @@ import { useWords } from "../parts/assets.js";
 
 const t = useWords("common");
 
-/** The prefix of customer IDs for counter sales. Each sale gets a new ID, because per-customer limits would otherwise apply to
- * all counter sales together. */
+/** The prefix of customer IDs for sales at the box office. Each sale gets a new ID, because per-customer limits would
+ * otherwise apply to all counter sales together. */
 const COUNTER = "counter-";
 
 /** Returns a new customer ID for a sale at the counter. */

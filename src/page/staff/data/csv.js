@@ -8,8 +8,8 @@ const FORMULA = /^[\s\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]*[=+\-@\uff1d\
  * @param {number} minor @param {string|null|undefined} currency */
 export const decimal = (minor, currency) => minor / 10 ** (currency ? EXPONENTS[currency] ?? 2 : 0);
 
-/** Returns the decimal mark that a spreadsheet expects. It depends on the user's region, so the browser's own locale decides,
- * even if the page is in another language. */
+/** Returns the decimal mark that a spreadsheet expects. It depends on the user's region, so it is taken from the
+ * browser's locale, even if the page is in another language. */
 const decimalMark = () => (1.5).toLocaleString(navigator.language).includes(",") ? "," : ".";
 
 /** Formats one CSV cell. Text is always quoted.

@@ -11,7 +11,8 @@ export { startOf };
 
 const t = useWords("common");
 
-/** Returns the locale for dates and numbers. English without a region means British English, which has a 24-hour clock. */
+/** Returns the locale for dates and numbers. If the language is English and no region is given, it returns British
+ * English, which has a 24-hour clock. */
 export const staffLocale = () => locale() === "en" ? "en-GB" : locale();
 
 /** Capitalizes the first letter of a text. @param {string} text */
@@ -49,7 +50,7 @@ export const timeOfDay = (when) => format(when, { hour: "numeric", minute: "2-di
 /** Formats a date, such as "Thu 24 Dec". @param {Moment|number} when */
 export const day = (when) => format(when, { weekday: "short", day: "numeric", month: "short" });
 
-/** Checks whether two moments are on the same date, in the time zone of the first.
+/** Checks whether two moments are on the same date, in the time zone of `when`.
  * @param {Moment|number} when @param {number} other */
 function isSameDay(when, other) {
     const otherInZone = Object.assign(new Date(other), { offset: typeof when === "number" ? undefined : when.offset });
@@ -74,7 +75,7 @@ export function isToday(event, now = Date.now()) {
     return start !== null && (isSameDay(start, now) || isSameDay(start, now - 5 * 3600000));
 }
 
-/** Rewrites the UTC timestamps in an error message in the venue's local time. @param {string} text */
+/** Returns an error message with its UTC timestamps converted to the venue's local time. @param {string} text */
 export function localizeTimes(text) {
     return text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (stamp) => shortTime(Date.parse(stamp)));
 }

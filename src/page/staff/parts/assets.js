@@ -14,7 +14,8 @@ const loading = new Map();
 /** @type {Set<string>} */
 const loadedAreas = new Set();
 
-/** Loads the translations in words/AREA/. Their keys get the area's name as a prefix, so two areas may use the same key.
+/** Loads the translations for one part of the box office from words/AREA/. The keys get the prefix AREA, so two parts
+ * may use the same key.
  * @param {string} area */
 async function loadArea(area) {
     await loadTranslations(Object.keys(LANGUAGES), async (language) => {
@@ -40,7 +41,8 @@ export function useWords(area) {
     };
 }
 
-/** Starts loading styles/NAME.css. The stylesheet stays active in later views, so its selectors must be specific to its view.
+/** Starts loading styles/NAME.css. The stylesheet stays active in later views, so its selectors must be specific to the
+ * view that loads it.
  * @param {string} name */
 export function useStyles(name) {
     const href = publicPath(`/page/staff/styles/${name}.css`);

@@ -1,5 +1,5 @@
-/* Checks in a ticket or an order at the door, and builds the result. It is shown as text, an icon and a color, large enough to
- * read at arm's length. */
+/* Checks in a ticket or an order at the door, and builds the result. The result is shown as text, an icon and a color,
+ * large enough to read at arm's length. */
 import { randomKey, Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
@@ -40,7 +40,8 @@ function resultPanel(className, word, ...more) {
         h("p", { class: "sign", "aria-hidden": "true" }, SIGNS[className]), h("h1", null, word), ...more);
 }
 
-/** Replaces a result panel, notifies the view with the event "replaced", and returns the focus to the field for the next scan.
+/** Replaces a result panel, notifies the view with the DOM event "replaced", and returns the focus to the field for the
+ * next scan.
  * @param {Element} old @param {Element} next */
 function replacePanel(old, next) {
     old.replaceWith(next);
@@ -97,7 +98,8 @@ async function scannedPanel(code, party, order) {
  * @param {CheckInSession} session @param {Party} party @param {Order|null} order */
 async function admittedPanel(session, party, order) {
     const errorSlot = h("div"), seats = h("ul", { class: "seats" }), nameOfSeat = await seatNames(party, party.seats);
-    /** Draws one button for each seat of the order, according to the check-in status `now`.
+    /** Draws one button for each seat of the order, showing whether the seat is checked in. `now` holds the order's
+     * current check-in status.
      * @param {Party} now @param {number} [focused] The position of the button that keeps the focus. */
     function draw(now, focused = -1) {
         const buttons = now.seats.map((seat, i) => {
@@ -145,8 +147,8 @@ function rejectionPanel(error, order, ticketEvent = order?.seats[0]?.event ?? ""
         t(door ? "admitted-at-door" : "admitted-at", { seat, time: shortTime(Date.parse(at)), door })));
 }
 
-/** Returns an idempotency key that is tied to the current history entry. Reloading the page then repeats the same request instead
- * of checking the ticket in a second time. */
+/** Returns an idempotency key that is tied to the browser's current history entry. Reloading the page then repeats the
+ * same request instead of checking the ticket in a second time. */
 function visitKey() {
     const key = history.state?.admit ?? randomKey();
     history.replaceState({ admit: key }, "");

@@ -142,7 +142,7 @@ export class PlanPicker {
      * if none is set. */
     source() { return this.#chart.value || this.#workbook || this.#text.value; }
 
-    /** Returns the import options as command arguments. They do not apply to an existing chart. */
+    /** Returns the import options as command arguments. There are none if an existing chart is selected. */
     importOptions() {
         return this.#chart.value ? {} : { hall: this.#hall.value.trim() || undefined,
             sheet: this.#sheet.value.trim() || undefined, columns: this.#columns.value.trim() || undefined };

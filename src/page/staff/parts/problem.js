@@ -9,8 +9,9 @@ const t = useWords("common");
 /** The error codes that have a message of their own in words/common/. */
 const TRANSLATED = ["OFFLINE", "NOQUORUM", "NOTREADY", "BUSY", "UNKNOWN", "NOSPACE", "NOAUTH", "NOPERM", "EXPIRED"];
 
-/** Returns the parts of an error's hint, without those that are meant for the command line. It drops each part that
- * mentions an option. If the error has the field `rules`, it also drops the last part, which summarizes a dry run.
+/** Splits an error's hint at its semicolons, and returns the parts that make sense in a browser. It drops each part
+ * that mentions a command-line option. If the error has the field `rules`, it also drops the last part, which
+ * summarizes a dry run.
  * @param {Problem} error */
 function hintParts(error) {
     const parts = error.hint?.split("; ") ?? [];

@@ -112,8 +112,9 @@ class PriceForm {
         this.#render();
     }
 
-    /** Stores the list if it has changed. Returns its ID and currency, or null after showing what is wrong. An empty
-     * list that was not edited is not stored, so that a draft production can be saved without prices.
+    /** Stores the list if it has changed. Returns its ID and currency. If the list is invalid, it shows the error and
+     * returns null. An empty list that was not edited is not stored, so that a draft production can be saved without
+     * prices.
      * @param {string} defaultId The ID for a new list. @param {string} [title] The name for a new list. */
     async save(defaultId, title) {
         const { definition, price_list: storedId } = this.#list;
@@ -206,7 +207,7 @@ class PriceForm {
     }
 
     /** Returns the form section for the price list's ticket types, fees, taxes or codes. It has a row for each entry
-     * and a button that adds one. `first` is shown above the rows.
+     * and a button that adds one. The element `first` is shown above the rows.
      * @param {Part} part @param {(entry: Entry, path: string) => HTMLElement[]} cells @param {HTMLElement} [first] */
     #part(part, cells, first) {
         const { definition } = this.#list, entries = definition[part];

@@ -1,5 +1,6 @@
-/* The rows of the price form: ticket types, fees, taxes and promotion codes. Each row edits its entry of the list's definition in
- * place. A control's `data-field` is the path that the server names when it rejects the value, such as "fees[1].amount". */
+/* The rows of the price form: ticket types, fees, taxes and promotion codes. Each row directly modifies its entry in
+ * the price list's definition. A control's `data-field` is the path that the server names when it rejects the value,
+ * such as "fees[1].amount". */
 import { h } from "../../shared/dom.js";
 import { localStart } from "../data/words.js";
 import { useWords } from "../parts/assets.js";

@@ -1,4 +1,4 @@
-/* The search over all orders, and the page of one person with all of their orders. */
+/* Two views: the search over all orders, and the page that shows one customer with all of that customer's orders. */
 import { announce, fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { actionButton } from "../counter/fields.js";
@@ -13,7 +13,7 @@ import { tableRow, dataTable } from "../parts/table.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
 /** @typedef {import("../parts/table.js").Column} Column */
-/** An order as `search` and `customer` list it.
+/** An order in the response of the `search` or `customer` command.
  * @typedef {{ order: string, status: string, customer: string, name?: string, email?: string, phone?: string,
  *   seats: import("../data/ask.js").Place[], price: number, currency?: string, balance?: number, refund_owed?: number }} Row */
 /** @typedef {{ name?: string, email?: string, phone?: string, customers: string[], orders: Row[], more?: true }} Person */
@@ -105,9 +105,11 @@ async function forget(person, name) {
         live > 0 && h("p", null, t("forget-live", { count: live })));
     if (!await confirmDialog(t("forget-question", { name }), t("forget-confirm"), { danger: true, text })) return;
     const ignore = (/** @type {string} */ code) => (/** @type {any} */ error) => { if (error.code !== code) throw error; };
-    // Only erasing by address also finds waiting mails and the data of plugins. An order's address may be invalid.
+    // Erase by email address as well, because erasing by customer ID misses queued emails and plugin data. BADARG is
+    // ignored because an order may hold an invalid address.
     if (person.email) await runCommand("forget", { email: person.email }).catch(ignore("BADARG"));
-    // Erase the first customer ID last, so that this page can still find the other IDs if a request fails.
+    // Erase the customer IDs in reverse order. If a request fails, the first ID then still exists, and this page can
+    // use it to find the remaining IDs.
     for (const customer of [...person.customers].reverse()) {
         await runCommand("forget", { customer }).catch(ignore("NOTFOUND"));
     }

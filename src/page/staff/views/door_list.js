@@ -1,5 +1,5 @@
-/* The list of an event's orders. Staff can search it, print it as a door list, or download it as CSV. It loads one page at a
- * time, and the whole list only to sort, print or download it. */
+/* The list of an event's orders. Staff can search it, print it as a door list, or download it as CSV. The list is
+ * loaded one page at a time, except that sorting, printing and downloading load all of it. */
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { actionButton } from "../counter/fields.js";

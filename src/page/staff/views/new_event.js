@@ -22,7 +22,8 @@ async function usualCurrency() {
         ?? (await runCommand("usher:programme", { limit: 1 }).catch(() => null))?.dates[0]?.currency ?? "EUR";
 }
 
-/** Returns the form that creates the event and then opens it, and a function that tells whether it has unsaved changes.
+/** Returns two things: the form for a new event, and a function that tells whether the form has unsaved changes.
+ * Submitting the form creates the event and opens its view.
  * @param {PlanPicker} plan @param {string} currencyCode
  * @param {boolean} hasPolicy Whether a policy is deployed. Without one, there are neither prices nor rulesets. */
 function eventForm(plan, currencyCode, hasPolicy) {

@@ -4,8 +4,8 @@ import { runCommand } from "../data/ask.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 
-/** A plugin that can be installed. `settings` lists its settings that have no default. `profile` lists the keys that
- * must be set in each node's profile, because passwords are never stored in the cluster.
+/** A plugin that can be installed. `settings` lists the plugin's settings that have no default. `profile` lists the
+ * keys that must be set in each node's profile, because passwords are never stored in the cluster.
  * @typedef {{ name: string, settings?: string[], profile?: string[] }} Offer */
 
 const t = useWords("catalog");
@@ -23,7 +23,7 @@ const OFFERS = [
 
 /** Shows what a plugin needs and what it may do, and installs it if the user confirms. The page then reloads, because the menu
  * may change.
- * @param {Offer} offer @param {string[]} set Its settings, each as "name=value". */
+ * @param {Offer} offer @param {string[]} set The plugin's settings, each as "name=value". */
 async function install({ name, profile }, set) {
     const source = `usher:${name}`;
     /** @type {{ permissions: string[] }} */

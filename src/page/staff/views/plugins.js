@@ -93,7 +93,8 @@ function switchButton(plugin, result) {
     return button;
 }
 
-/** Returns the card for an installed plugin. Its settings form adds a function to `dirtyChecks` that reports unsaved changes.
+/** Returns the card for an installed plugin. It appends a function to `dirtyChecks`, which tells whether the card's
+ * settings form has unsaved changes.
  * @param {Plugin} plugin @param {(() => boolean)[]} dirtyChecks */
 function pluginCard(plugin, dirtyChecks) {
     const result = h("div"), title = pluginTitle(plugin.name), summary = pluginSummary(plugin);

@@ -1,4 +1,5 @@
-/* The policy editor. Admins can edit and check the policy, rehearse it against past requests, deploy it and roll it back. */
+/* The policy editor. Admins can edit and check the policy, test it against past requests, deploy it and roll it
+ * back. */
 import { Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { runCommand, fetchAll } from "../data/ask.js";
@@ -15,8 +16,8 @@ const t = useWords("admin");
 
 const MAIN = "policy.lua", DAY_MS = 86400000;
 
-/** Fetches the source files of a policy version. Version 0 is the built-in default policy. For it, only the main file
- * is returned, because the built-in commands are not part of the policy.
+/** Fetches the source files of a policy version. Version 0 is the built-in default policy. For that version, only the
+ * main file is returned, because the built-in commands are not part of the policy.
  * @param {number} version @returns {Promise<Record<string, string>>} */
 async function filesOf(version) {
     const { files } = await runCommand("policies", { version, only: version === 0 ? MAIN : undefined });

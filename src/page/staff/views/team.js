@@ -15,7 +15,8 @@ useStyles("team");
 
 const ROLES = ["door", "cashier", "manager"];
 
-/** Converts a person's name to a key's name, which cannot contain spaces or some punctuation. @param {string} text */
+/** Converts a person's name to a valid name for an API key, by replacing spaces and certain punctuation with hyphens.
+ * @param {string} text */
 const keyName = (text) => text.normalize().replace(/[\s*,/:=]+/gu, "-").replace(/^-+|-+$/g, "");
 
 /** Returns a read-only field with a button that copies its text. @param {string} label @param {string} value */

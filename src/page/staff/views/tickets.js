@@ -1,4 +1,5 @@
-/* Printable tickets for one order or for a whole event. Each seat and standing place has its own, as in the shop. */
+/* Printable tickets for one order or for a whole event. Each seat and standing place gets a separate ticket, as in the
+ * shop. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { ticketImage } from "../../shared/paths.js";

@@ -33,7 +33,7 @@ function dayOf(start) {
     return year === format(Date.now(), { year: "numeric" }) ? day(start) : `${day(start)} ${year}`;
 }
 
-/** Creates the list item for an event. Today's events use the large layout, which includes what has been paid.
+/** Creates the list item for an event. Today's events use the large layout, which includes the total amount paid.
  * @param {Event} event @param {boolean} large */
 function card(event, large) {
     const bar = occupancyBar(event), counts = countsLine(event), start = startOf(event);

@@ -12,7 +12,8 @@ const t = useWords("productions");
 /** Returns the local start time of a performance as the value of a datetime-local input. @param {ProgrammeDate} date */
 export const localStartOf = (date) => new Date(date.starts_at + date.utc_offset_ms).toISOString().slice(0, 16);
 
-/** Resolves to the sentence that says whether buyers get a mail about a rescheduled or cancelled performance. */
+/** Resolves to a message that tells staff whether buyers will get an email about a rescheduled or cancelled
+ * performance. */
 async function mailNote() {
     /** @type {{ sends_mail?: boolean }[]} */
     const plugins = await runCommand("usher:shop-features");

@@ -23,7 +23,7 @@ function lastPattern() {
     return { days: [...days].map(Number), times: (times ?? "").split(",") };
 }
 
-/** The fields for a list of dates, with a preview in which single dates can be left out. */
+/** The fields for a list of dates, with a preview in which the user can exclude individual dates. */
 export class DatesField {
     #first = h("input", { type: "date" });
     #last = h("input", { type: "date" });

@@ -1,5 +1,5 @@
 /* The form that adds, copies or edits a production, together with its seating chart, prices and first dates. A new production
- * starts with the settings of the previous one. */
+ * starts with the settings of the previous production. */
 import { h } from "../../../shared/dom.js";
 import { fetchAll, runCommand } from "../../data/ask.js";
 import { exists, idOf, unusedId } from "../../data/ids.js";

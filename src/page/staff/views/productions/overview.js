@@ -70,8 +70,8 @@ class Overview {
         this.#result.focus();
     }
 
-    /** Returns a button that runs the action `run`. If the action resolves to a message, the page is redrawn and shows
-     * it.
+    /** Returns a button that calls the function `run`. If that function resolves to a message, the page is redrawn and
+     * shows the message.
      * @param {string} label @param {Record<string, any>} attributes @param {() => Promise<string|undefined>} run */
     #button(label, attributes, run) {
         const button = h("button", attributes, label);

@@ -6,8 +6,8 @@ import { field } from "./parts.js";
 
 const t = useWords("productions");
 const TYPES = ["image/png", "image/jpeg", "image/webp"];
-/** A picture that exceeds these limits is scaled down and converted to JPEG. The server accepts twice as many bytes,
- * but buyers load several pictures at once. */
+/** A picture that exceeds these limits is scaled down and converted to JPEG. The server accepts files of twice this
+ * size, but the limit here is lower because buyers load several pictures at once. */
 const BYTES_MAX = 256 * 1024, SIDE_PIXELS_MAX = 1600;
 
 /** Returns a picture as a JPEG file, scaled by a factor. @param {ImageBitmap} bitmap @param {number} scale

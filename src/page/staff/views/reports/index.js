@@ -11,7 +11,8 @@ import { openTill } from "./till.js";
 const t = useWords("reports");
 useStyles("reports");
 
-/** Each report's path segment, the command that it needs, and the function that loads its content.
+/** For each report: its segment of the URL path, the command that the user must be allowed to run, and the function
+ * that loads its content.
  * @type {[string, string, (query: URLSearchParams) => Promise<HTMLElement>][]} */
 const REPORTS = [["till", "takings", openTill], ["refunds", "ledger", openRefunds], ["sales", "sales", openSales],
     ["changes", "audit", openChanges]];

@@ -39,7 +39,7 @@ export const dayField = (name, label, value) => h("label", null, label,
 export const choiceField = (name, label, choices, chosen) => h("label", null, label,
     h("select", { name }, choices.map(([value, text]) => h("option", { value, selected: value === chosen }, text))));
 
-/** Returns a box for a report without entries. @param {string} text */
+/** Returns the message box that is shown when a report has no entries. @param {string} text */
 export const emptyReport = (text) => h("p", { class: "card empty" }, text);
 
 /** Returns a report that consists of a form of filters and their result, which is reloaded when a filter changes. The filters are

@@ -1,4 +1,5 @@
-/* The sales report: the tickets sold in a period, as a chart over time and as a table by production or another group. */
+/* The sales report: the tickets sold in a period, as a chart over time and as a table that is grouped, for example, by
+ * production. */
 import { h } from "../../../shared/dom.js";
 import { money } from "../../../shared/money.js";
 import { runCommand } from "../../data/ask.js";

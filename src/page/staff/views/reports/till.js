@@ -20,7 +20,7 @@ const METHODS = ["cash", "card", "comp", "elsewhere", "gift-card"];
 /** @param {string} [method] */
 const methodName = (method = "elsewhere") => METHODS.includes(method) ? t(`method-${method}`) : pluginTitle(method);
 
-/** Returns the name of a clerk. A payment without a user was recorded by staff or a program that needed no login.
+/** Returns the name of a clerk. `user` is missing if the payment was recorded without a login.
  * @param {string} [user] */
 const clerkName = (user) => user ? userName(user) : t("no-login");
 

@@ -1,4 +1,4 @@
-/* German messages of the shipped plugins in the Plugins view. */
+/* German messages of the Plugins view, for the plugins that ship with Usher. */
 export default {
     "add-plugin": "Plugin hinzufügen",
     "others": "Andere Plugins installieren Sie mit diesem Befehl:",

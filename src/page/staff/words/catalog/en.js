@@ -1,4 +1,4 @@
-/* English messages of the shipped plugins in the Plugins view. */
+/* English messages of the Plugins view, for the plugins that ship with Usher. */
 export default {
     "add-plugin": "Add a plugin",
     "others": "Install any other plugin with this command:",

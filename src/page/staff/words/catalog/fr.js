@@ -1,4 +1,4 @@
-/* French messages of the shipped plugins in the Plugins view. */
+/* French messages of the Plugins view, for the plugins that ship with Usher. */
 export default {
     "add-plugin": "Ajouter un plugin",
     "others": "Installez tout autre plugin avec cette commande :",

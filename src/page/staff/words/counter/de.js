@@ -1,4 +1,4 @@
-/* German messages of the counter. */
+/* German messages of the view in which staff sell tickets. */
 export default {
     "accessible": "Rollstuhlplatz",
     "companion": "Begleitplatz",

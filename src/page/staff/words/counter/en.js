@@ -1,4 +1,4 @@
-/* English messages of the counter. */
+/* English messages of the view in which staff sell tickets. */
 export default {
     "accessible": "wheelchair space",
     "companion": "companion seat",

@@ -1,4 +1,4 @@
-/* Spanish messages of the counter. */
+/* Spanish messages of the view in which staff sell tickets. */
 export default {
     "accessible": "espacio para silla de ruedas",
     "companion": "asiento de acompañante",

@@ -1,4 +1,4 @@
-/* French messages of the counter. */
+/* French messages of the view in which staff sell tickets. */
 export default {
     "accessible": "place pour fauteuil roulant",
     "companion": "place d’accompagnateur",

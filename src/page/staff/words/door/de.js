@@ -1,4 +1,4 @@
-/* German messages of the door. */
+/* German messages of the check-in view. */
 export default {
     "start-text": "Mit diesem Gerät kontrollieren Sie Tickets. Scannen Sie jedes Ticket mit einem Scanner oder mit der "
         + "Handykamera und öffnen Sie den Link. Jedes Ticket gilt nur einmal.",

@@ -1,4 +1,4 @@
-/* English messages of the door. */
+/* English messages of the check-in view. */
 export default {
     "start-text": "Use this device to check in tickets. Scan each ticket with a scanner, or with the phone's camera and open "
         + "the link. Each ticket is admitted only once.",

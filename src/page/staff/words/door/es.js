@@ -1,4 +1,4 @@
-/* Spanish messages of the door. */
+/* Spanish messages of the check-in view. */
 export default {
     "start-text": "Use este dispositivo para validar entradas. Escanee cada una con un lector, o con la cámara del teléfono y "
         + "abra el enlace. Cada entrada vale una sola vez.",

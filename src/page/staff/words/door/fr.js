@@ -1,4 +1,4 @@
-/* French messages of the door. */
+/* French messages of the check-in view. */
 export default {
     "start-text": "Utilisez cet appareil pour contrôler les billets. Scannez chaque billet avec un lecteur, ou avec l’appareil "
         + "photo puis ouvrez le lien. Chaque billet ne sert qu’une fois.",
