@@ -299,8 +299,11 @@ local function cancel_orders(tx, event)
             for _, place in ipairs(order.seats) do
                 if place.event == event then here[#here + 1] = place end
             end
-            if removal then removal.note(order, here) end
-            tx:finish(order, "cancelled", #here < #order.seats and here or nil)
+            if removal then
+                removal.cancel(order, here)
+            else
+                tx:finish(order, "cancelled", #here < #order.seats and here or nil)
+            end
             ended = ended + 1
         end
         if #orders == 0 then break end

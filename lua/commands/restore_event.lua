@@ -41,31 +41,38 @@ local function block_again(tx, event, blocked)
     end
 end
 
---- Deletes the refund that was added to the order when its event was removed at the time `at`. Returns the amount of
+--- Deletes the refund that was added to the order when `event` was removed at the time `at`. Returns the amount of
 --- non-refundable fees that was withheld from that refund.
-local function take_back_refund(tx, order, at)
+local function take_back_refund(tx, event, order, at)
     local refunds = tx:order_field(order, "refunds") or {}
-    if #refunds == 0 or refunds[#refunds].at ~= at then return 0 end
-    local withheld_fees = table.remove(refunds).kept or 0
-    tx:set_order_field(order, "refunds", refunds)
-    return withheld_fees
+    for i = #refunds, 1, -1 do -- An order for several events may have later refunds.
+        local refund = refunds[i]
+        if refund.at == at and (not refund.seats or refund.seats[1].event == event.id) then
+            table.remove(refunds, i)
+            tx:set_order_field(order, "refunds", refunds)
+            return refund.kept or 0
+        end
+    end
+    return 0
 end
 
---- Gives an order for several events back the places that it lost when `event` was removed, and restores its price.
+--- Gives an order for several events back the places that it lost when `event` was removed. Its total rises by the
+--- amount by which it fell then, whatever the places cost now.
 local function add_places(tx, event, order, part)
+    local price = math.max(order.price + part.reduction, 0)
     local places = table.move(order.seats, 1, #order.seats, 1, {})
     for _, place in ipairs(part.places) do
         places[#places + 1] = { event = event, type = place.type, seat = not place.area and place.label or nil,
             area = place.area and place.label or nil, count = place.area and place.count or nil }
     end
     tx:reseat(order, places, { rules = false })
-    if order.price ~= part.price then tx:amend(order, { price = part.price }) end
+    if order.price ~= price then tx:amend(order, { price = price }) end
 end
 
 --- Restores one order with its payments. Cancelling a complimentary ticket records its refund immediately, so a new
 --- payment with the method "comp" is recorded for it.
 local function restore_order(tx, event, order, part)
-    local withheld_fees = take_back_refund(tx, order, part.at)
+    local withheld_fees = take_back_refund(tx, event, order, part.at)
     if part.places then add_places(tx, event, order, part) end
     tx:reinstate(order, event, withheld_fees)
     for _, entry in ipairs(order.balance > 0 and tx:ledger(order) or {}) do

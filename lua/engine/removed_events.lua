@@ -31,9 +31,9 @@ local QUOTED_BYTES_MAX = 16000
 ---@class RemovalPart
 ---@field at integer
 ---@field orders? string[] Bookings that were cancelled.
----@field order? string A booking that lost only `places`, and had the total `price`.
+---@field order? string A booking that lost only `places`.
 ---@field places? { label: string, area?: boolean, count: integer, type?: string }[]
----@field price? integer
+---@field reduction? integer The amount by which the total of `order` fell.
 ---@field blocked? { seat: string, reason?: string, release_ms?: integer }[]
 
 local function part_prefix(id) return PART .. id .. "\1" end
@@ -105,11 +105,11 @@ local function blocked_seats(tx, event)
     return blocked
 end
 
---- Starts recording the removal of an event that has active orders. Call `note` before each order is cancelled, and
---- `finish` afterwards. The event gets the attribute `removed_until`, so that hooks know that it may come back.
+--- Starts recording the removal of an event that has active orders. Cancel each order's places with `cancel`, then
+--- call `finish`. The event gets the attribute `removed_until`, so that hooks know that it may come back.
 ---@param tx Tx
 ---@param event Event
----@return { note: fun(order: Order, places: Place[]), finish: fun() }
+---@return { cancel: fun(order: Order, places: Place[]), finish: fun() }
 function M.begin(tx, event)
     for _, key in ipairs(tx:keys(RECORD)) do
         local id = key:sub(#RECORD + 1)
@@ -132,9 +132,11 @@ function M.begin(tx, event)
     end)
 
     local cancelled, recorder = {}, {}
-    function recorder.note(order, places)
-        if order.status ~= "booked" then return end
-        if #places == #order.seats then
+    function recorder.cancel(order, places)
+        local booked, partial, price = order.status == "booked", #places < #order.seats, order.price
+        order = tx:finish(order, "cancelled", partial and places or nil)
+        if not booked then return end
+        if not partial then
             cancelled[#cancelled + 1] = order.id
             return
         end
@@ -142,7 +144,8 @@ function M.begin(tx, event)
         for i, place in ipairs(places) do
             saved[i] = { label = place.label, area = place.area and true, count = place.count, type = place.type }
         end
-        add_part(tx, removal, { order = order.id, places = saved, price = order.price })
+        -- The total itself would be outdated if the order changed again before the event is restored.
+        add_part(tx, removal, { order = order.id, places = saved, reduction = price - order.price })
     end
     function recorder.finish()
         add_list(tx, removal, "orders", cancelled)

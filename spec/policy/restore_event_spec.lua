@@ -6,7 +6,8 @@ local POLICY = [[return policy { price = function() return 1000 end,
 
 local function house(rows)
     return test.house { rows = rows or { "A: ......", "B: ...." }, policy = POLICY,
-        events = { ["1"] = { currency = "EUR", attributes = { title = "Hamlet" } }, ["2"] = { currency = "EUR" } },
+        events = { ["1"] = { currency = "EUR", attributes = { title = "Hamlet" } }, ["2"] = { currency = "EUR" },
+            ["3"] = { currency = "EUR" } },
         user = { name = "desk", access = "operator" } }
 end
 
@@ -86,14 +87,41 @@ describe("restore-event", function()
         end
     end)
 
+    it("restores an order's total and fees when several of its events are restored in any sequence", function()
+        for _, sequence in ipairs { { 1, 2 }, { 2, 1 } } do
+            for _, pause in ipairs { "0s", "1m" } do
+                local h = house()
+                local id = h:grants "book 1 ann A1 2:A1 3:A1 --method cash".order
+                h:grants "remove-event 1 --cancel-orders"
+                h:pass(pause)
+                h:grants "remove-event 2 --cancel-orders"
+                for _, event in ipairs(sequence) do assert.same({}, h:grants("restore-event " .. event).failed) end
+                local order = h:grants("order " .. id)
+                assert.same({ 3, 3300, 3300, 0 }, { #order.seats, order.price, order.paid, order.balance })
+                assert.is_nil(order.refund_owed)
+            end
+        end
+    end)
+
+    it("does not charge again for a seat that was cancelled after the removal", function()
+        local h = house()
+        local id = h:grants "book 1 ann A1 2:A1 2:A2 --method cash".order
+        h:grants "remove-event 1 --cancel-orders"
+        h:grants(("cancel %s 2:A2"):format(id))
+        h:grants "restore-event 1"
+        local order = h:grants("order " .. id)
+        assert.same({ 2200, 0, 1000 }, { order.price, order.balance, order.refund_owed })
+        assert.same({ 1, "A2" }, { #order.refunds, order.refunds[1].seats[1].seat })
+    end)
+
     it("keeps attributes that are near their size limit, and standing places", function()
         local h, text = house(), ('"'):rep(32760)
-        h:grants([=[add-event 3 '{"rows":[{"row":"A","seats":1}],"areas":[{"name":"FLOOR","capacity":5}]}']=]
+        h:grants([=[add-event 4 '{"rows":[{"row":"A","seats":1}],"areas":[{"name":"FLOOR","capacity":5}]}']=]
             .. (" --attributes '{\"t\":\"%s\"}'"):format((text:gsub('"', '\\"'))))
-        h:grants "book 3 ann FLOOR*3"
-        h:grants "remove-event 3 --cancel-orders"
-        assert.equal(1, h:grants "restore-event 3".orders)
-        local event = h:grants "event 3"
+        h:grants "book 4 ann FLOOR*3"
+        h:grants "remove-event 4 --cancel-orders"
+        assert.equal(1, h:grants "restore-event 4".orders)
+        local event = h:grants "event 4"
         assert.same({ text, 3 }, { event.attributes.t, event.areas[1].booked })
     end)
 
@@ -122,5 +150,65 @@ describe("restore-event", function()
             assert.equal(result.restored and "open" or "closed", h:grants "event 1".status)
         until result.restored
         assert.same({ 1200, 1200 }, { restored, h:grants "event 1".counts.booked })
+    end)
+end)
+
+describe("online refunds of a removed event", function()
+    local h, id
+
+    before_each(function()
+        h = house()
+        h:install "test-pay"
+        id = h:grants "book 1 ann A1 A2 --method test-pay --reference p1".order
+    end)
+
+    --- Advances the clock and runs the due jobs. Returns the order's refunds that were made, and those still owed.
+    local function refunds_after(duration, order_id)
+        h:pass(duration)
+        for _, job in ipairs(h:run_jobs()) do assert.is_nil(job.error) end
+        local made, entries = 0, h:grants("ledger " .. (order_id or id))
+        for _, entry in ipairs(entries) do made = made + (entry.kind == "refund" and entry.amount or 0) end
+        return { made, entries[#entries].refund_owed }
+    end
+
+    it("return a payment that arrives after the removal", function()
+        local hold = h:grants "hold 1 bob B1".order
+        local attempt = h:grants(("start-payment %s --provider test-pay"):format(hold)).payment
+        h:grants("expire-payment " .. attempt)
+        h:grants "remove-event 1 --cancel-orders"
+        assert.not_equal("unmatched", h:grants(("settle %s 1100 EUR --reference p2"):format(attempt)).status)
+        assert.same({ 1100, 0 }, refunds_after("1s", hold))
+    end)
+
+    it("include those that staff order later", function()
+        h:grants "remove-event 1 --cancel-orders"
+        h:grants(("refund %s 200 --owed"):format(id))
+        assert.same({ 200, 2000 }, refunds_after "1s")
+        assert.same({ 2200, 0 }, refunds_after "7d")
+    end)
+
+    it("are not paid early by the job of a withdrawn refund", function()
+        h:grants "remove-event 1 --cancel-orders"
+        h:grants "restore-event 1"
+        h:pass "6d"
+        h:grants "remove-event 1 --cancel-orders"
+        assert.same({ 0, 2000 }, refunds_after "2d")
+        assert.same({ 2000, 0 }, refunds_after "5d")
+    end)
+
+    it("are not paid early by the job of a refund that was partly paid out and partly withdrawn", function()
+        h:grants "remove-event 1 --cancel-orders"
+        h:grants(("refund %s 500"):format(id))
+        h:grants "restore-event 1"
+        h:pass "6d"
+        h:grants "remove-event 1 --cancel-orders"
+        assert.same({ 500, 1500 }, refunds_after "2d")
+    end)
+
+    it("leave a refund from before the removal to its own job", function()
+        h:grants(("cancel %s A1"):format(id))
+        h:grants "remove-event 1 --cancel-orders"
+        h:grants "restore-event 1"
+        assert.same({ 1000, 0 }, refunds_after "1s")
     end)
 end)

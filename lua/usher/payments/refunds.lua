@@ -148,8 +148,9 @@ end
 --- restored. Otherwise returns nil. The refund waits until that time, because it cannot be taken back.
 local function removed_until(order)
     for _, place in ipairs(order.status == "cancelled" and order.seats or {}) do
-        local time = place.event and place.event.attributes.removed_until
-        if math.type(time) == "integer" then return time end
+        -- Reading a place raises an error once its event is gone. A refund that becomes due after that does not wait.
+        local exists, time = pcall(function() return place.event.attributes.removed_until end)
+        if exists and math.type(time) == "integer" then return time end
     end
 end
 
@@ -167,15 +168,26 @@ function M.hook(provider)
     end
 end
 
---- Returns the amount that must still be refunded to the buyer from one payment. `entries` are the order's ledger
---- entries, and `payment` is the number of that payment's entry.
-local function owed_of_payment(entries, payment)
-    local owed, owed_before = 0, 0
+--- Returns how much is left of each refund that became due from one payment, by the number of the refund's ledger
+--- entry. `entries` are the order's ledger entries, and `payment` is the number of that payment's entry.
+---
+--- A withdrawal reduces the newest refunds first. No refund exceeds the least that the payment has owed since it became
+--- due, so a job whose refund was withdrawn or paid out in another way never pays a later refund.
+local function refunds_left(entries, payment)
+    local left, due, owed, owed_before = {}, {}, 0, 0
     for _, entry in ipairs(entries) do
-        if entry.payment == payment then owed = owed + entry.refund_owed - owed_before end
+        if entry.payment == payment then
+            owed = owed + entry.refund_owed - owed_before
+            if entry.kind == "refund_owed" then due[#due + 1], left[entry.entry] = entry.entry, entry.amount end
+            local withdrawn = entry.kind == "refund_withdrawn" and entry.amount or 0
+            for i = #due, 1, -1 do
+                local share = math.min(withdrawn, left[due[i]])
+                withdrawn, left[due[i]] = withdrawn - share, math.min(left[due[i]] - share, owed)
+            end
+        end
         owed_before = entry.refund_owed
     end
-    return owed
+    return left
 end
 
 --- Returns the amount that a refund job must still pay back. `owed` is the job's data. `returns` lists the payment's
@@ -186,7 +198,8 @@ local function still_owed(provider, ctx, owed, returns)
         assert(attempt or code == "NOTFOUND", message) -- NOTFOUND is normal for a payment that staff recorded manually.
         if attempt and attempt.received then M.record_external(provider, ctx, attempt, returns) end
     end
-    return math.min(owed.amount, owed_of_payment(assert(ctx.usher.ledger { owed.order }), owed.payment))
+    local entry = tonumber(owed.key:match "%d+$")
+    return refunds_left(assert(ctx.usher.ledger { owed.order }), owed.payment)[entry] or 0
 end
 
 --- Returns the provider's refund for a refund job, and starts that refund if it does not exist yet. Returns nil if
