@@ -8,6 +8,7 @@
  * When an order moves to another event, one entry reverses its charges at the old event, and the
  * next one records them at the new event. */
 #include "store/effects/effects_impl.h"
+#include "store/order_fields.h"
 
 /* ---- Deriving the sale ---- */
 
@@ -130,18 +131,25 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
 /* ---- Writing entries ---- */
 
 /* Sets a ledger entry's event and currency from its order. The event is that of the order's first
- * place. The currency is the first one found among the order's events. Removed events are
- * skipped. */
+ * place. The currency is the first one found among the order's events. For a removed event, it
+ * uses the names that the removal saved in the order. */
 static void set_event_and_currency(const struct store *s, const struct order *o,
                                    struct ledger_entry *entry)
 {
-    for (uint32_t i = 0; i < o->places_count; i++) {
+    for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         const struct event *ev = store_event_number(s, o->places[i].event);
-        if (ev != NULL && i == 0) {
-            entry->event = ev->id;
+        struct order_row saved = { 0 };
+        if (ev == NULL) {
+            struct span names =
+                order_ticket_row(order_fields_find(order_fields(o), ORDER_REMOVED_PLACES), ticket);
+            (void)order_row_next(ORDER_REMOVED_PLACES, &names, &saved);
         }
-        if (ev != NULL && ev->currency.len > 0) {
-            entry->currency = ev->currency;
+        if (i == 0) {
+            entry->event = ev != NULL ? ev->id : saved.text[REMOVED_EVENT];
+        }
+        struct span currency = ev != NULL ? ev->currency : saved.text[REMOVED_CURRENCY];
+        if (currency.len > 0) {
+            entry->currency = currency;
             return;
         }
     }
