@@ -1,5 +1,6 @@
 --- The command `restore-event`, which undoes `remove-event --cancel-orders`.
 local audit = require "engine.audit"
+local code_uses = require "engine.code_uses"
 local helpers = require "engine.order_helpers"
 local house_seats = require "engine.house_seats"
 local removed_events = require "engine.removed_events"
@@ -75,6 +76,7 @@ local function restore_order(tx, event, order, part)
     local withheld_fees = take_back_refund(tx, event, order, part.at)
     if part.places then add_places(tx, event, order, part) end
     tx:reinstate(order, event, withheld_fees)
+    if part.codes then code_uses.restore(tx, order, part.codes) end
     for _, entry in ipairs(order.balance > 0 and tx:ledger(order) or {}) do
         if entry.kind == "refund" and entry.method == "comp" and entry.recorded_at == part.at then
             tx:pay(order, { method = "comp", amount = math.min(entry.amount, order.balance) })

@@ -394,6 +394,37 @@ local function give(tx, order)
     save(tx, order, uses)
 end
 
+--- Returns the codes that a held or booked order uses.
+---@param order Order
+---@return CodeUse[]
+function M.of(tx, order) return uses_of(tx, order) end
+
+-- Returns whether another held or booked order of the customer shares the per-order use `use` after a split.
+local function is_shared(tx, order, use)
+    for other in tx:each_order { customer = order.customer, status = "live" } do
+        local other_use = find_use(uses_of(tx, other), use.code)
+        if other_use and other_use.purchase == use.purchase then return true end
+    end
+    return false
+end
+
+--- Counts the codes of a restored booking again. Rejects the request if other orders have used up one of them since
+--- the booking was cancelled. A code that has expired or was deleted meanwhile is no obstacle.
+---@param order Order
+---@param uses CodeUse[] The result of `of` before the booking was cancelled.
+function M.restore(tx, order, uses)
+    local tickets = tickets_by_event(order.seats)
+    for _, use in ipairs(uses) do
+        local code, shared = code_data.find(tx, use.code), use.purchase and is_shared(tx, order, use)
+        local more = use.tickets and sum(tickets) or use.purchase and not shared and 1 or 0
+        use.tickets = nil
+        local problem = code and count_problem(tx, use, code, more, tickets)
+        if problem then policy.deny { code = "CONFLICT", message = problem, rule = RULE_NAME } end
+        if use.purchase then add_part(tx, use, 1, not shared) end
+    end
+    save(tx, order, uses)
+end
+
 local HOOKS = {
     take = function(tx, order)
         end_uses(tx, order) -- Confirming an expired hold reuses its ID, so first clear its earlier code uses.

@@ -2,6 +2,7 @@
 ---
 --- A removal is a record with the event's settings, and a numbered list of parts. Each part is small enough for one
 --- value, and holds order IDs or seats but no personal data. A later removal deletes the records that have expired.
+local code_uses = require "engine.code_uses"
 local helpers = require "engine.order_helpers"
 local house_seats = require "engine.house_seats"
 
@@ -31,7 +32,8 @@ local QUOTED_BYTES_MAX = 16000
 ---@class RemovalPart
 ---@field at integer
 ---@field orders? string[] Bookings that were cancelled.
----@field order? string A booking that lost only `places`.
+---@field order? string A booking that lost only `places`, or that was cancelled and used `codes`.
+---@field codes? CodeUse[]
 ---@field places? { label: string, area?: boolean, count: integer, type?: string }[]
 ---@field reduction? integer The amount by which the total of `order` fell.
 ---@field blocked? { seat: string, reason?: string, release_ms?: integer }[]
@@ -134,9 +136,11 @@ function M.begin(tx, event)
     local cancelled, recorder = {}, {}
     function recorder.cancel(order, places)
         local booked, partial, price = order.status == "booked", #places < #order.seats, order.price
+        local codes = code_uses.of(tx, order)
         order = tx:finish(order, "cancelled", partial and places or nil)
         if not booked then return end
         if not partial then
+            if #codes > 0 then return add_part(tx, removal, { order = order.id, codes = codes }) end
             cancelled[#cancelled + 1] = order.id
             return
         end

@@ -3,6 +3,7 @@
 local test = require "usher.test"
 
 local SEEDS, STEPS = tonumber(os.getenv "MONEY_SEEDS" or 6), 120
+local COVERED = "confirm cancel split move swap give pay refund settle reissue remove-event restore-event"
 local GIFT_CARD, PASS_TICKETS = 2500, 3
 local CODES = ([[codes = { ONCE = { kind = "voucher", amount = 700 }, PASS = { kind = "pass", uses = %d },
     CARD = { kind = "gift-card", amount = %d } }]]):format(PASS_TICKETS, GIFT_CARD)
@@ -44,6 +45,9 @@ local function some_order(model)
 end
 
 local function random_command(model)
+    local removed = pick { "1", "2" }
+    -- An event must not stay removed for long, because most commands fail without it.
+    if model.removed[removed] and math.random(3) == 1 then return "restore-event " .. removed end
     local order, seat = some_order(model)
     local other, other_seat = some_order(model)
     local attempt = pick(model.attempts) or { payment = "none", amount = 1 }
@@ -66,6 +70,7 @@ local function random_command(model)
         ("settle %s %d EUR"):format(attempt.payment, attempt.amount + (math.random(6) == 1 and 1 or 0)),
         "expire-payment " .. attempt.payment, "wait " .. buyer .. " 2", "forget " .. pick { "di", "cy" },
         math.random(8) == 1 and "cancel-orders 2" or "open-event 2",
+        math.random(2) == 1 and ("remove-event %d --cancel-orders"):format(math.random(2)) or "open-event 1",
     }
     return pick(commands)
 end
@@ -80,6 +85,7 @@ local function read_ledger(model)
         model.held_by_venue = model.held_by_venue + sign * entry.amount
         local charges, by_event = entry.sold, model.charges[entry.order] or {}
         for _, line in ipairs(entry.lines or {}) do charges = charges - line.amount end
+        assert(entry.event and entry.currency == "EUR", "an entry has no event or no currency")
         charges = charges + (by_event[entry.event] or 0)
         model.charges[entry.order], by_event[entry.event] = by_event, charges ~= 0 and charges or nil
         assert(not next(by_event, (next(by_event))), "an order has charges at two events")
@@ -111,6 +117,13 @@ local function expect(model, line, response, before)
     end
     if (name == "give" or name == "reissue") and not response.already then
         for _, code in ipairs(model.codes_of[original.order] or {}) do model.void[code] = true end
+    end
+    if name == "remove-event" then model.removed[response.event] = model.valid end
+    if name == "restore-event" then -- Only the codes that were valid at the removal may become valid again.
+        for code, order in pairs(model.removed[response.event]) do
+            if before[order].status == "cancelled" then model.void[code] = nil end
+        end
+        model.removed[response.event] = nil
     end
     model.succeeded[name] = true
 end
@@ -195,7 +208,7 @@ local function run(policy, seed, succeeded)
     math.randomseed(seed)
     local model = { orders = {}, live = {}, attempts = {}, entries = 0, sold = 0, held_by_venue = 0, settled = 0,
         card_spent = 0, received = {}, unrefunded = {}, valid = {}, void = {}, codes_of = {}, succeeded = succeeded,
-        charges = {} }
+        charges = {}, removed = {} }
     model.house = test.house { rows = { "A: ............", "B gold: ............" }, areas = { FLOOR = 12 },
         events = { ["1"] = { currency = "EUR" }, ["2"] = { currency = "EUR" } }, seed = seed,
         user = { name = "desk", access = "admin" }, policy = ("return policy { %s, %s }"):format(policy, CODES) }
@@ -214,7 +227,7 @@ describe("money, codes and tickets", function()
         it("stay consistent through random commands with a policy that " .. name, function()
             local succeeded = {}
             for seed = 1, SEEDS do run(policy, seed, succeeded) end
-            for command in ("confirm cancel split move swap give pay refund settle reissue"):gmatch "%S+" do
+            for command in COVERED:gmatch "%S+" do
                 assert(succeeded[command], command .. " never succeeded, so the test does not cover it")
             end
         end)

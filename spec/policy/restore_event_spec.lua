@@ -2,6 +2,7 @@
 local test = require "usher.test"
 
 local POLICY = [[return policy { price = function() return 1000 end,
+    codes = { ONCE = { kind = "voucher", amount = 700 }, PASS = { kind = "pass", uses = 2 } },
     charges = { { text = "Fee", price = 100, per = "ticket", refundable = false } } }]]
 
 local function house(rows)
@@ -114,6 +115,30 @@ describe("restore-event", function()
         assert.same({ 1, "A2" }, { #order.refunds, order.refunds[1].seats[1].seat })
     end)
 
+    it("counts the codes of restored bookings again, once for the parts of a split order", function()
+        for _, code in ipairs { "ONCE", "PASS" } do
+            local h = house()
+            local id = h:grants("book 1 ann A1 A2 --code " .. code).order
+            local part = h:grants(("split %s A2"):format(id)).orders[2].order
+            h:grants "remove-event 1 --cancel-orders"
+            assert.equal(2, h:grants "restore-event 1".orders)
+            h:refuses("book 2 bob A1 --code " .. code, { code = "CONFLICT" })
+            h:grants("cancel " .. id)
+            h:grants("cancel " .. part)
+            h:grants("book 2 bob A1 A2 --code " .. code)
+            h:refuses("book 2 cy A3 --code " .. code, { code = "CONFLICT" })
+        end
+    end)
+
+    it("does not restore a booking whose voucher was used again", function()
+        local h = house()
+        local id = h:grants "book 1 ann A1 --code ONCE".order
+        h:grants "remove-event 1 --cancel-orders"
+        h:grants "book 2 ann A1 --code ONCE"
+        assert.same({ { order = id, message = "the code has already been used" } }, h:grants "restore-event 1".failed)
+        assert.equal("cancelled", h:grants("order " .. id).status)
+    end)
+
     it("keeps attributes that are near their size limit, and standing places", function()
         local h, text = house(), ('"'):rep(32760)
         h:grants([=[add-event 4 '{"rows":[{"row":"A","seats":1}],"areas":[{"name":"FLOOR","capacity":5}]}']=]
@@ -177,6 +202,8 @@ describe("online refunds of a removed event", function()
         h:grants("expire-payment " .. attempt)
         h:grants "remove-event 1 --cancel-orders"
         assert.not_equal("unmatched", h:grants(("settle %s 1100 EUR --reference p2"):format(attempt)).status)
+        local entry = h:grants("ledger " .. hold)[1]
+        assert.same({ "1", "EUR" }, { entry.event, entry.currency })
         assert.same({ 1100, 0 }, refunds_after("1s", hold))
     end)
 
