@@ -44,7 +44,7 @@ struct cluster_member_change {
     unsigned voters; /* Number of voters after this change. */
 };
 
-#define DISK_FULL  1u /* Writes that grow the state are rejected with NOSPACE. */
+#define DISK_FULL  1u /* Writes that add data are rejected with NOSPACE. */
 #define DISK_HANGS 2u /* An append has been pending for several election timeouts. */
 
 /* Flags for the status of the active policy on a node. Older versions set none of them. */
@@ -64,23 +64,23 @@ struct cluster_member_change {
 
 /* The status report that each node sends to all other nodes once a second (see health/vitals.c). */
 struct cluster_vitals {
-    /* `role` is an enum cluster_role. The last three are log indexes. */
+    /* `role` is an enum cluster_role. `commit`, `applied` and `last` are log indexes. */
     uint64_t role, term, commit, applied, last;
     /* The hash of the node's state before entry digest_index was applied. */
     uint64_t digest_index, digest;
     uint64_t snapshot_index, log_bytes;
-    /* write_us is the recent time until a write was durable, or the age of the pending append if
-     * that is longer. free_bytes is the free disk space. */
+    /* write_us is the average duration of recent log writes, or the age of the oldest pending write
+     * if that is longer. free_bytes is the free disk space. */
     uint64_t write_us, free_bytes;
     uint64_t uptime_ms, version, policy_version, policy_hash;
-    /* Hashes of the profile and the executable, the number of open file descriptors, and its limit.
-     * Each is 0 if unknown. */
+    /* A hash of the profile, a hash of the executable, the number of open file descriptors, and the
+     * limit on that number. Each is 0 if unknown. */
     uint64_t profile_hash, build_hash, files, files_max;
     uint64_t draining;     /* Nonzero if the node avoids becoming the leader. */
     uint64_t disk;         /* DISK_* flags, or 0 if the disk is healthy. */
     uint64_t policy_state; /* POLICY_* flags. */
-    /* Location of the policy error as the text FILE:LINE, padded with zeros. Each word holds 8
-     * bytes, with the first in its lowest bits. */
+    /* Location of the policy error as the text FILE:LINE, padded with zeros. Each array element
+     * holds 8 characters, with the first character in the lowest byte. */
     uint64_t policy_place[POLICY_PLACE_WORDS];
     /* The version of the time zone database as up to 8 characters, with the first in the lowest
      * bits, or 0 if unknown. */
@@ -93,8 +93,9 @@ struct cluster_vitals {
      * if unknown. */
     uint64_t users_hash, limits_hash;
     uint64_t backup_ms; /* Wall clock time of the newest backup that the node knows of, or 0. */
-    /* The log index of the node's last completed `purge`, which deletes erased personal data from
-     * disk, and the number of backups and other files that this purge did not delete. */
+    /* purged_index is the log index of the node's last completed `purge`, which deletes erased
+     * personal data from disk. kept_files is the number of backups and other files that this purge
+     * left in place. */
     uint64_t purged_index, kept_files;
 };
 
@@ -106,9 +107,11 @@ struct cluster_options {
     const char *const *nodes;          /* The profile's node addresses, terminated by NULL. */
     struct span secret, second_secret; /* See struct transport_options. */
     unsigned election_timeout_ms; /* 0 selects 500 ms. The heartbeat interval is a tenth of this. */
-    bool found;                   /* --found: bootstrap once a majority of `nodes` is present. */
-    uint32_t version;             /* Usher's version number. */
-    uint32_t feature_level;       /* 0 selects this binary's level (see core/feature.h). */
+    /* If true (--found), create the cluster as soon as a majority of `nodes` is present. */
+    bool found;
+    uint32_t version; /* Usher's version number. */
+    /* 0 means the highest level that this binary supports (see core/feature.h). */
+    uint32_t feature_level;
     /* A snapshot is taken after this many log bytes. 0 selects 64 MiB or the size of the last
      * snapshot, whichever is larger. */
     uint64_t snapshot_bytes;
@@ -128,9 +131,9 @@ struct cluster_options {
     /* The size of a log segment and the disk space to keep free (see struct journal_options). 0
      * selects the default. */
     uint64_t segment_bytes, reserve_bytes;
-    /* Called once a second, or NULL. It adds to this node's status report the fields that the
-     * cluster module does not know: the hashes of the profile, executable and scripts, the file
-     * descriptor usage, the policy's status and the time zone version. */
+    /* An optional callback that runs once a second. It fills in the fields of this node's status
+     * report that the cluster module does not know: the hashes of the profile, executable and
+     * scripts, the file descriptor usage, the policy's status and the time zone version. */
     void (*machine)(void *arg, struct cluster_vitals *v);
     void *machine_arg;
     /* Callbacks to the cluster's owner. They run on the event loop, never from inside a call into
@@ -216,9 +219,9 @@ typedef void (*cluster_index_cb)(void *arg, int status, uint64_t index);
 void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg);
 /* Returns true if the known leader has not responded to this node's pings for several seconds. */
 bool cluster_leader_deaf(struct cluster *c);
-/* Returns 0 if this node may serve local reads, which requires that it has applied a commit index
- * that it learned from a leader since startup. Otherwise returns ERR_NOTREADY and gives the reason
- * in `e`. */
+/* Returns 0 if this node may serve reads from its own state. For that, it must have learned a
+ * commit index from a leader since startup, and have applied the log up to that index. Otherwise
+ * returns ERR_NOTREADY and gives the reason in `e`. */
 int cluster_local_ready(const struct cluster *c, struct error *e);
 /* Checks that the local state keeps up with the cluster. Returns ERR_NOTREADY if the node may not
  * serve local reads, or if it is cut off. A node is cut off if, for longer than an election takes,
@@ -261,7 +264,7 @@ struct cluster_status {
      * is "" in any other role. */
     const char *waiting;
     size_t waiting_cause_len; /* Length of the first part of `waiting`, which states the cause. */
-    /* The last part of `waiting`, which advises the operator. May be "". */
+    /* The advice for the operator at the end of the text in `waiting`, or "" if there is none. */
     const char *waiting_hint;
     const struct cluster_member *members; /* Valid until the next call of cluster_status(). */
     size_t members_count;
@@ -276,7 +279,9 @@ void cluster_still_busy(struct cluster *c);
  * is not in memory. `data` is valid until the next event loop iteration. */
 struct cluster_entry {
     uint64_t term;
-    bool command, change; /* A batch of transactions, a Raft configuration, or neither (empty). */
+    /* `command` is true for a batch of transactions, and `change` for a Raft configuration. Both
+     * are false for an empty entry. */
+    bool command, change;
     struct span data;
 };
 bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry *out);
@@ -316,8 +321,8 @@ struct cluster_change {
     uint64_t id; /* Chosen at random by the requester. It identifies the change on every node. */
     int kind;
     /* Address of the node to add, remove, replace or make the leader. For CHANGE_TRANSFER, ""
-     * selects the most up-to-date voter. For CHANGE_PROBE, which only commits an empty entry, it is
-     * "". */
+     * selects the most up-to-date voter. CHANGE_PROBE only commits an empty entry, so its address
+     * is always "". */
     const char *address;
     const char *other; /* The new node for REPLACE, otherwise "". */
     uint64_t timeout_ms;
@@ -345,15 +350,16 @@ struct cluster_change_state {
     char text[ERROR_MESSAGE_BYTES], hint[ERROR_HINT_BYTES];
     uint64_t match, last, sent, total;
 };
-/* Starts a change or reports its progress. Call this on any node about ten times a second until the
- * stage is STAGE_DONE. The leader performs the change, and a new leader continues it. If the caller
- * stops polling for a few seconds, the change is cancelled, and a new node that is not yet a voter
- * is removed again. */
+/* Starts a membership change or reports its progress. Call this on any node about ten times a
+ * second until the stage is STAGE_DONE. The leader performs the change, and a new leader continues
+ * it. If the caller stops polling for a few seconds, the change is cancelled, and a new node that
+ * is not yet a voter is removed again. */
 void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
                          struct cluster_change_state *out);
 
-/* Turns draining on or off. A draining node transfers leadership and avoids leading while another
- * voter can, which prepares it for a restart. The setting does not survive the restart. */
+/* Turns draining on or off. Draining prepares a node for a restart: the node gives up leadership,
+ * and avoids leading as long as another voter can lead. The setting is not stored, so a restart
+ * clears it. */
 void cluster_drain(struct cluster *c, bool on);
 bool cluster_draining(const struct cluster *c);
 

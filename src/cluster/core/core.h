@@ -23,7 +23,8 @@ enum membership {
     MEMBERSHIP_NONE, /* The node is still bootstrapping or looking for a cluster. */
     MEMBERSHIP_MEMBER,
     MEMBERSHIP_REMOVED, /* The node is not in the configuration, but it may be added again. */
-    /* The node's state has diverged. It serves nothing until it is rebuilt. */
+    /* The node's state differs from the majority's. The node serves no requests until it is
+     * rebuilt. */
     MEMBERSHIP_QUARANTINED,
     MEMBERSHIP_EXPELLED, /* The node is both quarantined and removed. */
 };
@@ -38,8 +39,9 @@ enum lifecycle {
 struct cluster {
     struct env *env;                      /* Clocks, timers, background jobs, disk and network. */
     const struct announcements *announce; /* Callbacks that notify other submodules of events. */
-    struct cluster_options o;             /* A copy of the options. The cluster owns its strings. */
-    size_t nodes_count;                   /* Number of addresses in o.nodes. */
+    /* A copy of the options, including copies of their strings. */
+    struct cluster_options o;
+    size_t nodes_count; /* Number of addresses in o.nodes. */
     /* Raft's election timeout and heartbeat interval. Most other timeouts in the cluster are
      * multiples of these two. */
     unsigned election_ms, heartbeat_ms;
@@ -219,8 +221,8 @@ void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fm
 /* Copies the fatal error that has not been reported to the cluster's owner yet into *e, and marks
  * it as reported. Returns false if there is no such error. */
 bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_process);
-/* Allows the next fatal error to be reported. This is for errors that a node can recover from, such
- * as being removed. */
+/* Makes cluster_fail() report its next error, although it normally reports only the first. This is
+ * needed after an error that a node can recover from, such as being removed from the cluster. */
 void allow_next_failure(struct cluster *c);
 
 int core_state_open(struct cluster *c);

@@ -26,8 +26,8 @@ struct cluster_peer {
          * are sent without delay, because the peer's clients are waiting for them. Both are
          * monotonic times. */
         uint64_t sent_ms, clients_until_ms;
-        /* Orders the peers by when they last acknowledged new entries. The peer with the lower
-         * value did so earlier. The value comes from driver_state.progress_count. */
+        /* A sequence number for the peer's last acknowledgement of new entries, taken from
+         * driver_state.progress_count. A lower value means an earlier acknowledgement. */
         uint64_t progress_rank;
     } pace;
     /* commit_notice.c */
@@ -116,8 +116,9 @@ void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms
  * sample. */
 int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p);
 /* Returns 0 if this node's clock agrees with the clocks of a majority of the voters, and otherwise
- * ERR_NOTREADY. *apart is set to true if this node's clock is more than CLOCK_APART_MS from their
- * median. It stays false if too few voters have recently reported their time. */
+ * ERR_NOTREADY. *apart is set to true if this node's clock is more than CLOCK_APART_MS from the
+ * median of the voters' clocks. If too few voters have recently reported their time, the result is
+ * ERR_NOTREADY and *apart is false. */
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms);
 /* Returns the ID of the other voter whose clock is closest to the median, or 0 if there is none. */
 uint64_t clock_best_successor(const struct cluster *c);

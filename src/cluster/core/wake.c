@@ -111,8 +111,8 @@ void core_state_close(struct cluster *c)
 }
 
 /* Logs a fatal error and queues it for the cluster's owner. If `stop_process` is true, the node
- * also stops exchanging messages. A later error is ignored, unless it stops the process and the
- * earlier one did not. */
+ * also stops exchanging messages. Only the first error is reported, except that an error with
+ * `stop_process` is also reported after one without it. */
 void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
 {
     struct core_state *state = c->core_state;

@@ -25,8 +25,8 @@
 #include "cluster/raft/driver.h"
 
 #define HANG_ELECTIONS 3u
-/* Even healthy disks sometimes pause for a few hundred milliseconds, so a shorter delay never
- * counts as a stall. */
+/* A disk write that has been pending for less than this never counts as stalled, because even
+ * healthy disks sometimes pause for a few hundred milliseconds. */
 #define HANG_MS_MIN    1000
 #define TRY_ELECTIONS  10u
 /* A leader with a full disk waits this long before it transfers leadership. That gives the other

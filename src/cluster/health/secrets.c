@@ -1,8 +1,9 @@
 /* Changes the cluster secret of a running node.
  *
- * Two nodes can connect in both directions if each accepts the other's first secret. Open
- * connections would hide a mistake until the next restart, so a change is first checked against the
- * fingerprints in the members' status reports. A member that is not connected cannot be checked. */
+ * * Two nodes can connect in both directions if each accepts the other's first secret. A wrong
+ * secret could go unnoticed until the next restart, because open connections keep working. New
+ * secrets are therefore first checked against the fingerprints in the members' status reports. A
+ * member that is not connected cannot be checked. */
 #include "cluster/core/core.h"
 #include "cluster/core/peers.h"
 #include "cluster/health/health.h"
@@ -22,11 +23,13 @@ void secrets_remember(struct cluster *c, struct span first, struct span second)
 {
     c->health_state->secret_id = transport_secret_id(first);
     c->health_state->second_secret_id = second_id(second);
-    /* Send a report soon, because members check their own changes of secret against it. */
+    /* Send a status report soon. Other members need the new fingerprints in it to check a change of
+     * their own secrets. */
     c->health_state->vitals_sent_ms = 0;
 }
 
-/* Returns 0 if the member `p` could connect to a node with these secrets, in both directions. */
+/* Returns 0 if this node and the member `p` could still connect to each other after this node
+ * switches to the secrets with the fingerprints `first` and `second`. */
 static int check_member(const struct cluster *c, const struct cluster_peer *p, uint64_t first,
                         uint64_t second, struct error *e)
 {
@@ -58,7 +61,8 @@ static int check_member(const struct cluster *c, const struct cluster_peer *p, u
     return ERR_CONFLICT;
 }
 
-/* Replaces this node's cluster secrets, unless a connected member could then not reconnect. */
+/* Replaces this node's cluster secrets. Fails if a member that is connected now could not reconnect
+ * with the new secrets. */
 int cluster_set_secrets(struct cluster *c, struct span first, struct span second, struct error *e)
 {
     uint64_t id = transport_secret_id(first), other_id = second_id(second);

@@ -30,8 +30,8 @@
 #define CUT_OFF_MS        2000
 #define CUT_OFF_ELECTIONS 3
 
-/* A backup's time is ignored if it is more than this far in the future. It must come from a wrong
- * clock, and would hide missing backups until that time. */
+/* A backup's time is ignored if it is more than this many milliseconds in the future. Such a time
+ * must come from a wrong clock, and would make the backup look recent for too long. */
 #define BACKUP_AHEAD_MS_MAX 60000
 
 /* Returns true unless the backup time `wall_ms` is too far in the future to be correct. */
@@ -71,7 +71,8 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
     v->log_bytes = journal_log_bytes(c->journal);
     v->write_us = journal_write_us(c->journal);
     if (v->write_us < appends_age_ms(c) * 1000) {
-        /* A disk write that is stuck never enters the average, so report its age instead. */
+        /* The average includes only completed writes and would hide a stuck one. Report how long
+         * the oldest pending write has been waiting instead. */
         v->write_us = appends_age_ms(c) * 1000;
     }
     v->free_bytes = journal_free_bytes(c->journal);

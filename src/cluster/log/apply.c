@@ -90,14 +90,14 @@ static void apply_change(struct cluster *c, uint64_t index, const struct log_ent
     }
     buf_free(&before);
     if (rv == 0 && !member && log_cache_last(&c->log) == index) {
-        /* The node is removed only if this is the newest entry, not an old configuration that is
-         * being replayed. */
+        /* Mark this node as removed only if this configuration is the newest log entry. An older
+         * one that is being replayed may no longer apply. */
         c->announce->removed(c);
     }
 }
 
-/* Applies the effects of one transaction. If the store rejects one, undoes them all and returns
- * false. */
+/* Applies the effects of one transaction. If the store rejects any effect, this undoes the whole
+ * transaction and returns false. */
 static bool salvage_tx(struct cluster *c, const struct entry_tx *tx, struct buf *scratch)
 {
     struct reader r;
@@ -119,8 +119,9 @@ static bool salvage_tx(struct cluster *c, const struct entry_tx *tx, struct buf 
     return true;
 }
 
-/* Applies a log entry that its proposer computed on a state that differs from the majority's. The
- * entry's digest is ignored, and each transaction that the store rejects is skipped. */
+/* Applies as much as possible of a log entry that a leader computed while its state differed from
+ * the majority's. The entry's state checksum (digest) is ignored, and each transaction that the
+ * store rejects is skipped. */
 static void salvage_entry(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
     struct reader r;
@@ -199,7 +200,8 @@ static bool apply_one(struct cluster *c)
     payload_ref(e.payload);
     bool done = true;
     if (e.type == RAFT_COMMAND && is_oldest_own_batch(c, index)) {
-        /* A batch commits only in the term of its proposal (invariant C1 in cluster.h). */
+        /* The committed entry must have the term in which this leader proposed the batch (invariant
+         * C1 in cluster.h). */
         ASSERT(state->own[0].term == e.term);
         bool internal = state->own[0].internal;
         c->applied = index;
@@ -274,9 +276,8 @@ void apply_run(struct cluster *c)
     }
 }
 
-/* Applies the batches that this node proposed as the leader and that have committed, which makes
- * their changes permanent. It is called when the node stops leading, just before its uncommitted
- * batches are undone. */
+/* Makes the changes of this leader's committed batches permanent in the store. This function is
+ * called when the node stops leading, just before its uncommitted batches are undone. */
 void apply_own_committed(struct cluster *c)
 {
     struct log_state *state = c->log_state;

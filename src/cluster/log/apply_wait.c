@@ -1,9 +1,9 @@
 /* Delays applying on a follower until it has acknowledged its current write.
  *
- * The message that brings a new entry also announces that the previous one has committed. Applying
- * that one takes about as long as writing the new one, but the next commit depends only on the
- * write. The follower therefore writes and responds first, and applies while the leader evaluates
- * the next batch.
+ * * The message that brings a new entry also announces that the previous entry has committed.
+ * Applying the previous entry takes about as long as writing the new entry to disk, but the next
+ * commit depends only on the write. The follower therefore writes and responds first, and applies
+ * while the leader evaluates the next batch.
  *
  * The states are NONE, WRITE (waiting for a pending append, if there is one), SEND (waiting for the
  * end of the event loop iteration, when the response is sent) and DUE. A follower waits for one
@@ -13,7 +13,8 @@
 #include "cluster/core/core.h"
 #include "cluster/raft/driver.h"
 
-/* Ends the follower's delay, so that the work loop applies the committed entries. */
+/* Runs when a follower has delayed applying committed entries for long enough. It wakes the work
+ * loop, which applies them. */
 static void on_due(void *cluster)
 {
     struct cluster *c = cluster;
@@ -21,8 +22,9 @@ static void on_due(void *cluster)
     cluster_wake(c);
 }
 
-/* Returns true if committed entries should be applied now. A follower first waits until it has
- * acknowledged its pending write, and this function schedules the end of that wait. */
+/* Returns true if committed entries should be applied now. A follower postpones applying until it
+ * has finished its current disk write and acknowledged it to the leader. In that case, this
+ * function returns false and schedules the end of the wait. */
 bool apply_is_due(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;
@@ -41,8 +43,8 @@ bool apply_is_due(struct cluster *c)
     return false;
 }
 
-/* Cancels a follower's delay before applying committed entries, and returns it to its initial
- * state. */
+/* Cancels a follower's delay before applying committed entries, and resets the state of that
+ * delay. */
 void apply_wait_reset(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;
@@ -62,7 +64,8 @@ int apply_wait_open(struct cluster *c)
     return w->timer != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Resets the wait for applying entries and frees its timer, if the timer was created. */
+/* Cancels a follower's delay before applying committed entries, and frees the timer for that delay
+ * if it was created. */
 void apply_wait_close(struct cluster *c)
 {
     struct apply_wait *w = &c->log_state->wait;

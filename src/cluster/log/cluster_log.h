@@ -18,8 +18,8 @@ void propose_state_changed(struct cluster *c, bool led);
 /* Returns true if the oldest batch that this leader has proposed but not yet applied is the log
  * entry at `index`. */
 bool is_oldest_own_batch(const struct cluster *c, uint64_t index);
-/* Removes the oldest batch from the list of this leader's proposed batches, once it has been
- * applied. */
+/* Removes the oldest batch from this leader's list of proposed batches. Call it once that batch has
+ * been applied. */
 void pop_own_batch(struct cluster *c);
 /* Undoes the store changes of this leader's uncommitted batches, and schedules the `undone`
  * callback. */
@@ -30,8 +30,8 @@ bool batch_is_open(const struct cluster *c);
 unsigned batches_in_flight(const struct cluster *c);
 /* Calls the `undone` callback if uncommitted batches have been undone since the last call. */
 void propose_notify_undone(struct cluster *c);
-/* Like cluster_batch_propose(), but for a batch of the cluster module itself, which has no client
- * responses. */
+/* Like cluster_batch_propose(), but for a batch that the cluster module itself has created. No
+ * client waits for a response to such a batch. */
 int propose_internal(struct cluster *c, struct buf *entry, struct error *e);
 
 int log_state_open(struct cluster *c);
@@ -82,11 +82,11 @@ void transfer_for_bad_clock(struct cluster *c, int64_t median_ms);
 void digest_remember(struct cluster *c, uint64_t index, uint64_t digest);
 void digest_forget(struct cluster *c, uint64_t index);
 bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest);
-/* Returns the log index of the most recent call of digest_remember(). */
+/* Returns the log index that was last passed to digest_remember(). */
 uint64_t digest_newest(const struct cluster *c);
 
-/* Pauses applying at an entry that does not match this node's state, and asks the other nodes for
- * their digests to find out which side is wrong. */
+/* Stops applying the log at an entry that does not match this node's state. It asks the other nodes
+ * for their state checksums (digests) to find out whether the entry or this node is wrong. */
 void mismatch_begin(struct cluster *c, uint64_t index);
 void mismatch_tick(struct cluster *c);
 /* Returns the index of the entry at which this node has stopped applying the log because the entry

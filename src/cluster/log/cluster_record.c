@@ -1,6 +1,6 @@
-/* Writes cluster records, which are small named values in the store. The leader sets a record with
- * a dedicated entry that has one transaction, whose command is the record's name (see
- * docs/internals/storage-formats.md). */
+/* Writes cluster records, which are small named values in the store. To set a record, the leader
+ * proposes a log entry with a single transaction, and uses the record's name as that transaction's
+ * command name (see docs/internals/storage-formats.md). */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/cluster_log.h"
@@ -8,8 +8,8 @@
 #include "base/log.h"
 #include "cluster/core/feature.h"
 
-/* Adds one transaction to the open batch, in which the `count` cluster records are set. Then
- * encodes the batch into `entry`. */
+/* Adds a transaction that sets `count` cluster records (small named values in the store) to the
+ * open batch. Then encodes the batch into `entry`. */
 static int fill_batch(struct cluster *c, const struct kv *records, size_t count, uint64_t time_ms,
                       struct buf *entry, struct error *e)
 {

@@ -36,7 +36,7 @@ static uint32_t common_level(const struct cluster *c, const char **oldest)
 }
 
 /* Proposes a log entry that raises the feature level from `from` to `to`. When the cluster first
- * reaches level 3, the entry also stores a new random secret key for ticket codes. */
+ * reaches feature level 3, the entry also stores a new random secret key for ticket codes. */
 static int save_level(struct cluster *c, uint32_t from, uint32_t to)
 {
     const char level[4] = { (char)to, (char)(to >> 8), (char)(to >> 16), (char)(to >> 24) };

@@ -23,7 +23,7 @@ struct digest_mark {
 
 struct write_probe {
     /* `id` identifies the test commit, and is 0 if this struct is unused. `index` is its log index.
-     * took_us is the time it took to commit, or 0 until then. */
+     * took_us is how long the commit took, or 0 while it is pending. */
     uint64_t id, index, began_ns, took_us;
     uint64_t polled_ms;
     bool reported; /* The result has been returned to the requester. */
@@ -61,11 +61,12 @@ struct log_state {
     /* quarantine.c */
     struct digest_mark ring[DIGEST_RING];
     uint64_t newest_digest; /* Log index of the newest digest in `ring`. */
-    /* Index of the entry whose digest mismatch has paused applying, or 0 if none. */
+    /* Index of the log entry at which applying is paused because the entry's state checksum
+     * (digest) differs from the store's, or 0 if there is none. */
     uint64_t mismatch_index;
     uint64_t mismatch_digest, mismatch_requested_ms;
-    /* A majority has the same state as this node, so the entry at mismatch_index is the faulty one.
-     * Only those of its transactions that the store accepts are applied. */
+    /* A majority has the same state as this node, so the log entry at mismatch_index is faulty.
+     * That entry is applied anyway, but each transaction that the store rejects is skipped. */
     bool majority_agrees;
     char quarantine_text[ERROR_MESSAGE_BYTES];
 
@@ -92,11 +93,11 @@ struct log_state {
 
 int apply_wait_open(struct cluster *c); /* Returns 0 or ERR_NOMEM. */
 void apply_wait_close(struct cluster *c);
-/* Returns true if committed entries should be applied now. Otherwise it arranges for the work loop
- * to run when they should. */
+/* Returns true if committed entries should be applied now. Otherwise, it schedules the work loop
+ * for the time at which they are due. */
 bool apply_is_due(struct cluster *c);
-/* Resets the state of a follower's delay before it applies entries. Call it once all committed
- * entries are applied, so that the next ones are delayed again. */
+/* Resets the delay with which a follower applies committed entries. Call it once all committed
+ * entries are applied, so that later entries are delayed again. */
 void apply_wait_reset(struct cluster *c);
 
 #endif

@@ -41,8 +41,8 @@ bool is_oldest_own_batch(const struct cluster *c, uint64_t index)
     return c->log_state->own_count > 0 && c->log_state->own[0].index == index;
 }
 
-/* Removes the oldest batch from the list of batches that this leader has proposed, once it has been
- * applied. */
+/* Removes the oldest batch from this leader's list of proposed batches. Call it once that batch has
+ * been applied. */
 void pop_own_batch(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -158,8 +158,8 @@ static bool majority_has_space(const struct cluster *c)
 }
 
 /* Returns 0 if the leader can open a new batch of transactions. It must be ready and must not be
- * transferring leadership. Fewer than PIPELINE_ENTRIES_MAX entries may be in flight, and the disks
- * must keep up and have space. */
+ * transferring leadership. There must be fewer than PIPELINE_ENTRIES_MAX uncommitted entries, and
+ * the disks must have space and keep up with the writes. */
 static int check_can_open(struct cluster *c, struct error *e)
 {
     int rv = check_ready(c, e);
@@ -178,14 +178,15 @@ static int check_can_open(struct cluster *c, struct error *e)
                          UNSTORED_BYTES_MAX / (1024 * 1024));
     }
     if (!journal_has_space(c->journal)) {
-        /* The disk counts as full slightly early, so that there is still space for the entries that
-         * Raft and membership changes need. */
+        /* Requests are rejected while a little disk space is still left, so that Raft and
+         * membership changes can still write their entries. */
         error_set(e, ERR_NOSPACE, "the leader's disk is full");
         error_hint(e, "reads still work; free some disk space, and writes resume automatically");
         return ERR_NOSPACE;
     }
     if (!majority_has_space(c)) {
-        /* This leader's own disk has space, but a majority could not store the entry. */
+        /* This leader's own disk has space, but too few other voters have space for the entry to
+         * reach a majority. */
         error_set(e, ERR_NOSPACE, "the disks of too many nodes are full");
         error_hint(
             e, "reads still work; free some space on those disks, and writes resume automatically");
@@ -284,8 +285,8 @@ static int check_entry(const struct cluster *c, const struct buf *entry, struct 
 }
 
 /* Submits the open batch to Raft as a log entry, and takes ownership of `entry`. `internal` is true
- * for a batch of the cluster module itself, which has no client responses. On failure, the batch's
- * changes to the store are undone. */
+ * if the cluster module itself created the batch, so no client waits for it. On failure, the
+ * batch's changes to the store are undone. */
 static int propose_batch(struct cluster *c, struct buf *entry, bool internal, struct error *e)
 {
     struct log_state *state = c->log_state;

@@ -69,8 +69,8 @@ static void request_digests(struct cluster *c)
     }
 }
 
-/* Returns the number of voters, including this node, that had `digest` before the entry at
- * `index`. */
+/* Returns the number of voters, including this node, whose state had the checksum `digest` just
+ * before the entry at `index`. */
 static unsigned count_voters_with_digest(const struct cluster *c, uint64_t index, uint64_t digest)
 {
     uint64_t mine;

@@ -17,7 +17,8 @@
 
 #define REQUESTER_GONE_MS 2000
 
-/* Submits a barrier entry and stores its index. Returns false if that is not possible now. */
+/* Submits a barrier, which is a log entry that changes no state, and stores its log index in
+ * *index. Returns false if that is not possible now. */
 static bool submit_barrier(struct cluster *c, uint64_t *index)
 {
     if (c->log_state->batch || raft_transferee(&c->raft) != 0) {
@@ -38,8 +39,9 @@ static struct write_probe *find_probe(struct cluster *c, uint64_t id)
     return NULL;
 }
 
-/* Returns an element of the array of test commits (write probes) that can be reused, because it is
- * empty, its result was delivered or its requester is gone. Returns NULL if all are in use. */
+/* Returns a reusable slot in the array of test commits (write probes), or NULL if all are in use. A
+ * slot is reusable if it is empty, if its result has been delivered, or if its requester is
+ * gone. */
 static struct write_probe *find_free_slot(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -88,8 +90,8 @@ static struct write_probe *begin_probe(struct cluster *c, uint64_t id)
 }
 
 /* Starts a test commit (a write probe) with this `id`, or reports its progress in `st`. Once the
- * entry has committed, st->match holds the time that took in microseconds, and st->last holds its
- * log index. */
+ * entry has committed, st->match holds the duration of the commit in microseconds, and st->last
+ * holds the entry's log index. */
 void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_state *st)
 {
     struct write_probe *p = find_probe(c, id);

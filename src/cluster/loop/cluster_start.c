@@ -203,8 +203,8 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
     int rv = 0;
     if (has_log || joined) {
         bootstrap_skip(c);
-        /* A log with term 0 means that the node crashed after writing entry 1 but before writing
-         * its term. */
+        /* If there is a log but the stored term is 0, the node crashed after it wrote entry 1 and
+         * before it stored the term. */
         if (has_log && term == 0) {
             term = 1;
             vote = 0;
@@ -258,7 +258,7 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
     rv = rv != 0 ? rv : start_raft_or_bootstrap(c, term, vote, e);
     if (rv != 0) {
         set_lifecycle(c, LIFECYCLE_STOPPING);
-        /* The caller gets the error as the return value, so no callback may run. */
+        /* Clear the owner's callbacks. The error is reported through the return value only. */
         memset(&c->o.on, 0, sizeof c->o.on);
         if (c->transport != NULL) {
             transport_close(c->transport, closed_after_error, c);

@@ -18,8 +18,8 @@
 #include "cluster/recovery/archiver.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
-/* The process must stop within a few seconds (see node/node.c), even if its election timeout is
- * long. */
+/* Time limit for the leadership transfer that precedes a shutdown. The process must stop within a
+ * few seconds (see node/node.c), even if its election timeout is long. */
 #define TRANSFER_MS_MAX 2000
 
 /* Frees the cluster, and then calls the callback that was given to cluster_stop(). */

@@ -55,9 +55,9 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     }
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
-        /* Reject a peer that has a member's address, a different node ID and no cluster. Such a
-         * peer is admitted if it has this cluster's ID, because it has then replaced the member in
-         * a configuration that this node has not received yet. */
+        /* Reject a peer that has a member's address but a different node ID, if it belongs to no
+         * cluster. If it has this cluster's ID instead, it is admitted: it must have replaced the
+         * member in a configuration that this node has not received yet. */
         if (strcmp(s->address, peer->address) == 0 && s->id != peer->node_id &&
             peer->cluster_id == 0) {
             return error_set(e, ERR_CONFLICT,
@@ -141,8 +141,7 @@ static unsigned count_strangers(const struct cluster *c)
 }
 
 /* Returns the peer that sent a frame, or NULL if the frame must be dropped. Sets *id_differs to
- * true if the sender's node ID differs from the one that the local configuration has for its
- * address. */
+ * true if this node's Raft configuration lists the sender's address with a different node ID. */
 static struct cluster_peer *find_sender(struct cluster *c, const struct transport_peer *from,
                                         bool *id_differs)
 {
@@ -157,8 +156,9 @@ static struct cluster_peer *find_sender(struct cluster *c, const struct transpor
         }
     }
     if (!p->member) {
-        /* Responses need an outgoing connection. The sender may be a member that is missing from
-         * this node's outdated configuration, and it may need this node's vote. */
+        /* Connect to the sender, because responses travel on this node's outgoing connection. The
+         * sender may be a member that is missing from this node's outdated configuration, and it
+         * may need this node's vote. */
         transport_connect(c->transport, p->address);
     }
     *id_differs = p->member && p->node_id != from->node_id;
@@ -189,7 +189,8 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
     switch (ch) {
     case CHANNEL_RAFT: receive_raft(c, from, data, len); break;
     case CHANNEL_CLUSTER:
-        /* The kinds up to WIRE_CLOCK are used for bootstrapping, so any peer may send them. */
+        /* The frame kinds numbered up to WIRE_CLOCK are used for bootstrapping, so they are
+         * accepted even from a peer that is not in this cluster. */
         if (len > 0 && (same_cluster || data[0] <= WIRE_CLOCK) &&
             (!id_differs || frame_is_for_lagging_node(data[0]))) {
             frame_deliver(c, p, data, len);

@@ -17,7 +17,8 @@
 struct number_frame {
     uint8_t kind;
     bool members_only;
-    /* Exactly one handler is set, depending on how many numbers the frame carries. */
+    /* Exactly one of the handlers below is set: the one whose name is the number of integers in the
+     * frame. */
     void (*one)(struct cluster *c, struct cluster_peer *p, uint64_t a);
     void (*two)(struct cluster *c, struct cluster_peer *p, uint64_t a, uint64_t b);
     void (*three)(struct cluster *c, struct cluster_peer *p, uint64_t a, uint64_t b, uint64_t d);
@@ -41,8 +42,9 @@ static const struct number_frame number_frames[] = {
     { WIRE_SNAP_ACK, false, .three = snapshot_send_ack },
 };
 
-/* Decodes a frame of one to three numbers and calls its handler. Returns false if the frame is
- * malformed, or if only members may send it and the sender is not a member. */
+/* Decodes a frame whose fields are one to three 64-bit integers, and calls the frame's handler.
+ * Returns false if the frame is malformed, or if only members may send it and the sender is not a
+ * member. */
 static bool deliver_numbers(struct cluster *c, struct cluster_peer *p, const struct number_frame *f,
                             struct reader *r)
 {
@@ -124,8 +126,8 @@ void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *dat
 
 /* Returns true for the kinds of frame that a leader needs to bring an outdated node up to date.
  * That node's configuration may still list a previous node at the leader's address, so these frames
- * are accepted even if the sender's node ID does not match. This is safe because none of them
- * counts toward a majority. */
+ * are accepted even if the sender's node ID does not match. This is safe because none of these
+ * frames counts toward a majority. */
 bool frame_is_for_lagging_node(uint8_t kind)
 {
     return kind == WIRE_HELLO || kind == WIRE_ROUND || kind == WIRE_SNAP_BEGIN ||

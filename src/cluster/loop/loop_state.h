@@ -46,12 +46,12 @@ int dispatch_open(struct cluster *c, struct error *e);
 
 /* ---- Routing cluster frames (frames.c) ------------------------------------------------------- */
 
-/* Passes a CHANNEL_CLUSTER frame to its handler. It drops malformed frames, unknown kinds, and
- * member-only frames from other peers. */
+/* Passes a CHANNEL_CLUSTER frame to its handler. The frame is dropped if it is malformed, if its
+ * kind is unknown, or if only members may send it and the sender is not a member. */
 void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *data, size_t len);
 
-/* Returns true for the kinds of frame that are accepted even if the sender's node ID does not match
- * its address in this node's configuration, which may be outdated. */
+/* Returns true for the kinds of frame that are accepted even if this node's Raft configuration
+ * lists a different node ID for the sender's address. That configuration may be outdated. */
 bool frame_is_for_lagging_node(uint8_t kind);
 
 /* ---- Stopping (cluster_stop.c) --------------------------------------------------------------- */

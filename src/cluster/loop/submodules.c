@@ -33,8 +33,8 @@ static void on_state_changed(struct cluster *c, bool led, bool new_term)
     }
 }
 
-/* Reports the membership changes of an applied Raft configuration, and reevaluates the running
- * change. */
+/* Reports which members an applied Raft configuration has added, removed or changed, and checks
+ * whether the running membership change can continue. */
 static void on_configuration_applied(struct cluster *c, uint64_t index, struct span before,
                                      struct span after)
 {

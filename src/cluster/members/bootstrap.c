@@ -280,7 +280,8 @@ bool bootstrap_peer_is_eligible(const struct cluster *c, const struct cluster_pe
             (p->hello_state == HELLO_PROMISED && p->hello_founder == c->identity.node_id));
 }
 
-/* Returns true if this node and `others` peers are enough to bootstrap the cluster. */
+/* Returns true if this node and the given number of other nodes are enough to create the
+ * cluster. */
 static bool has_enough_nodes(const struct cluster *c, size_t others)
 {
     if (others + 1 == c->nodes_count) {
@@ -290,8 +291,8 @@ static bool has_enough_nodes(const struct cluster *c, size_t others)
            now_ms(c) - c->members_state->bootstrap_since_ms >= MISSING_NODES_GRACE_MS;
 }
 
-/* Counts the peers that can join the new cluster. If `promised` is true, only those that have
- * agreed to join count. */
+/* Counts the peers that can join the new cluster. If `promised` is true, it counts only the peers
+ * that have agreed to join. */
 static size_t count_eligible_peers(const struct cluster *c, bool promised)
 {
     size_t n = 0;
@@ -416,8 +417,8 @@ static void on_hello_from_member(struct cluster *c, struct cluster_peer *p,
                state->bootstrap != BOOTSTRAP_STRANGER) {
         set_bootstrap_state(c, BOOTSTRAP_STRANGER);
     }
-    /* After HELLO_CONFIG, the node joins when the initial configuration arrives in the next
-     * frame. */
+    /* A hello with HELLO_CONFIG needs no action here. The node joins when the initial configuration
+     * arrives in the next frame. */
 }
 
 /* Handles a peer's hello frame, which carries its bootstrap state and node list. It replies if the
@@ -501,8 +502,8 @@ void bootstrap_on_promise(struct cluster *c, struct cluster_peer *p, uint64_t cl
     }
 }
 
-/* Handles the initial Raft configuration that a peer has sent. This node writes it as log entry 1
- * if it has agreed to join that cluster and the configuration lists it. */
+/* Handles the initial Raft configuration that a peer has sent. If this node has agreed to join that
+ * cluster and is listed as a member, it writes the configuration as log entry 1. */
 void bootstrap_on_config(struct cluster *c, struct cluster_peer *p, struct reader *r)
 {
     uint64_t cluster_id = reader_u64(r);
@@ -558,8 +559,9 @@ void bootstrap_tick(struct cluster *c)
 /* Marks bootstrapping as finished, for a node that already belongs to a cluster at startup. */
 void bootstrap_skip(struct cluster *c) { c->members_state->bootstrap = BOOTSTRAP_DONE; }
 
-/* Chooses the initial bootstrap state of a node that has no cluster. The stored `vote` is the ID of
- * the node whose new cluster this node agreed to join before a restart, or 0. */
+/* Chooses the initial bootstrap state of a node that has no cluster. If this node agreed to join a
+ * new cluster before it restarted, `vote` is the ID of the node that is creating that cluster.
+ * Otherwise `vote` is 0. */
 void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote)
 {
     struct members_state *state = c->members_state;

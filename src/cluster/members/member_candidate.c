@@ -150,7 +150,7 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
 
 /* Checks whether the member `old` can be replaced by a different node that now runs at the same
  * address, and sets *node_id if so. A node with an empty data directory cannot connect while `old`
- * is a member, so the check uses the IDs from its rejected handshake. */
+ * is a member, so the check uses the IDs that the new node sent in its rejected handshake. */
 int candidate_check_replaced(struct cluster *c, const struct raft_server *old, uint64_t *node_id,
                              struct cluster_change_state *st)
 {
@@ -163,7 +163,8 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
                     old->address);
         return ERR_CONFLICT;
     }
-    if (p != NULL && p->up) { /* A former member of this cluster is allowed to connect. */
+    /* The new node is connected, which is possible if it was a member of this cluster before. */
+    if (p != NULL && p->up) {
         *node_id = p->link_id;
         return 0;
     }

@@ -1,8 +1,8 @@
 /* Builds and submits Raft configurations, and reports how they differ.
  *
- * A configuration is submitted as a RAFT_CHANGE entry and takes effect as soon as it is in the log.
- * libraft rejects one while another is uncommitted or while leadership is being transferred, so
- * none is submitted then.
+ * * A configuration is submitted as a RAFT_CHANGE entry and takes effect as soon as it is in the
+ * log. This file submits no configuration while another one is uncommitted or while leadership is
+ * being transferred, because libraft would reject it.
  *
  * Invariants:
  * MC1: Every submitted configuration has a voter. libraft would accept one without, and the cluster

@@ -6,10 +6,10 @@
  * - replace: The new node is added, and then the old one is removed. If both have the same address,
  *   the old identity is removed first, because its disk is gone.
  *
- * The next step is derived only from the record and the committed configuration. A new leader can
- * therefore continue a change, and repeating a step is harmless. After a timeout or a cancellation,
- * a new node that is not yet a voter is removed again, but a completed removal is not undone.
- * Learners that belong to no change are removed too.
+ * * The next step is derived only from the membership record in the store and the committed Raft
+ * configuration. A new leader can therefore continue a change, and repeating a step is harmless.
+ * After a timeout or a cancellation, a new node that is not yet a voter is removed again, but a
+ * completed removal is not undone. Learners that belong to no change are removed too.
  *
  * A learner catches up in rounds. A round ends when the learner has all entries that existed at its
  * start. The learner is promoted if it has the whole log, or after a round that took less than an
@@ -192,7 +192,8 @@ static bool step_add(struct cluster *c, struct member_op *op)
             (void)conf_submit(c, op->node_id, op->address, RAFT_STANDBY);
             struct cluster_peer *p = peer_find(c, op->address);
             if (p != NULL) {
-                /* The hello frame tells the new node that it is a member, which makes it join. */
+                /* The new node joins the cluster when this hello frame tells it that it is a
+                 * member. */
                 bootstrap_send_hello(c, p, false);
             }
         }
@@ -240,8 +241,8 @@ static void step_undo(struct cluster *c, struct member_op *op)
     }
 }
 
-/* Advances the replacement of a node. The new node is added first, unless it has the old node's
- * address. */
+/* Performs the next step of replacing a node. Normally the new node is added before the old one is
+ * removed. If both have the same address, the old one is removed first. */
 static void step_replace(struct cluster *c, struct member_op *op)
 {
     bool remove_first = strcmp(op->address, op->old) == 0 && member_by_id(c, op->old_id) != NULL;
@@ -289,7 +290,9 @@ static bool transfer_if_draining(struct cluster *c)
     }
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->node_id == next && p->vitals.draining != 0) {
-            return false; /* The best successor is draining too, so keep leading. */
+            /* The voter that would lead next is being drained too, so this node stays the
+             * leader. */
+            return false;
         }
     }
     if (transfer_can_start(c)) {
@@ -302,7 +305,7 @@ static bool transfer_if_draining(struct cluster *c)
 void member_recheck(struct cluster *c) { c->members_state->due = true; }
 
 /* On the leader, performs the next step of the running membership change, if the previous step has
- * committed. A draining leader transfers leadership instead. */
+ * committed. If this leader is being drained for maintenance, it transfers leadership instead. */
 void member_run(struct cluster *c)
 {
     struct members_state *state = c->members_state;

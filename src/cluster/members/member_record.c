@@ -8,8 +8,8 @@
  * through UNDOING, which removes the new node again. The record does not store the next step.
  * member_operation.c derives that from the configuration, so the two cannot contradict each other.
  *
- * A record that cannot be decoded counts as idle, and the next change overwrites it. Corruption is
- * not a concern here, because it would have changed the digest. */
+ * * A record that cannot be decoded counts as idle, and the next change overwrites it. This cannot
+ * hide corruption, which is detected through the state checksum (digest). */
 #define LOG_MODULE "member"
 
 #include "cluster/members/members.h"
@@ -93,8 +93,8 @@ static bool decode_record(struct span bytes, struct member_op *op)
            op->step <= MEMBER_UNDOING && op->kind <= CHANGE_REPLACE;
 }
 
-/* Reads the running membership change and the recent results from the store into *op. A missing or
- * invalid record gives an idle state. */
+/* Reads the running membership change and the recent results from the store into *op. If the stored
+ * record is missing or invalid, *op is zeroed, which means that no change is running. */
 void member_load(const struct cluster *c, struct member_op *op)
 {
     struct span bytes = store_record(c->store, span_of(RECORD_NAME));

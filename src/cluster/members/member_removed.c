@@ -72,8 +72,8 @@ void removed_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t conf_
     (void)snprintf(state->notice_sender, sizeof state->notice_sender, "%s", p->address);
 }
 
-/* Acts on a peer's notice that this node was removed, once no leader has contacted it for half an
- * election timeout. */
+/* Acts on a peer's notice that this node was removed, once this node has not heard from a leader
+ * for half an election timeout. */
 void removed_tick(struct cluster *c)
 {
     struct members_state *state = c->members_state;

@@ -83,9 +83,9 @@ static struct change_request *find_or_create_request(struct cluster *c,
     return request;
 }
 
-/* If `stage` shows that a leadership transfer has started, stores the address `by` as that of the
- * old leader. The address is saved now because that node stops reporting itself as the leader
- * during the transfer. */
+/* If `stage` shows that a leadership transfer has started, stores the address in `by` as
+ * request->old_leader. The address is saved now because that node stops reporting itself as the
+ * leader during the transfer. */
 static void remember_old_leader(struct change_request *request, int stage, const char *by)
 {
     if (stage == STAGE_HANDING && request->old_leader[0] == '\0') {
@@ -100,7 +100,8 @@ static void update_request_state(struct cluster *c, struct change_request *reque
     if (request->state.stage == STAGE_DONE) {
         return;
     }
-    /* STAGE_ASKING does not count as a response, because it means that the leader is not ready. */
+    /* A report with STAGE_ASKING only says that the leader is not ready yet, so it does not count
+     * as a response from the leader. */
     if (st->stage != STAGE_ASKING) {
         request->response_ms = now_ms(c);
     }
@@ -127,7 +128,7 @@ static void send_to_leader(struct cluster *c, struct change_request *request, bo
     peer_send(c, p, &b);
 }
 
-/* Evaluates or cancels a change request on this node, which is the leader. */
+/* Handles or cancels a request for a membership change locally, because this node is the leader. */
 static void evaluate_locally(struct cluster *c, struct change_request *request, bool cancel)
 {
     struct cluster_change_state st;
@@ -333,7 +334,8 @@ void member_tick(struct cluster *c)
         if (!finished && cluster_is_leader(c)) {
             evaluate_locally(c, request, true);
         } else if (!finished) {
-            /* The cancellation is sent on several ticks, because a frame may be lost. */
+            /* Send the cancellation again on each of the next few ticks, in case a frame is
+             * lost. */
             send_to_leader(c, request, true);
         }
         if (finished) {

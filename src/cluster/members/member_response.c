@@ -280,8 +280,8 @@ static void format_command(const struct member_op *op, char *out, size_t cap)
     }
 }
 
-/* Starts the membership change that `request` describes. It stores the change in `op`
- * and proposes `op` as a log entry. */
+/* Starts the requested membership change. It stores the change in `op` and proposes `op` as a log
+ * entry. */
 static void begin_operation(struct cluster *c, struct member_op *op,
                             const struct wire_change *request, struct cluster_change_state *st)
 {
@@ -311,7 +311,7 @@ static void report_other_change(const struct member_op *op, struct cluster_chang
     st->stage = STAGE_WAITING;
 }
 
-/* Starts undoing the running membership change if it has this ID. */
+/* Starts undoing the running membership change if that change's ID is `id`. */
 static void cancel_operation(struct cluster *c, struct member_op *op, uint64_t id)
 {
     if (op->step == MEMBER_RUNNING && op->id == id) {
@@ -323,8 +323,8 @@ static void cancel_operation(struct cluster *c, struct member_op *op, uint64_t i
     }
 }
 
-/* Validates a new change and stores the nodes that it affects in `op`. Returns nonzero if the
- * change cannot start, either now or at all. */
+/* Validates a new membership change and stores the nodes that it affects in `op`. Returns an error
+ * code if the change is invalid or cannot start yet. */
 static int check_change(struct cluster *c, const struct wire_change *request, const char *address,
                         const char *other, struct member_op *op, struct cluster_change_state *st)
 {

@@ -68,8 +68,8 @@ struct member_op {
      * node. */
     uint64_t node_id, old_id;
     char address[ADDRESS_BYTES_MAX + 1], old[ADDRESS_BYTES_MAX + 1];
-    /* While a failed change is being undone (MEMBER_UNDOING), the result that will be recorded
-     * afterward. */
+    /* The result to record once a failed membership change has been undone. It is used only in the
+     * step MEMBER_UNDOING. */
     struct member_result now;
     /* Results of recent changes, newest first. Unused slots have ID 0. */
     struct member_result results[MEMBER_RESULTS_KEPT];
@@ -111,8 +111,8 @@ uint64_t member_time(const struct cluster *c);
 /* Returns the number of reachable voters, including this node but excluding the node without_id. */
 unsigned conf_reachable(const struct cluster *c, uint64_t without_id);
 
-/* Submits a configuration in which node_id has the libraft role `role`, or is removed if `role` is
- * -1. Returns false if that is not possible right now. */
+/* Proposes a new Raft configuration that gives the node `node_id` the libraft role `role`. A `role`
+ * of -1 removes the node. Returns false if the configuration cannot be proposed right now. */
 bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int role);
 /* Reports the differences between two encoded configurations to the log, the cluster's owner and
  * any removed nodes. `index` is the entry that made the change. */
@@ -120,7 +120,8 @@ void conf_report_changes(struct cluster *c, uint64_t index, struct span before, 
 
 /* ---- Notifying removed nodes (member_removed.c) ---------------------------------------------- */
 
-/* Sends a removal notice to the peer if node_id is not in this node's committed configuration. */
+/* Tells the peer that it has been removed from the cluster, if `node_id` is not in this node's
+ * committed Raft configuration. */
 void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id);
 /* Handles a peer's notice that this node has not been a member since the entry at conf_index. */
 void removed_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t conf_index,

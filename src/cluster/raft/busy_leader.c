@@ -1,10 +1,10 @@
 /* Keeps followers from starting an election while the leader's event loop is blocked.
  *
- * A policy may use a quarter of a second of CPU time, which can take seconds on a busy machine. No
- * heartbeats are sent during that time, so the followers would elect a new leader, which would then
- * get the same slow request. Long-running code therefore calls cluster_still_busy() periodically.
- * That function sends a WIRE_LEADING frame instead of an AppendEntries, because libraft must not be
- * called in the middle of a transaction.
+ * * A request's Lua code may use a quarter of a second of CPU time, which can take several seconds
+ * on a busy machine. No heartbeats are sent during that time, so the followers would elect a new
+ * leader, which would then get the same slow request. Long-running code therefore calls
+ * cluster_still_busy() periodically. That function sends a WIRE_LEADING frame instead of an
+ * AppendEntries, because libraft must not be called in the middle of a transaction.
  *
  * Older versions ignore the frame and may still start an election. */
 #include "cluster/raft/driver.h"
@@ -13,8 +13,8 @@
 #include "cluster/core/peers.h"
 #include "cluster/raft/raft_state.h"
 
-/* Tells the followers that this node is still the leader if a heartbeat is overdue, so that they
- * start no election while its event loop is blocked. */
+/* If a heartbeat is overdue, tells the followers that this node is still the leader. This keeps
+ * them from starting an election while the leader's event loop is blocked. */
 void cluster_still_busy(struct cluster *c)
 {
     if (!raft_is_running(c) || !cluster_is_leader(c)) {

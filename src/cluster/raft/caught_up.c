@@ -8,8 +8,8 @@
 
 #include "cluster/raft/raft_state.h"
 
-/* Records the commit index that the leader of `term` has announced, to track how current this
- * node's state is. */
+/* Records the commit index that the leader of `term` has announced. It is used to tell how far this
+ * node's state lags behind the leader's. */
 void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
 {
     struct driver_state *state = c->driver_state;
@@ -23,9 +23,9 @@ void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
     caught_up_recheck(c);
 }
 
-/* Determines which log index this node must apply before it may serve local reads after a start.
- * That is the leader's announced commit index, once this node's log has an entry of the current
- * term at that index. */
+/* Determines which log index this node must apply before it may serve local reads after a start. It
+ * uses the commit index that the leader has announced, but only once this node's log has an entry
+ * of the current term at that index. */
 void caught_up_recheck(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -59,16 +59,16 @@ uint64_t caught_up_age_ms(const struct cluster *c)
     const struct driver_state *state = c->driver_state;
     uint64_t at = c->applied >= state->goal_index ? state->goal_ms : state->current_ms;
     /* A leader whose event loop is blocked sends only WIRE_LEADING frames, without a commit index.
-     * If this node has applied the last announced commit index, such a frame also shows that it is
-     * up to date. */
+     * If this node has applied the last announced commit index, such a frame also counts as
+     * evidence that this node is up to date. */
     if (c->applied >= state->leader_commit_index && state->leader_contact_ms > at) {
         at = state->leader_contact_ms;
     }
     return now_ms(c) - at;
 }
 
-/* Returns true if, since startup, this node has learned a commit index from a leader (`learned`)
- * and has applied it. */
+/* Returns true if, since startup, a leader has told this node its commit index and this node has
+ * applied the log up to that index. */
 bool has_caught_up(const struct cluster *c)
 {
     return c->driver_state->learned && c->applied >= c->driver_state->learned_index &&

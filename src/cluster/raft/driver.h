@@ -12,8 +12,8 @@ int driver_state_open(struct cluster *c);
 void driver_state_close(struct cluster *c);
 
 int driver_open(struct cluster *c, struct error *e);
-/* Starts libraft with the given term and vote, and with the log and configuration that are loaded
- * in `c`. */
+/* Starts libraft with the given term and vote. The log and the Raft configuration must already be
+ * loaded into `c`. */
 int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *e);
 
 /* Returns true if the entry at `index` was already in the log at startup. */
@@ -57,12 +57,13 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
 
 /* Returns the age of the oldest pending append, or 0 if none is pending. */
 uint64_t appends_age_ms(const struct cluster *c);
-/* Returns the first index of the oldest pending append, or 0 if none is pending. */
+/* Returns the index of the first entry in the oldest pending log write, or 0 if no write is
+ * pending. */
 uint64_t appends_oldest(const struct cluster *c);
 /* Returns the total size of all pending appends. */
 uint64_t appends_bytes(const struct cluster *c);
-/* Ensures that libraft is not told when the pending journal appends complete. Call this when
- * libraft has discarded its log. */
+/* Marks the pending log writes as obsolete, so that their completion is not reported to libraft.
+ * Call this when libraft has discarded its log. */
 void appends_invalidate(struct cluster *c);
 
 /* ---- Batching messages to followers that a commit does not need (pacing.c) ------------------- */

@@ -178,8 +178,9 @@ void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index)
     }
 }
 
-/* Sends a follower its held-back entries, and stops delaying its entries for CLIENTS_MS, because it
- * has clients that are waiting for them. */
+/* Sends a follower the log entries that were delayed for batching, and sends new entries without
+ * delay for the next CLIENTS_MS. It is called when that follower has clients that are waiting for
+ * entries. */
 void pacing_on_clients(struct cluster *c, struct cluster_peer *p)
 {
     p->pace.clients_until_ms = now_ms(c) + CLIENTS_MS;

@@ -24,7 +24,8 @@ static void append_free(struct append *a)
     mem_free(a);
 }
 
-/* Tells libraft that the entries of the oldest pending append are on disk, and frees the append. */
+/* Runs when the oldest pending log write is on disk. It reports the written entries to libraft, and
+ * frees the write's state. */
 static void on_append_durable(void *arg, int status)
 {
     struct append *a = arg;
@@ -65,7 +66,8 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
     struct driver_state *state = c->driver_state;
     bool change = false;
     if (index <= log_cache_last(&c->log)) {
-        change = true; /* The truncation may roll back a configuration. */
+        /* The truncation may remove a Raft configuration entry, which changes the members. */
+        change = true;
         log_cache_truncate(&c->log, index);
         cut_appends(c, index);
         journal_truncate(c->journal, index); /* Invariant AP3. */
@@ -122,6 +124,6 @@ uint64_t appends_oldest(const struct cluster *c)
 
 uint64_t appends_bytes(const struct cluster *c) { return c->driver_state->unstored_bytes; }
 
-/* Ensures that libraft is not told when the pending journal appends complete. It is called when
- * libraft has discarded its log. */
+/* Marks the pending log writes as obsolete, so that their completion is not reported to libraft. It
+ * is called when libraft has discarded its log. */
 void appends_invalidate(struct cluster *c) { cut_appends(c, 0); }

@@ -181,8 +181,9 @@ static void clear_conf(struct cluster *c)
 }
 
 /* Lets a node with an empty log vote, by giving libraft a temporary configuration that lists this
- * node and the candidate. Returns true if it did so. Voting is safe: the node cannot have lost any
- * acknowledged entries, because a node whose data is erased gets a new ID. */
+ * node and the candidate. Returns true if that configuration was installed. Voting is safe: the
+ * node cannot have lost any acknowledged entries, because a node whose data is erased gets a new
+ * ID. */
 static bool use_temporary_conf(struct cluster *c, const struct raft_message *m)
 {
     struct raft_configuration *conf = &c->raft.configuration;

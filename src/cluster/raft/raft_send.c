@@ -15,7 +15,7 @@
 #include "cluster/core/peers.h"
 #include "cluster/wire/raft_message.h"
 
-/* Sends the queued frames whose term and vote have become durable. */
+/* Sends the queued Raft messages that were waiting for a term and vote that are now on disk. */
 static void outbox_flush(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;

@@ -34,8 +34,8 @@ int driver_open(struct cluster *c, struct error *e)
     raft_seed(&c->raft, seed);
     raft_set_election_timeout(&c->raft, c->election_ms);
     raft_set_heartbeat_timeout(&c->raft, c->heartbeat_ms);
-    /* snapshot_send.c has its own timeouts. By default, libraft would restart a transfer after 30
-     * seconds. */
+    /* Give libraft a long timeout for snapshot transfers, because snapshot_send.c has its own
+     * timeouts. By default, libraft would restart a transfer after 30 seconds. */
     raft_set_install_snapshot_timeout(&c->raft, 10 * 60 * 1000);
     raft_set_pre_vote(&c->raft, true);
     raft_set_capacity_threshold(&c->raft, 0); /* log/propose.c checks for a full disk instead. */

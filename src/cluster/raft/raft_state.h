@@ -22,7 +22,7 @@ struct append {
  * cluster.h). */
 struct outbound {
     struct outbound *next;
-    uint64_t needs; /* The number of term and vote writes that must be durable first. */
+    uint64_t needs; /* The frame is sent once driver_state.votes_durable has reached this value. */
     struct buf frame;
     char address[ADDRESS_BYTES_MAX + 1];
 };
@@ -33,7 +33,7 @@ struct driver_state {
 
     /* raft_step.c */
     bool opened;         /* raft_init() has succeeded. */
-    unsigned state_seen; /* The Raft state and term after the previous step. */
+    unsigned state_seen; /* This node's Raft role and term after libraft's previous step. */
     uint64_t term_seen;
     struct log_payload *submitting; /* Payload of the entry that is being submitted, or NULL. */
 
@@ -45,7 +45,7 @@ struct driver_state {
     /* Number of term and vote writes that were started, and that have completed. */
     uint64_t votes_started, votes_durable;
     QUEUE(struct outbound) outbox;
-    bool step_rejected; /* The last step responded to an AppendEntries with a rejection. */
+    bool step_rejected; /* In its last step, libraft rejected an AppendEntries message. */
 
     /* pacing.c */
     struct env_timer *pace_timer;
@@ -62,7 +62,8 @@ struct driver_state {
     uint64_t leader_timeout_ms;
 
     /* busy_leader.c */
-    uint64_t busy_sent_ms; /* Time at which WIRE_LEADING was last sent. */
+    /* When this leader last told its followers that it is alive but busy (WIRE_LEADING). */
+    uint64_t busy_sent_ms;
 
     /* raft_receive.c */
     uint64_t leader_contact_ms;
@@ -77,8 +78,8 @@ struct driver_state {
     uint64_t learned_index;
     /* The latest commit index that a leader announced, and that leader's term. */
     uint64_t leader_commit_index, leader_commit_term;
-    /* This node has applied every entry that was committed at this monotonic time. The value is 0
-     * at first. */
+    /* The latest monotonic time for which this node is known to be up to date: it has applied every
+     * entry that was committed by then. Initially 0. */
     uint64_t current_ms;
     /* The commit index that a leader announced, and the time at which it did. Once this node has
      * applied goal_index, it has every entry that was committed at goal_ms. */

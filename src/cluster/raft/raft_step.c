@@ -38,9 +38,11 @@
 /* Limit on the unacknowledged bytes sent to one follower. It allows a few batches in flight, and is
  * well below the transport's queue limit. */
 #define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
-#define INFLIGHT_MIN       8 /* This many entries may be in flight regardless of their size. */
+/* Number of unacknowledged entries that is allowed even if they exceed INFLIGHT_BYTES_MAX. */
+#define INFLIGHT_MIN       8
 
-/* Derives libraft's limit on the entries in flight from the average entry size. */
+/* Sets how many unacknowledged entries libraft may have sent to a follower. The limit is derived
+ * from the average entry size. */
 static void limit_inflight(struct cluster *c)
 {
     uint64_t average = c->log.count > 0 ? c->log.bytes / c->log.count + 1 : 1;

@@ -36,10 +36,10 @@ static bool is_sole_voter(const struct cluster *c)
     return voters_count(c) == 1 && is_voter(c, c->raft.id);
 }
 
-/* Makes libraft advance the term and store a vote for this node, by passing it a RequestVote from
- * itself. A follower that has become the only voter would otherwise lead in a term that may already
- * have had another leader (workaround 2 in docs/internals/raft.md). raft_start.c handles the same
- * case at startup. */
+/* Makes libraft advance the term and store a vote for this node, by passing it a RequestVote with
+ * this node as the candidate. A follower that has become the only voter would otherwise lead in a
+ * term that may already have had another leader (workaround 2 in docs/internals/raft.md).
+ * raft_start.c handles the same case at startup. */
 static void vote_for_self_in_new_term(struct cluster *c)
 {
     struct raft_message m = { .type = RAFT_REQUEST_VOTE };
@@ -75,8 +75,8 @@ static void on_timer(void *arg)
     uint64_t now = now_ms(c), due = state->timer_at;
     state->timer_at = 0;
     if (!is_serving(c)) {
-        /* A node that is not in service starts no elections. If it becomes a member again, the
-         * leader's next message restarts this timer. */
+        /* A node that is not serving, for example because it was removed, starts no elections. If
+         * it becomes a member again, the leader's next message restarts this timer. */
         return;
     }
     if (fired_late(c, due, now)) {
@@ -95,16 +95,17 @@ static void on_timer(void *arg)
         !c->installing) {
         vote_for_self_in_new_term(c);
         struct raft_event again = { .type = RAFT_TIMEOUT };
-        /* The vote restarted the election timer, so expire it again. */
+        /* Voting restarted libraft's election timer. Make that timer expire again, so that the
+         * election starts now. */
         c->raft.election_timer_start = 0;
         driver_must_step(c, &again, "timeout");
     } else {
         struct raft_event event = { .type = RAFT_TIMEOUT };
         driver_must_step(c, &event, "timeout");
     }
-    /* libraft's next deadline can be stuck in the past, because libraft stops updating the last
-     * send time of a server that has changed to its "spare" role. Wait half a heartbeat interval to
-     * avoid a busy loop. */
+    /* libraft's next deadline can stay in the past forever. That happens when a server changes to
+     * the role "spare", because libraft then stops updating the time of its last message to that
+     * server. Wait half a heartbeat interval to avoid a busy loop. */
     if (!is_halted(c) && raft_timeout(&c->raft) <= now) {
         uint64_t after = c->heartbeat_ms / 2 + 1;
         state->timer_at = now + after;

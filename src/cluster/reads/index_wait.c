@@ -23,7 +23,7 @@ static bool has_lower_index(const void *context, const void *a, const void *b)
 
 static const struct heap_rules by_index = { sizeof(struct index_wait), has_lower_index, NULL };
 
-/* Adds a wait to the heap, which must have capacity for it. */
+/* Adds a request that waits for a log index to the heap. The heap must have room for it. */
 static void push_wait(struct index_waits *h, struct index_wait w)
 {
     h->count++;
@@ -50,7 +50,8 @@ void index_waits_run(struct cluster *c)
     }
 }
 
-/* Fails the requests whose log index has not been applied by their deadline, with ERR_UNKNOWN. */
+/* Fails each request that is still waiting for a log index to be applied when its deadline has
+ * passed. The error is ERR_UNKNOWN. */
 void index_waits_expire(struct cluster *c, uint64_t now)
 {
     struct index_waits *h = &c->reads_state->waits;

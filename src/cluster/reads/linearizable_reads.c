@@ -7,8 +7,8 @@
  * - A majority of the voters echoes a round number that was sent after the read arrived.
  * - An entry of this term that was appended after the read arrived commits.
  *
- * A read that arrives during a round waits for the next one, because echoes that are already in
- * flight prove nothing for it. One round serves all waiting reads.
+ * * A read that arrives during a round waits for the next one, because a voter may have sent its
+ * echo for the current round before the read arrived. One round serves all waiting reads.
  *
  * Invariants:
  * RD1: A round confirms only reads that arrived before it started.
@@ -60,12 +60,12 @@ static bool round_has_majority(const struct cluster *c)
     return n > voters_count(c) / 2;
 }
 
-/* Responds to the leader's request to confirm its leadership for linearizable reads, if this node
- * is in the same term. */
+/* Handles the leader's request for confirmation that it is still the leader, which a linearizable
+ * read needs. This node confirms only if it is in the same term. */
 void reads_on_round(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t round)
 {
     if (!raft_is_running(c) || term != c->raft.current_term) {
-        return; /* A node in another term must not confirm the leader (invariant RD2). */
+        return; /* Confirm a leader only if its term equals this node's term (invariant RD2). */
     }
     struct buf b = BUF_INIT;
     wire_put_words(&b, WIRE_ECHO, 2, term, round, 0);
@@ -121,8 +121,9 @@ static void mark_confirmed_reads(struct cluster *c)
     }
 }
 
-/* Completes the linearizable reads for which leadership is confirmed and the log is applied far
- * enough. If others remain, it asks the voters to confirm leadership again. */
+/* Completes each linearizable read for which this node's leadership has been confirmed and the
+ * required log index has been applied. If reads remain, it asks the voters to confirm leadership
+ * again. */
 void reads_run(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -200,8 +201,8 @@ void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg)
      * started before the read arrived (invariant RD1). */
     w->round = state->round + 1;
     w->last_index = log_cache_last(&c->log);
-    /* A new leader may not know the latest commit index yet, so the read waits until the whole log
-     * is applied. */
+    /* The read normally waits for the commit index. A new leader may not know the latest commit
+     * index yet, so there the read waits until the whole log is applied. */
     w->index = c->ready ? c->commit : w->last_index;
     w->deadline_ms = now_ms(c) + 4u * c->election_ms;
     QUEUE_PUSH(&state->reads, w, next);

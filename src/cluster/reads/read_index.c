@@ -1,9 +1,9 @@
 /* Obtains a read index: a log index that covers every write acknowledged before the request (see
  * "Processing read-only queries more efficiently" in Ongaro's dissertation).
  *
- * The leader confirms its leadership with a round (linearizable_reads.c) and then uses its applied
- * index. Any other node asks the leader to do so, and then waits until it has applied that index
- * itself.
+ * * The leader asks a majority to confirm that it still leads (linearizable_reads.c), and then uses
+ * its applied index as the read index. Any other node asks the leader to do so, and then waits
+ * until it has applied that index itself.
  *
  * If there is no leader, a frame is lost or the leader is deposed, the request is repeated every
  * RETRY_INTERVAL_MS. It fails with NOQUORUM after REQUEST_TIMEOUT_MS. Once the index is known, a
@@ -41,7 +41,8 @@ struct index_request {
     int status;
 };
 
-/* A follower's read index request, kept by the leader while it confirms its leadership. */
+/* A follower's request for the log index that a linearizable read must wait for. The leader keeps
+ * the request while it confirms that it is still the leader. */
 struct peer_index_request {
     struct cluster *c;
     uint64_t serial;
@@ -79,8 +80,8 @@ static void wait_until_applied(struct index_request *request, uint64_t index)
     cluster_wait_index(request->c, index, APPLY_TIMEOUT_MS, on_applied, request);
 }
 
-/* Continues a read index request on the leader, once the leader has confirmed its leadership
- * (`status` is 0) or has failed to. */
+/* Continues a read index request that was made on the leader itself, after the leadership check.
+ * `status` is 0 if the check confirmed that this node still leads. */
 static void on_own_read(void *arg, int status)
 {
     struct index_request *request = arg;
@@ -148,9 +149,9 @@ void read_index_tick(struct cluster *c)
     }
 }
 
-/* Fails the pending requests for a read index with ERR_CANCELED. It skips those that are waiting
- * for a leadership check or for an entry to be applied, because canceling that wait finishes
- * them. */
+/* Fails the pending read index requests with ERR_CANCELED. A request that is waiting for a
+ * leadership check or for an entry to be applied is skipped here, because it fails when that wait
+ * is canceled. */
 void read_index_cancel(struct cluster *c)
 {
     for (struct index_request *request = c->reads_state->index_requests, *next; request != NULL;
@@ -193,8 +194,8 @@ void read_index_on_request(struct cluster *c, struct cluster_peer *p, uint64_t s
     cluster_read(c, on_read_for_peer, request);
 }
 
-/* Handles the leader's response to the read index request `serial`, by waiting until this node has
- * applied `index`. */
+/* Handles the leader's response to the read index request with the number `serial`. The request
+ * then waits until this node has applied the log up to `index`. */
 void read_index_on_response(struct cluster *c, struct cluster_peer *p, uint64_t serial,
                             uint64_t index)
 {

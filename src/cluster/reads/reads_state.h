@@ -13,7 +13,8 @@ struct pending_read {
     /* The last log index when the read arrived. The commit of any later entry in the same term also
      * confirms leadership for the read. */
     uint64_t last_index;
-    /* The commit index when the read arrived. The read waits until it is applied. */
+    /* The commit index when the read arrived. The read waits until the log has been applied up to
+     * this index. */
     uint64_t index;
     uint64_t deadline_ms; /* Monotonic time at which the read fails. */
     uint64_t term;

@@ -23,7 +23,8 @@ bool archive_name_parse(struct span name, struct archive_file *out)
     if (name.len >= ARCHIVE_NAME_BYTES) {
         return false;
     }
-    /* `text` has 4 extra zero bytes, so `at + 1` below stays in bounds even for a short name. */
+    /* `text` has 4 extra zero bytes, so each `at + 1` below stays in bounds even if the name lacks
+     * some of its fields. */
     memcpy(text, name.data, name.len);
     *out = (struct archive_file){ .number = strtoull(at, &at, 10) };
     out->cluster_id = strtoull(at + 1, &at, 16);
@@ -90,7 +91,8 @@ void archive_frame_add(struct buf *out, uint64_t term, struct span data)
     buf_put_span(out, data);
 }
 
-/* Passes the entries of one frame to `cb`. *next is the index that its first entry must have. */
+/* Passes the log entries in one frame of an archive file to `cb`. The frame's first entry must have
+ * the index *next. */
 static int parse_frame(struct span payload, uint64_t cluster_id, uint64_t *next,
                        archive_entry_cb cb, void *arg, struct error *e)
 {

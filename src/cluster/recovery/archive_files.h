@@ -1,5 +1,5 @@
 /* The files of a log archive: their names, and the entries in log files (see
- * docs/internals/storage-formats.md). Functions that take an env block.
+ * docs/internals/storage-formats.md). The functions with an `env` parameter do blocking I/O.
  *
  * Each node writes a numbered sequence of files into its own folder. A base is an ordinary backup.
  * A log file holds consecutive committed entries. */
@@ -47,8 +47,9 @@ void archive_frame_add(struct buf *out, uint64_t term, struct span data);
 
 /* Receives one entry of a log file. A result other than 0 stops the reading. */
 typedef int (*archive_entry_cb)(void *arg, const struct archive_entry *entry, struct error *e);
-/* Passes each entry of the log file `f`, whose contents are `bytes`, to `cb`. A torn last frame is
- * ignored. Returns 0, the result of `cb`, ERR_CORRUPT, or ERR_BADARG if no key fits. */
+/* Calls `cb` for each entry of the log file `f`, whose contents are `bytes`. An incomplete last
+ * frame is ignored. Returns 0 on success, a nonzero result of `cb`, ERR_CORRUPT, or ERR_BADARG if
+ * none of the keys decrypts the file. */
 int archive_parse_log(const struct archive_file *f, struct buf *bytes, const char *const *keys,
                       archive_entry_cb cb, void *arg, struct error *e);
 /* Like archive_parse_log(), but reads the file. An error names the file. */

@@ -1,4 +1,4 @@
-/* Chooses a base in the archive, and applies the archived entries after it.
+/* Chooses a full backup (a base) in the archive, and applies the archived entries after it.
  *
  * An unreadable file is an error only if no other file has its contents.
  *
@@ -121,9 +121,9 @@ static int apply_entry(void *arg, const struct archive_entry *entry, struct erro
 }
 
 /* Returns true if file `i` of the archive is a log file that may contain the entry after
- * head->index. That is impossible if the file is followed in its folder by a full backup of
- * head->index or an earlier entry, because a backup includes all earlier files (invariant AR3 in
- * archiver.c). */
+ * head->index. A full backup includes the entries of all earlier files in its folder (invariant AR3
+ * in archiver.c). The file is therefore ruled out if a later backup there ends at or before
+ * head->index. */
 static bool may_continue(const struct archive *a, size_t i, const struct backup_head *head)
 {
     const struct archive_file *f = &a->list.files[i], *end = a->list.files + a->list.count;
@@ -138,8 +138,9 @@ static bool may_continue(const struct archive *a, size_t i, const struct backup_
     return true;
 }
 
-/* Applies the archive's log files to p->store until p->until is reached or no file has the next
- * entry. If a file that may have had that entry is unreadable, `problem` receives its error. */
+/* Applies the archive's log files to p->store until the restore point p->until is reached or no
+ * file has the next entry. If an unreadable file might contain the missing entry, the read error is
+ * stored in `problem`. */
 static void apply_logs(const struct archive *a, struct archive_replay *p, struct error *problem)
 {
     bool *read = memset(mem_must_alloc(a->list.count), 0, a->list.count);
@@ -180,8 +181,8 @@ static uint64_t resumes_at(const struct archive *a, const struct backup_head *he
     return lowest;
 }
 
-/* Returns true if a log file of the same cluster as `head` starts later than the entry that
- * directly follows `head`. */
+/* Returns true if the archive has a log file of the same cluster that starts after entry
+ * head->index + 1. */
 static bool has_later_log(const struct archive *a, const struct backup_head *head)
 {
     for (size_t i = 0; i < a->list.count; i++) {
@@ -316,15 +317,17 @@ int archive_load(struct archive *a, const char *file, struct restore_point until
     return rc != 0 ? rc : store_check(*store, e);
 }
 
-/* Loads the newest state that the archive has for the cluster in `restored`. It starts from the
- * backup `file`, if given, when the archive has no usable backup that is as new as `restored`. */
+/* Loads the newest state that the archive has for the cluster named in the backup header
+ * `restored`. It normally starts from a backup in the archive. If no usable backup there is at
+ * least as new as `restored`, and `file` is not NULL, it starts from that backup file instead. */
 int archive_load_newest(struct archive *a, const char *file, const struct backup_head *restored,
                         struct restore_result *result, struct store **store, struct error *e)
 {
     const struct restore_point end = { UINT64_MAX, UINT64_MAX };
     int rc = load_base(a, restored->cluster_id, end, result, store, e);
     if (file != NULL && (rc != 0 || result->head.index < restored->index)) {
-        /* Start from `file` instead, because the archive may lack entries from before it. */
+        /* Start from the backup `file` instead, because the archive may lack the entries that
+         * precede that backup. */
         store_free(*store);
         *store = NULL;
         rc = restore_load(a->env, file, a->keys, result, store, e);

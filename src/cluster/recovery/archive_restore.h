@@ -6,8 +6,8 @@
 
 #include "cluster/recovery/restore.h"
 
-/* The point to restore to. The restore includes the log entries that exceed neither `index` nor
- * `time_ms`. An unused limit is UINT64_MAX. */
+/* The point to restore to. A log entry is restored if its index is at most `index` and its time is
+ * at most `time_ms`. An unused limit is UINT64_MAX. */
 struct restore_point {
     uint64_t index, time_ms;
 };
@@ -24,9 +24,10 @@ void archive_free(struct archive *a); /* `a` may be NULL. */
  * an entry that it needs. The caller must free *store, even after an error. */
 int archive_load(struct archive *a, const char *file, struct restore_point until,
                  struct restore_result *result, struct store **store, struct error *e);
-/* Loads the newest state that the archive has for the cluster in `restored`. `restored` describes
- * the result of archive_load(), and `file` is the backup that was passed to it, or NULL. After an
- * error, *store is NULL or holds the newest state that could be reached. */
+/* Loads the newest state that the archive has for a cluster, after archive_load() has loaded an
+ * earlier state. `restored` is the header that archive_load() produced, and `file` is the same
+ * backup file as in that call, or NULL. After an error, *store is NULL or holds the newest state
+ * that could be reached. */
 int archive_load_newest(struct archive *a, const char *file, const struct backup_head *restored,
                         struct restore_result *result, struct store **store, struct error *e);
 

@@ -40,7 +40,7 @@
  * Raft log. */
 #define QUEUE_BYTES_MAX   (UINT64_C(32) << 20)
 
-/* Consecutive entries, each with a reference to its payload. */
+/* A queue of consecutive log entries. It holds a reference to each entry's payload. */
 struct entry_queue {
     struct log_entry *entries;
     size_t count, cap;
@@ -52,15 +52,17 @@ struct entry_queue {
 struct scan_result {
     uint64_t number;              /* The highest number of any file in the folder. */
     uint64_t base_index, base_ms; /* The newest base. */
-    uint64_t last;                /* The last entry in that base or in the log files after it. */
+    /* Index of the last entry in the newest full backup or in the log files that follow it. */
+    uint64_t last;
 };
 
 struct archiver {
     struct cluster *c;
     char folder[ARCHIVE_PATH_BYTES - 2 * ARCHIVE_NAME_BYTES];
-    bool busy;              /* A scan, a backup or a log write is running. */
-    bool scanned;           /* `found` holds an up-to-date scan of the folder. */
-    bool has_gap;           /* Entry `collected` + 1 is gone, so a full backup is needed. */
+    bool busy;    /* A scan, a backup or a log write is running. */
+    bool scanned; /* `found` holds an up-to-date scan of the folder. */
+    /* The next entry to archive is no longer in the Raft log, so a full backup is needed. */
+    bool has_gap;
     uint64_t archived;      /* The last entry that is durable in the archive, or 0 if unknown. */
     uint64_t collected;     /* The last entry that is archived or queued, or 0 if not collecting. */
     uint64_t due_ms;        /* No scan, backup or write starts before this monotonic time. */
@@ -95,7 +97,7 @@ static void queue_release(struct entry_queue *q)
 
 /* ---- On the worker thread: scanning ---------------------------------------------------------- */
 
-/* Raises the uint64_t that `arg` points to, so that it holds the highest entry index seen. */
+/* Records the highest entry index seen so far in the uint64_t that `arg` points to. */
 static int note_last(void *arg, const struct archive_entry *entry, struct error *e)
 {
     (void)e;
@@ -104,9 +106,9 @@ static int note_last(void *arg, const struct archive_entry *entry, struct error 
     return 0;
 }
 
-/* Syncs the log file `f`, whose writer may have crashed before doing so, and advances a->found.last
- * to the file's last entry. Damage is only logged, and the unreadable entries are archived
- * again. */
+/* Syncs the archive's log file `f`, because the process that wrote it may have crashed before
+ * syncing it. Then advances a->found.last to the file's last entry. If the file is damaged, that is
+ * only logged, and the unreadable entries are archived again. */
 static int scan_log(struct archiver *a, const struct archive_file *f)
 {
     struct env *env = a->c->env;
@@ -128,9 +130,9 @@ static int scan_log(struct archiver *a, const struct archive_file *f)
     return rc;
 }
 
-/* Deletes the archive files that the retention period no longer needs. Of the full backups (bases)
- * that are older than that period, the newest is kept, and all files before it are deleted
- * (invariant AR3). */
+/* Deletes the archive files that are not needed to restore any time within the retention period. It
+ * finds the newest full backup from before that period, and deletes all files that precede that
+ * backup (invariant AR3). */
 static int remove_expired(struct archiver *a, const struct archive_list *list)
 {
     char path[ARCHIVE_PATH_BYTES];
@@ -234,7 +236,8 @@ static void count_base(void *arg, const char *name)
     *(size_t *)arg += archive_name_parse(span_of(name), &f) && f.base;
 }
 
-/* Creates the next log file. Its header is synced on its own, so only frames can be torn. */
+/* Creates the archive's next log file. The header is synced before any frame is written, so a power
+ * cut can leave only a frame incomplete. */
 static int start_log_file(struct archiver *a)
 {
     struct buf header = BUF_INIT;
@@ -343,7 +346,8 @@ static void on_scanned(struct env_job *job)
 {
     struct archiver *a = job->arg;
     if (a->status == 0) {
-        /* After a failed sync, a file may show entries that are not on its disk. */
+        /* After a failed sync, the scan may read entries from the page cache that never reached the
+         * disk. Do not count those entries as archived. */
         bool unsure = a->archived >= a->found.base_index && a->archived < a->found.last;
         a->archived = unsure ? a->archived : a->found.last;
         a->scanned = true;
@@ -360,7 +364,8 @@ static void on_scanned(struct env_job *job)
     end_job(a);
 }
 
-/* Records how far the archive now reaches after a write of log entries, and releases them. */
+/* Runs after log entries have been written to the archive. It records the last archived index and
+ * releases the written entries. */
 static void on_written(struct env_job *job)
 {
     struct archiver *a = job->arg;
@@ -405,8 +410,8 @@ static void on_base(void *arg, int status, const struct error *e, const struct b
     a->busy = false;
     a->scanned = false;
     if (status != 0) {
-        /* Postpone the next full backup, so that log entries are archived in the meantime. They may
-         * fit on a disk that is too full for a backup. */
+        /* Postpone the next full backup, so that log entries are archived in the meantime. A disk
+         * that is too full for a backup may still have room for the entries. */
         a->base_retry_ms = now_ms(a->c) + BASE_RETRY_MS;
         fail(a, e);
         a->base_failure = *e;
@@ -456,8 +461,8 @@ static void collect(struct archiver *a)
 }
 
 /* Returns true if the archive needs a new full backup (base), because the newest one is older than
- * a day or older than the retention period. A backup that is dated equally far in the future counts
- * as old too, because the clock must have been set back. */
+ * a day or older than the retention period. The same limits apply if that backup's time is in the
+ * future, which happens when the clock has been set back. */
 static bool is_base_due(const struct archiver *a)
 {
     uint64_t now = a->c->env->ops->wall_ms(a->c->env), then = a->found.base_ms;

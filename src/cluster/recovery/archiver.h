@@ -1,5 +1,5 @@
-/* Copies this node's committed log entries, and a backup each day, to the archive directory, from
- * which `restore --until` rebuilds the state of any point in time. */
+/* Copies this node's committed log entries and a daily backup to the archive directory. `restore
+ * --until` uses that archive to rebuild the state at a chosen point in time. */
 #ifndef USHER_CLUSTER_ARCHIVER_H
 #define USHER_CLUSTER_ARCHIVER_H
 
@@ -8,7 +8,8 @@
 struct archive_status {
     const char *folder; /* This node's folder in the archive, or NULL if archiving is off. */
     uint64_t index;     /* The archive can restore every entry up to this one. 0 if unknown. */
-    /* How long the archive has been behind this node's applied entries, or 0 if it is not. */
+    /* How long some applied entries have been waiting to be archived, or 0 if the archive is up to
+     * date. */
     uint64_t lag_ms;
     const char *error; /* Why archiving fails, or "". */
 };
@@ -21,7 +22,7 @@ int archiver_open(struct cluster *c, struct error *e);
 /* Collects the entries that were applied since the last call, and starts any work that is due. Call
  * it in each pass of the work loop, before the log can be compacted. */
 void archiver_run(struct cluster *c);
-/* Starts writing the collected entries when the node begins to stop. */
+/* Starts writing the queued log entries to the archive. Call it when the node begins to stop. */
 void archiver_stop(struct cluster *c);
 void archiver_close(struct cluster *c);
 

@@ -1,6 +1,6 @@
-/* Writes a backup to backups/NAME in this node's data directory. `backup` uses this over RESP and
- * from scripts, whereas the command line and the console write on their own machine. The archiver
- * uses it for its own folder.
+/* Writes a backup to backups/NAME in this node's data directory. The `backup` command does this
+ * when a RESP client or a script calls it. The command line and the console download the backup
+ * instead. The archiver also uses this file, to write backups into the archive.
  *
  * A background thread writes the pieces from backup_stream.c to NAME.part, syncs it, renames it and
  * syncs the directory. After an error, the partial file is removed. An existing file is never
@@ -104,8 +104,9 @@ static void count_sibling(void *arg, const char *other)
     }
 }
 
-/* Removes the oldest similarly named backups until f->keep remain. It runs after the new backup is
- * durable, and a failure is only logged. */
+/* Removes the oldest backups until f->keep remain. Only files whose names differ from the new
+ * backup's in digits alone are counted. This runs after the new backup is durable, and a failure is
+ * only logged. */
 static void remove_oldest(const struct backup_file *f)
 {
     struct env *env = f->c->env;
@@ -282,7 +283,8 @@ void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct sp
     start_backup(f, local);
 }
 
-/* Writes a backup of this node's applied state into `dir`. The callback `name` names the file. */
+/* Writes a backup of this node's applied state into `dir`. The callback passed as `name` chooses
+ * the file name. */
 void cluster_backup_into(struct cluster *c, const char *dir, cluster_backup_name_cb name,
                          cluster_backup_file_cb cb, void *arg)
 {

@@ -34,8 +34,8 @@
 #include "raftio/journal/journal_format.h"
 
 #define PIECE_BYTES           (256 * 1024)
-/* Limit on attempts to get a snapshot. An attempt can fail because of a leader change or a received
- * snapshot. */
+/* Limit on attempts to get a snapshot. An attempt can fail if the leader changes, or if this node
+ * installs a snapshot from the leader meanwhile. */
 #define SNAPSHOT_ATTEMPTS_MAX 8
 
 enum backup_state { BACKUP_NEW, BACKUP_PROVING, BACKUP_WAITING, BACKUP_READING, BACKUP_ENDED };
@@ -71,8 +71,8 @@ static void backup_destroy(struct cluster_backup *b)
     mem_free(b);
 }
 
-/* Call this when a callback or job of the backup has completed. If cluster_backup_free() was called
- * in the meantime, it releases the backup's memory and returns true. */
+/* Releases the backup's memory and returns true if cluster_backup_free() was called while a
+ * callback or job was pending. Call this function when such a callback or job completes. */
 static bool destroy_if_freed(struct cluster_backup *b)
 {
     ASSERT(b->busy);
@@ -126,7 +126,8 @@ static void fail_backup(struct cluster_backup *b, int code)
 
 /* ---- Reading the snapshot file --------------------------------------------------------------- */
 
-/* Appends the backup's header, taking the time and digest from the first bytes of the snapshot. */
+/* Appends the backup's header. The store's time and checksum (digest) in that header are read from
+ * the first bytes of the snapshot. */
 static void put_backup_header(struct cluster_backup *b)
 {
     struct store_snapshot_facts facts;
@@ -323,14 +324,15 @@ static void on_index(void *arg, int status, uint64_t index)
     get_recent_snapshot(b);
 }
 
-/* Starts a backup of this node's own state, without asking the leader whether it is current. */
+/* Starts a backup of this node's own state, without asking the leader whether that state is up to
+ * date. */
 static void begin_local(void *arg, int status)
 {
     on_index(arg, status, ((struct cluster_backup *)arg)->c->applied);
 }
 
-/* Returns 0 if this node can back up its own state without contacting the leader. That requires a
- * running member that is not quarantined. */
+/* Returns 0 if this node can back up its own state without contacting the leader. For that, the
+ * node must be running, be a member of the cluster and not be quarantined. */
 static int check_local(const struct cluster *c, struct error *e)
 {
     if (is_serving(c)) {
@@ -350,7 +352,8 @@ struct cluster_backup *cluster_backup_new(struct cluster *c, bool local)
 }
 
 /* Requests the next piece of a backup, which is passed to `cb`. The first call also determines the
- * log index that the backup must include, from the leader unless the backup is local. */
+ * log index that the backup must include. Unless the backup is local, it asks the leader for that
+ * index. */
 void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *arg)
 {
     ASSERT(!b->busy && b->cb == NULL && (b->state == BACKUP_NEW || b->state == BACKUP_READING));
@@ -374,7 +377,7 @@ const struct backup_head *cluster_backup_head(const struct cluster_backup *b) { 
 uint64_t cluster_backup_bytes(const struct cluster_backup *b) { return b->bytes; }
 
 /* Cancels the backup's callback and frees the backup. If a job is pending, the memory is released
- * when it completes. */
+ * when that job completes. */
 void cluster_backup_free(struct cluster_backup *b)
 {
     b->freed = true;

@@ -1,9 +1,9 @@
 /* Creates backups on a running node, as a stream of bytes in the backup file format (see
  * docs/internals/storage-formats.md).
  *
- * The node obtains a read index and takes a snapshot if it has none that is at least that new. It
- * then reads the snapshot file on a background thread and returns it in pieces. A slow consumer
- * only keeps that file open, and does not block the store. */
+ * * The node obtains a log index that covers all acknowledged writes, and takes a snapshot unless
+ * an existing one includes that index. It then reads the snapshot file on a background thread and
+ * returns it in pieces. A slow consumer only keeps that file open, and does not block the store. */
 #ifndef USHER_CLUSTER_BACKUP_STREAM_H
 #define USHER_CLUSTER_BACKUP_STREAM_H
 
@@ -17,8 +17,8 @@ struct cluster_backup;
 typedef void (*cluster_backup_cb)(void *arg, int status, const struct error *e, struct buf *b,
                                   bool last);
 
-/* Creates a backup stream, or returns NULL if memory runs out. If `local` is true, it backs up what
- * this node has applied without contacting a leader. */
+/* Creates a backup stream, or returns NULL if memory runs out. If `local` is true, it does not
+ * contact a leader, and backs up the state that this node has applied so far. */
 struct cluster_backup *cluster_backup_new(struct cluster *c, bool local);
 /* Requests the next piece of the backup. Wait for `cb` before calling this again. */
 void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *arg);

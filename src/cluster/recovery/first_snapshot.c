@@ -1,7 +1,7 @@
 /* Writes the first snapshot of a restored or recovered cluster.
  *
- * Its index is derived from the wall clock, not from the surviving state. A fixed distance from
- * that state would give the same index if one backup were restored twice. */
+ * * The snapshot's log index is derived from the wall clock. Adding a fixed amount to the surviving
+ * state's index instead would give the same index twice if one backup were restored twice. */
 #include "cluster/recovery/first_snapshot.h"
 
 #include <raft.h>
@@ -12,12 +12,12 @@
 
 /* The first log index of a restored cluster is the number of milliseconds since EPOCH_MS times this
  * factor. No cluster commits 50 entries per millisecond on average, so the result exceeds any index
- * of the old cluster. The indices stay within 14 digits until 2087, which is as many as lua-cjson
- * prints exactly. */
+ * of the old cluster. lua-cjson prints at most 14 digits exactly, and the indices stay within that
+ * length until 2087. */
 #define INDICES_PER_MS  50
 #define EPOCH_MS        UINT64_C(1704067200000) /* 2024-01-01 00:00 UTC. */
-/* A restored cluster's first log index normally comes from the clock. If that would not be above
- * the old cluster's last known index, this gap is added to the last known index instead. */
+/* A restored cluster's first log index normally comes from the clock. If that value is not above
+ * the old cluster's last known index, the first index is the last known index plus this gap. */
 #define FALLBACK_GAP    (UINT64_C(1) << 32)
 /* Limit on the first log index of a restored cluster. The store keeps indices in 48 bits, and the
  * new cluster needs room to grow. */

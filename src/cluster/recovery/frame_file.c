@@ -155,7 +155,8 @@ int frame_file_open(struct frame_file *f, enum frame_file_kind kind, const char 
     return data[ENCRYPTED_AT] != 0 && keys != NULL ? find_key(f, keys, e) : 0;
 }
 
-/* Returns whether the header of frame `number` is at offset `at`, and reads its length. */
+/* Returns true if a valid header for the frame with this `number` is at offset `at`. Stores the
+ * frame's length in *len. */
 static bool has_frame_header(const struct frame_file *f, size_t at, uint64_t number, uint32_t *len)
 {
     if (f->len - at < FRAME_HEADER_BYTES) {

@@ -16,7 +16,7 @@
 #define FRAME_FILE_SALT_BYTES   32
 #define FRAME_HEADER_BYTES      20
 
-/* These numbers are stored, so they must never change. */
+/* These values are stored in files, so they must never change. */
 enum frame_file_kind { FRAME_FILE_BACKUP = 1, FRAME_FILE_LOG = 2 };
 
 /* The state of writing or reading one file. Zero it before use, and release it with
@@ -57,7 +57,7 @@ void frame_file_close(struct frame_file *f);
  * that the file is complete and undamaged, and leaves `file` with unspecified contents. */
 int frame_file_decrypt_backup(struct buf *file, const char *const *keys, struct error *e);
 
-/* Reads the first `bytes_max` bytes of a file into the empty buffer `out`. The call blocks. */
+/* Reads a file into the empty buffer `out`, stopping after `bytes_max` bytes. The call blocks. */
 int read_whole_file(struct env *env, const char *path, size_t bytes_max, struct buf *out,
                     struct error *e);
 

@@ -138,8 +138,8 @@ static int compare_snapshot(struct journal_inspection *in, const struct cluster_
 }
 
 /* Loads the state from which the log is replayed. That is an empty store if the log starts at entry
- * 1, and otherwise the oldest intact snapshot that the log continues from. *next is set to the
- * position in in->snapshots of the snapshot after the loaded one. */
+ * 1, and otherwise the oldest intact snapshot that the log continues from. in->snapshots[*next] is
+ * then the first snapshot that is newer than the loaded state. */
 static int load_starting_state(struct journal_inspection *in, struct cluster_inspection *out,
                                size_t *next, struct error *e)
 {

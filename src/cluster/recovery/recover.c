@@ -169,8 +169,8 @@ static void on_restarted(void *arg, int status)
     journal_close(w->journal, on_closed, w);
 }
 
-/* Turns the data directory into a new one-node cluster. Returns ERR_CONFLICT if it has changed
- * since the inspection `f`. If this returns 0, on_restarted() finishes the recovery
+/* Turns the data directory into a new one-node cluster. Returns ERR_CONFLICT if the directory has
+ * changed since the inspection that produced `f`. On success, on_restarted() finishes the recovery
  * asynchronously. */
 static int write_all(struct env *env, struct recover_write *w, const struct recover_facts *f,
                      struct store *store, const struct journal_recovery *rec, struct error *e)

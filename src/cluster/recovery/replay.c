@@ -16,8 +16,9 @@ void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluste
     *out = (struct cluster_replay){ id.index, id.term, c->applied };
 }
 
-/* Appends about `bytes` bytes of the committed command entries after index *at to `out`, and
- * advances *at. Returns ERR_NOTFOUND if those entries have been compacted. */
+/* Appends the committed command entries that follow log index *at to `out`, and advances *at. It
+ * copies roughly the amount given by `bytes`. Returns ERR_NOTFOUND if compaction has removed those
+ * entries. */
 int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r, uint64_t *at,
                         size_t bytes, struct buf *out)
 {
@@ -141,8 +142,8 @@ struct replay_reader {
     char part[PART_BYTES];
 };
 
-/* Creates a reader for the snapshot file that cluster_replay_begin() chose in `r`. Aborts if memory
- * runs out. */
+/* Creates a reader for the snapshot file of the replay `r`, which cluster_replay_begin() has filled
+ * in. Aborts if memory runs out. */
 struct replay_reader *replay_reader_new(const struct cluster_replay *r)
 {
     struct replay_reader *reader = mem_must_alloc(sizeof *reader);
@@ -150,7 +151,7 @@ struct replay_reader *replay_reader_new(const struct cluster_replay *r)
     return reader;
 }
 
-/* Frees the reader, which may be NULL. If a read is pending, the reader is freed when it
+/* Frees the reader, which may be NULL. If a read is pending, the reader is freed when that read
  * completes. */
 void replay_reader_free(struct replay_reader *r)
 {

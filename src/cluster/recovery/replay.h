@@ -1,5 +1,5 @@
-/* Gives access to the snapshots of the replay window and the committed entries after them, so that
- * past requests can be replayed.
+/* Gives access to the snapshots that are kept for replaying past requests, and to the committed log
+ * entries that follow those snapshots.
  *
  * These functions change nothing and do not block the event loop. Entries are copied in slices, and
  * the snapshot is loaded on a background thread. */
@@ -18,9 +18,10 @@ struct cluster_replay {
  * current state quickly. */
 void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out);
 
-/* Appends about `bytes` bytes of committed commands after index *at to `out`, and advances *at.
- * Each command is written as a varint index and a length-prefixed entry. Returns 0, ERR_NOMEM, or
- * ERR_NOTFOUND if the entries have been compacted, in which case the caller must begin again. */
+/* Appends the committed commands that follow log index *at to `out`, and advances *at. It copies
+ * roughly the amount given by `bytes`. Each command is written as a varint index and a
+ * length-prefixed entry. Returns 0, ERR_NOMEM, or ERR_NOTFOUND if the entries have been compacted,
+ * in which case the caller must begin again. */
 int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r, uint64_t *at,
                         size_t bytes, struct buf *out);
 

@@ -128,7 +128,7 @@ int restore_verify(struct env *env, const char *file, struct restore_result *res
 
 /* ---- The directory -------------------------------------------------------------------------- */
 
-/* Counts one directory entry in the size_t that `arg` points to. */
+/* Adds 1 to the size_t that `arg` points to. It is called for each entry of a directory. */
 static void count_name(void *arg, const char *name)
 {
     (void)name;
@@ -161,7 +161,7 @@ static int pause_jobs(struct store *store, struct restore_result *result, struct
                                   .id2 = SPAN_EMPTY,
                                   .id3 = SPAN_EMPTY };
     if (store_feature_level(store) < LEVEL_ORDERS_AND_PLUGINS) {
-        return 0; /* The state has no jobs. */
+        return 0; /* Job queues do not exist below this feature level. */
     }
     store_group_begin(store, store_time_ms(store), result->head.index + 1);
     store_tx_begin(store);
@@ -174,7 +174,7 @@ static int pause_jobs(struct store *store, struct restore_result *result, struct
 }
 
 /* Writes the snapshot, the term and the identity into the new directory. The cluster ID is written
- * last, because it marks the directory as a member's. */
+ * last, because a directory with a cluster ID counts as belonging to a cluster member. */
 static int fill_directory(struct restore *restore, struct store *store, const char *address,
                           struct journal_identity *id, struct restore_result *result,
                           struct error *e)
@@ -244,8 +244,8 @@ static void remove_name(void *arg, const char *name)
     mem_free(path);
 }
 
-/* Removes DIR.restoring and its files. The directory was empty before, so this restore created all
- * of them. */
+/* Removes DIR.restoring and its files. That is safe because the directory was empty when this
+ * restore began. */
 static void remove_temp_dir(struct restore *restore)
 {
     (void)restore->env->ops->list_dir(restore->env, restore->temp_dir, remove_name, restore, NULL);

@@ -14,7 +14,8 @@ struct restore_result {
     struct backup_head head;  /* The backup file's header. */
     struct store_stats stats; /* Counts of the objects in the backup. */
     uint64_t cluster_id, node_id;
-    uint64_t last_index; /* The highest log index that the archive shows to have been used, or 0. */
+    /* The highest log index that the old cluster used according to the archive, or 0. */
+    uint64_t last_index;
     bool encrypted, jobs_paused;
     uint64_t first_index; /* The log index of the restored state in the new cluster. */
 };

@@ -9,8 +9,8 @@
 
 #define RETRY_MS 10000
 
-/* Advances a purge to its snapshot step once the log has a new segment. After an error, the purge
- * requests the segment again. */
+/* Runs when the journal has started the new log segment that a purge requested. The purge's next
+ * step is to wait for a snapshot or, after an error, to request the segment again. */
 static void on_new_segment(void *arg, int status)
 {
     struct cluster *c = arg;
@@ -52,8 +52,9 @@ bool cluster_purge(struct cluster *c, uint64_t index)
     if (p->waiting || !raft_is_running(c) || c->installing || c->applied < index) {
         return false;
     }
-    /* Start over for a new index, and also if the log was truncated below p->boundary. The snapshot
-     * must cover that entry, which an idle cluster might never write again. */
+    /* Restart the purge if `index` has changed or the log was truncated below p->boundary. The
+     * purge waits for a snapshot that covers the entry at p->boundary, and after a truncation an
+     * idle cluster might never reach that index again. */
     if (index != p->index || log_cache_last(&c->log) < p->boundary) {
         *p = (struct log_purge){ .step = PURGE_NEW_SEGMENT, .index = index };
     }

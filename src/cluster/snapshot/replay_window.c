@@ -22,8 +22,8 @@ uint64_t cluster_replay_bytes(const struct cluster *c)
     if (c->o.replay_bytes != 0) {
         return c->o.replay_bytes;
     }
-    /* If the operator has set snapshot_bytes, keep no more of the log than compaction keeps
-     * anyway. */
+    /* If the operator has set snapshot_bytes, keep only as many bytes of old log entries as log
+     * compaction would leave in place anyway. */
     return c->o.snapshot_bytes != 0 ? c->o.snapshot_bytes / 8 : DEFAULT_BYTES;
 }
 
@@ -35,8 +35,9 @@ static bool log_follows(const struct cluster *c, struct snapshot_id id)
     return e != NULL ? e->term == id.term : id.index + 1 == c->log.first;
 }
 
-/* Returns the lowest log index such that the entries after it, up to `last`, fit within
- * cluster_replay_bytes(), the size limit of the log that is kept for replays. */
+/* Returns the lowest log index for which the entries after that index, up to `last`, take at most
+ * cluster_replay_bytes(). That is the size limit of the old entries that are kept for replaying
+ * past requests. */
 static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
 {
     uint64_t bytes = 0, bytes_max = cluster_replay_bytes(c);
@@ -89,7 +90,8 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
                 continue;
             }
             if (precedes_window(c, ids[i].index)) {
-                /* This snapshot predates the window, so older ones can go. */
+                /* This snapshot is old enough for all requests that must stay replayable, so older
+                 * snapshots are not needed. */
                 state->older_count = 0;
             }
             if (state->older_count < JOURNAL_OLDER_SNAPSHOTS) {

@@ -111,8 +111,8 @@ static void send_ack(struct snapshot_receiving *r, enum snap_ack state)
     }
 }
 
-/* Abandons the incoming snapshot transfer, if any. If a background job is using the transfer, it is
- * freed later. */
+/* Abandons the incoming snapshot transfer, if any. If a background job is still using the
+ * transfer's state, that state is freed later. */
 void snapshot_receive_abort(struct cluster *c)
 {
     struct snapshot_receiving *r = c->snapshot_state->receiving;
@@ -248,9 +248,9 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 
 static void process_next_chunk(struct snapshot_receiving *r);
 
-/* Continues an incoming snapshot after a chunk has been either written to the file or parsed into
- * the new store. Once both are done, it acknowledges the chunk, or finishes the file if that was
- * the last chunk. */
+/* Continues an incoming snapshot. Each chunk is both written to the file and parsed into the new
+ * store, and this function runs after each of the two steps. Once both are done, it acknowledges
+ * the chunk, or finishes the file if that was the last chunk. */
 static void on_step_done(struct snapshot_receiving *r)
 {
     struct cluster *c = r->c;
@@ -363,8 +363,8 @@ static void process_next_chunk(struct snapshot_receiving *r)
     journal_snapshot_write(r->writer, &chunk.bytes, on_written, r);
 }
 
-/* Queues a received snapshot chunk for writing. A chunk of another transfer is ignored, and an
- * unexpected offset or size fails the transfer. */
+/* Queues a received snapshot chunk for writing. A chunk that belongs to another transfer is
+ * ignored. If the chunk's offset or size is unexpected, the transfer fails. */
 void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct reader *in)
 {
     struct snapshot_receiving *r = c->snapshot_state->receiving;
@@ -440,8 +440,9 @@ void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
              (unsigned long long)s->index, (unsigned long long)s->bytes, p->address);
 }
 
-/* Repeats the last acknowledgement while this node is busy with an incoming snapshot, and otherwise
- * fails the transfer if its sender has gone silent. */
+/* Checks an incoming snapshot transfer periodically. While this node is busy processing the data,
+ * it repeats its last acknowledgement so that the sender does not time out. Otherwise, the transfer
+ * fails if the sender has gone silent. */
 void snapshot_receive_tick(struct cluster *c)
 {
     struct snapshot_receiving *r = c->snapshot_state->receiving;

@@ -89,7 +89,8 @@ void snapshot_send_stop_leading(struct cluster *c)
 {
     snapshot_send_abort_all(c, "this node is no longer the leader");
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        p->install_index = 0; /* A former leader expects no peer to install a snapshot. */
+        /* This node no longer leads, so stop waiting for the peer to install a snapshot. */
+        p->install_index = 0;
     }
 }
 
@@ -179,8 +180,8 @@ static void send_begin(struct snapshot_sending *s)
              (unsigned long long)s->bytes, s->peer->address);
 }
 
-/* Aborts a transfer whose snapshot file could not be read, and backs off if the error may be
- * temporary. */
+/* Aborts a transfer whose snapshot file could not be read. If the error may be temporary, it also
+ * delays the next transfer to that follower. */
 static void on_unreadable(struct snapshot_sending *s)
 {
     struct cluster *c = s->c;
@@ -200,7 +201,8 @@ static void on_job_done(struct env_job *job)
     struct snapshot_sending *s = job->arg;
     struct cluster *c = s->c;
     s->busy = false;
-    /* Time spent reading the local disk does not count toward the follower's timeout. */
+    /* Restart the timeout for the follower's response, so that the time spent reading the local
+     * disk is not blamed on the follower. */
     s->heard_ms = now_ms(c);
     c->jobs--;
     if (s->peer == NULL) {
@@ -238,8 +240,8 @@ static void start_job(struct snapshot_sending *s)
 
 /* ---- From libraft and from the follower ---------------------------------------------- */
 
-/* Starts sending the snapshot that libraft's InstallSnapshot message `m` describes, unless a
- * transfer to that follower is running or cannot start now. */
+/* Starts sending the snapshot that is named in libraft's InstallSnapshot message `m`. Does nothing
+ * if a transfer to that follower is already running or cannot start now. */
 void snapshot_send_start(struct cluster *c, const struct raft_message *m)
 {
     struct cluster_peer *p = peer_get(c, m->server_address);
@@ -293,7 +295,8 @@ void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t trans
 void snapshot_send_tick(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        /* The follower cannot time out while this node is still reading from its own disk. */
+        /* A transfer does not time out while this node is reading the next chunk from its own disk,
+         * because that delay is not the follower's fault. */
         bool awaits_ack = p->send != NULL && !p->send->busy;
         if (p->send != NULL &&
             (!p->up || (awaits_ack && now_ms(c) - p->send->heard_ms > STALL_MS))) {

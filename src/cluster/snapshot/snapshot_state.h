@@ -49,7 +49,8 @@ struct snapshot_state {
 
     /* snapshot_send.c */
     uint64_t transfers; /* Number of outgoing transfers that were started. */
-    /* Number of transfers that libraft requested, including repeated requests. */
+    /* Number of times that libraft has asked for a snapshot to be sent, including repeated
+     * requests. */
     uint64_t installs_requested;
     struct log_limit send_log;
 };

@@ -111,7 +111,8 @@ static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
     const struct snapshot_state *state = c->snapshot_state;
     uint64_t drop =
         state->older_count > 0 && state->older[0].index < at ? state->older[0].index : at - 1;
-    /* A purge of erased data also drops the entries that are kept for followers and for replays. */
+    /* Old entries are normally kept for lagging followers and for replaying requests. A purge,
+     * which removes erased data from the disk, drops those entries too. */
     uint64_t purged = state->purge.boundary < index ? state->purge.boundary : index - 1;
     return drop > purged ? drop : purged;
 }
@@ -157,8 +158,8 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
 /* Schedules another attempt at a failed snapshot, after RETRY_MS. */
 static void schedule_retry(struct cluster *c, const struct snapshot_taking *s)
 {
-    /* Restore the count of log bytes since the last successful snapshot, so that a snapshot is
-     * still due. */
+    /* Starting the snapshot reset the count of log bytes since the last snapshot. Undo that, so
+     * that a snapshot is still due. */
     c->snapshot_state->bytes_before -= s->log_bytes;
     c->snapshot_state->auto_retry_ms = now_ms(c) + RETRY_MS;
 }
@@ -310,8 +311,9 @@ void snapshot_abandon(struct cluster *c)
     }
 }
 
-/* Returns true if a snapshot can start now and would be useful, because entries have been applied
- * since the last snapshot, its file is damaged, or a purge must compact the log further. */
+/* Returns true if a snapshot can start now and would be useful. It is useful if entries have been
+ * applied since the last snapshot, if the last snapshot's file is damaged, or if a purge must
+ * compact the log further. */
 static bool can_begin(const struct cluster *c)
 {
     return raft_is_running(c) && !c->installing && c->snapshot_state->taking == NULL &&

@@ -40,7 +40,8 @@ struct log_payload *payload_ref(struct log_payload *p)
     return p;
 }
 
-/* Releases a reference, and frees the payload with the last one. `p` may be NULL. */
+/* Releases a reference to the payload, and frees the payload if that was the last reference. `p`
+ * may be NULL. */
 void payload_unref(struct log_payload *p)
 {
     if (p == NULL || --p->refs > 0) {

@@ -48,8 +48,8 @@ void log_cache_init(struct log_cache *l); /* Initializes an empty log whose next
 void log_cache_free(struct log_cache *l);
 /* Discards all entries in favor of a snapshot at `index`. The next entry gets index + 1. */
 void log_cache_restart(struct log_cache *l, uint64_t index, uint64_t term);
-/* Sets the index of the next entry of an empty log. At startup, the stored entries may begin before
- * the snapshot's index. */
+/* Sets the index of the next entry of an empty log. This is needed at startup, when the entries on
+ * disk may begin before the snapshot's index. */
 void log_cache_begin(struct log_cache *l, uint64_t first);
 /* Returns the last index, or 0 if there is neither an entry nor a snapshot. */
 uint64_t log_cache_last(const struct log_cache *l);

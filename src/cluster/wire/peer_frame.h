@@ -19,32 +19,36 @@ enum wire_kind {
     WIRE_PROMISE = 3,
     WIRE_CONFIG = 4, /* The initial configuration, which is identical for all nodes. */
     WIRE_CLOCK = 5,  /* The sender's wall clock time. */
-    WIRE_ROUND = 6,  /* The leader asks a follower to confirm that it still leads, before a read. */
-    WIRE_ECHO = 7,   /* The follower's confirmation of a WIRE_ROUND. */
-    /* Carries the hash of the sender's state before a log index, and requests the receiver's hash
-     * for the same index. */
+    /* Before a read, the leader asks a follower to confirm that the sender is still the leader. */
+    WIRE_ROUND = 6,
+    WIRE_ECHO = 7, /* The follower's confirmation of a WIRE_ROUND. */
+    /* Carries the checksum that the sender's state had just before a given log entry, and asks for
+     * the receiver's checksum at the same point. */
     WIRE_DIGEST_REQUEST = 8,
     WIRE_DIGEST = 9,      /* The response to WIRE_DIGEST_REQUEST. */
     WIRE_SNAP_BEGIN = 10, /* Announces a snapshot, which follows in chunks. */
     WIRE_SNAP_CHUNK = 11,
     WIRE_SNAP_ACK = 12,
-    WIRE_COMMIT = 13,         /* The leader's commit index. */
-    WIRE_CHANGE_REQUEST = 14, /* Asks the leader to start a change or to report its progress. */
-    WIRE_CHANGE_STATE = 15,   /* The response to WIRE_CHANGE_REQUEST. */
-    WIRE_VITALS = 17,         /* The sender's status report. */
-    WIRE_PING = 18,           /* Carries a timestamp of the sender. */
-    WIRE_PONG = 19,           /* Returns the timestamp of a WIRE_PING. */
-    WIRE_LEADING = 20,        /* The sender still leads this term, but its event loop is busy. */
-    WIRE_REMOVED = 16,        /* The receiver was removed from the cluster at the given index. */
+    WIRE_COMMIT = 13, /* The leader's commit index. */
+    /* Asks the leader to start a membership change, or to report the progress of that change. */
+    WIRE_CHANGE_REQUEST = 14,
+    WIRE_CHANGE_STATE = 15,  /* The response to WIRE_CHANGE_REQUEST. */
+    WIRE_VITALS = 17,        /* The sender's status report. */
+    WIRE_PING = 18,          /* Carries a timestamp of the sender. */
+    WIRE_PONG = 19,          /* The response to WIRE_PING. It repeats the timestamp. */
+    WIRE_LEADING = 20,       /* The sender still leads this term, but its event loop is busy. */
+    WIRE_REMOVED = 16,       /* The receiver was removed from the cluster at the given index. */
     WIRE_INDEX_REQUEST = 32, /* Asks the leader for an index that covers all acknowledged writes. */
     WIRE_INDEX = 33,         /* The response to WIRE_INDEX_REQUEST. */
 };
 
 enum hello_state { HELLO_EMPTY, HELLO_PROMISED, HELLO_MEMBER };
 enum hello_known {
-    HELLO_STRANGER, /* The receiver is not in the sender's configuration. */
+    HELLO_STRANGER, /* The receiver is not a member of the sender's cluster. */
     HELLO_KNOWN,    /* The receiver is in the sender's configuration and should join. */
-    HELLO_CONFIG,   /* Like HELLO_KNOWN, and the initial configuration follows. */
+    /* The receiver is a member, and the cluster's initial Raft configuration follows in the next
+     * frame. */
+    HELLO_CONFIG,
 };
 
 struct wire_hello {

@@ -21,8 +21,8 @@
 #define HEAD_BYTES        2
 #define APPEND_HEAD_BYTES (HEAD_BYTES + 4 * 8 + 4)
 #define ENTRY_HEAD_BYTES  (8 + 1 + 4)
-/* The space for entry payloads in one frame, after subtracting the transport's headers and the
- * message's. */
+/* The space for entry payloads in one frame, after subtracting the headers of the transport and of
+ * the message. */
 #define PAYLOAD_BYTES_MAX                                                                          \
     (FRAME_BYTES_MAX - 1024 - APPEND_HEAD_BYTES - MESSAGE_ENTRIES_MAX * ENTRY_HEAD_BYTES)
 _Static_assert(ENTRY_BYTES_MAX <= PAYLOAD_BYTES_MAX, "one entry of any size fits into a frame");
@@ -458,7 +458,7 @@ int message_decode(const uint8_t *data, size_t len, struct raft_message *out, st
 
 /* Splits an AppendEntries before the first configuration entry that follows other entries. `m`
  * keeps the earlier entries, and `rest` gets a copy of the others. Returns false if nothing was
- * split, with *status set to 0 or ERR_NOMEM. */
+ * split. *status is then ERR_NOMEM if memory ran out, and 0 if no split was needed. */
 bool message_split(struct raft_message *m, struct raft_message *rest, int *status)
 {
     *status = 0;
