@@ -55,8 +55,8 @@ void stage_waited(enum wait w, uint64_t ns, uint64_t count)
     }
 }
 
-/* Measures the cost of reading both clocks. Returns the minimum of several samples, because the
- * longer ones were interrupted. */
+/* Measures the cost of reading both clocks. Returns the minimum of several samples, because a
+ * longer sample may include an interruption of the thread. */
 static struct stage_times measure_overhead(void)
 {
     struct stage_times least = { UINT64_MAX, UINT64_MAX }, before = read_clocks();

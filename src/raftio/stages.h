@@ -29,7 +29,8 @@ enum stage {
         STAGE_COUNT
 };
 
-/* The periods in which a booking waits on the leader without being processed. */
+/* The kinds of waiting that the profiler measures: periods that a booking spends on the leader
+ * without being processed. */
 #define WAITS(X)                                                                                   \
     X(TURN, "turn")         /* from the booking's arrival until it is evaluated */                 \
     X(MAJORITY, "majority") /* from proposing its log entry until that commits */                  \
@@ -59,8 +60,8 @@ struct stage_report {
 
 extern _Thread_local bool stages_measured;
 
-/* Enters the stage `to`, and returns the previous stage. stage_enter() calls this while profiling
- * is on, and its caller passes the result to stage_leave(). */
+/* Enters the stage `to`, and returns the previous stage. stage_enter() calls this function while
+ * profiling is on. The result is later passed to stage_leave(). */
 enum stage stage_switch(enum stage to);
 
 static inline enum stage stage_enter(enum stage s)

@@ -179,7 +179,8 @@ static void on_prepare(uv_prepare_t *h)
 /* Runs the queued work right after the event loop has delivered I/O events. */
 static void on_check(uv_check_t *h)
 {
-    (void)stage_enter(STAGE_READ); /* Leave the POLL stage if the loop was polling. */
+    /* If the loop was busy-polling, the profiler's POLL stage ends here. */
+    (void)stage_enter(STAGE_READ);
     run_queued_work(h->data);
 }
 
@@ -252,8 +253,8 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
         return error_set(e, ERR_IO, "cannot create a file descriptor for the event loop's workers");
     }
     (void)uv_loop_configure(loop, UV_METRICS_IDLE_TIME); /* stages_turn() needs the idle time. */
-    /* These calls cannot fail, because they need no file descriptor. The handles are unreferenced,
-     * so that they alone do not keep the loop running. */
+    /* These calls cannot fail, because they need no file descriptor. The handles are then passed to
+     * uv_unref(), so that they do not keep an otherwise idle loop running. */
     int rc = uv_prepare_init(loop, &u->prepare) | uv_prepare_start(&u->prepare, on_prepare) |
              uv_check_init(loop, &u->check) | uv_check_start(&u->check, on_check);
     ASSERT(rc == 0);

@@ -16,13 +16,13 @@
 #include "raftio/env_uv/env_uv_impl.h"
 #include "raftio/stages.h"
 
-/* If sched_yield() takes longer than this, another thread is competing for the CPU. The threshold
- * is above the time that a client or another node on the same machine normally runs without
- * sleeping. */
+/* If sched_yield() takes longer than this, another thread is competing for the CPU. A client or
+ * another node on the same machine normally goes back to sleep sooner, and so does not reach this
+ * threshold. */
 #define CONTENDED_NS (UINT64_C(1000) * 1000)
 /* After a slow sched_yield(), busy polling is suspended for this multiple of the time that the call
- * took. A slow call delays one commit, and the pause limits that to one commit in several
- * hundred. */
+ * took. Each slow call delays a commit. With this pause, at most one commit in several hundred is
+ * delayed that way. */
 #define PAUSE_FACTOR 200
 #define PAUSE_NS_MAX (UINT64_C(1000) * 1000 * 1000)
 
@@ -43,7 +43,8 @@ void env_uv_awake_open(struct env_uv *u)
 /* Closes the idle handle that keeps the event loop from sleeping. */
 void env_uv_awake_close(struct env_uv *u)
 {
-    /* Stop busy polling, or the current iteration would restart the handle after it is closed. */
+    /* Stop busy polling first. Otherwise, the current event loop iteration would restart the idle
+     * handle that is closed below. */
     u->awake.until_ns = 0;
     uv_close((uv_handle_t *)&u->awake.idle, env_uv_handle_closed);
 }

@@ -79,8 +79,8 @@ static void attempt_failed(struct connecting *c, int rc)
     }
 }
 
-/* Reports the connection if a non-blocking connect() has succeeded, and otherwise tries the next
- * address. */
+/* Passes the new connection to the caller's callback if a non-blocking connect() has succeeded, and
+ * otherwise tries the next address. */
 static void attempt_done(uv_poll_t *h, int status, int events)
 {
     struct env_stream *s = h->data;
@@ -120,9 +120,9 @@ static int attempt_start(struct connecting *c, const struct addrinfo *a)
     return uv_poll_start(&c->stream->poll, UV_WRITABLE, attempt_done);
 }
 
-/* Handles the timer of a connection request. If the attempt on one address has timed out, this
- * tries the next address. If no attempt is running, the host name was invalid or could not be
- * resolved in time, and this reports the failure. */
+/* Handles the timer of a connection request. If connecting to one address has timed out, it tries
+ * the next address. If no attempt is running, it reports a failure, because the host name was
+ * invalid or could not be resolved in time. */
 static void connect_expired(uv_timer_t *t)
 {
     struct connecting *c = t->data;
@@ -172,7 +172,7 @@ static int start_lookup(struct connecting *c, const char *host)
 }
 
 /* Starts connecting to the resolved addresses. If the lookup failed and address_fallback() knows an
- * alternative for the host name, that name is looked up first. */
+ * alternative for the host name, it looks up the alternative instead. */
 static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
 {
     struct connecting *c = req->data;

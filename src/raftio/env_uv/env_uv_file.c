@@ -213,8 +213,8 @@ static int write_zeros(struct env_file *f, uint64_t at, const void *zeros, size_
         }
     }
     int rc = env_uv_file_write(f, at, zeros, len, e);
-    /* The kernel reports a writeback error only once, so the later fsync would miss an error that
-     * is ignored here. */
+    /* Check for write errors here. The kernel reports such an error only once, so the later fsync
+     * would not report it again. */
     if (rc == 0 &&
         sync_file_range(f->fd, (off_t)at, (off_t)len,
                         SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) != 0 &&

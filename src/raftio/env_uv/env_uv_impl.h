@@ -99,7 +99,8 @@ struct env_stream {
     /* State for reading. */
     bool is_readable, paused, ended;
     struct env_stream *readable_next;
-    /* Data that had already been read when another stream's callback paused this stream. */
+    /* Input that was read from the socket but not delivered, because another stream's callback
+     * paused this stream in the meantime. */
     struct buf buffered;
     /* State for writing. */
     bool is_dirty;
@@ -120,7 +121,8 @@ void env_uv_jobs_start(struct env_uv *u);
 /* Calls the job's done() callback. */
 void env_uv_job_finish(struct env_uv *u, struct env_job *job);
 void env_uv_job_run_on_worker(struct env_uv *u, struct env_job *job);
-/* Close callback for every handle counted in env_uv.handles. The last call frees the env. */
+/* Callback that libuv calls when it has closed one of the handles counted in env_uv.handles. It
+ * frees the env once the last handle is closed. */
 void env_uv_handle_closed(uv_handle_t *h);
 /* Calls the env_uv_when_idle() callback if no job is outstanding. */
 void env_uv_notify_if_idle(struct env_uv *u);
@@ -147,7 +149,7 @@ void env_uv_rest(struct env *env, struct env_job *job);
 void env_uv_awake_open(struct env_uv *u);
 void env_uv_awake_close(struct env_uv *u);
 void env_uv_stay_awake(struct env *env, uint64_t until_ns);
-/* Starts or stops polling. It is called just before the loop would sleep. */
+/* Starts or stops busy polling. It is called just before the event loop would sleep. */
 void env_uv_awake_before_sleep(struct env_uv *u);
 /* Records that a sched_yield() lasted from from_ns to to_ns. Suspends busy polling if the call was
  * slow, because other threads then need the CPU. */
@@ -170,13 +172,13 @@ int env_uv_stream_new(struct env_uv *u, int fd, struct env_stream **out);
 void env_uv_stream_close_with(struct env_stream *s, int status);
 void env_uv_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg);
 void env_uv_stream_close(struct env_stream *s);
-/* Reads a batch of streams from the `readable` queue, which must not be empty. Their callbacks may
- * call any env function. */
+/* Reads from several of the streams in the `readable` queue, which must not be empty. The streams'
+ * callbacks may call any env function. */
 void env_uv_receive(struct env_uv *u);
 void env_uv_stream_pause(struct env_stream *s, bool paused);
 bool env_uv_is_dirty(const struct env_uv *u);
-/* Sends the output of a batch of the streams that have data queued. It may call their `drained`
- * callbacks, which may call any env function. */
+/* Sends the queued output of several streams at once. It may call their `drained` callbacks, which
+ * may call any env function. */
 void env_uv_flush(struct env_uv *u);
 void env_uv_stream_write(struct env_stream *s, struct buf *b);
 size_t env_uv_stream_queued(struct env_stream *s);

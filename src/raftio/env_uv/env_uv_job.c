@@ -112,7 +112,8 @@ static void wake_thread(struct env_uv *u)
     ASSERT(put == (ssize_t)sizeof one);
 }
 
-/* Completes, on the event loop, the job that the thread for urgent jobs has finished. */
+/* Runs on the event loop when the dedicated thread for urgent jobs has finished a job, and
+ * completes that job. */
 static void on_async(uv_async_t *h)
 {
     struct env_uv *u = h->data;

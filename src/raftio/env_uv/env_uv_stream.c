@@ -83,8 +83,8 @@ static void handle_read_result(struct env_stream *s, const struct socket_call *c
         log_debug("read failed: %s", uv_strerror((int)call->result));
         env_uv_stream_close_with(s, ERR_IO);
     } else if (s->paused) {
-        /* A paused stream buffers its data. It can ignore an end of file, because the next read
-         * reports it again. */
+        /* While the stream is paused, buffer the data. An end of file (a result of 0) can be
+         * ignored here, because the next read reports it again. */
         buf_put(&s->buffered, call->data, (size_t)call->result);
         if (s->buffered.failed) {
             env_uv_stream_close_with(s, ERR_NOMEM);
@@ -294,8 +294,8 @@ void env_uv_stream_finish(struct env_stream *s)
     }
 }
 
-/* Updates the stream after a send. `result` is -errno, or the number of bytes to remove from the
- * front of the send queue, which is 0 if the caller has already removed them. */
+/* Updates the stream after a send. `result` is -errno on failure. Otherwise it is the number of
+ * sent bytes that still have to be removed from the front of the send queue. */
 static void handle_send_result(struct env_stream *s, ssize_t result)
 {
     if (result < 0 && result != -EAGAIN && result != -EINTR && result != -ENOBUFS) {
@@ -353,7 +353,7 @@ void env_uv_flush(struct env_uv *u)
         remove_dirty(streams[count]);
     }
     send_all(u, streams, count);
-    /* Each callback may write to or close any of the streams. */
+    /* A stream's callback may write to or close any other stream of this batch. */
     for (size_t i = 0; i < count; i++) {
         struct env_stream *s = streams[i];
         if (!s->closing && s->queued == 0 && s->events.drained != NULL) {

@@ -29,8 +29,8 @@
 /* After this many consecutive EAGAIN results, asynchronous writes are no longer tried for the file.
  * XFS, for example, rejects every write that changes the modification time. */
 #define EAGAIN_MAX    8
-/* A submission that takes longer than SLOW_NS must have blocked. Workers then do the writes for
- * SLOW_PAUSE_NS. */
+/* If submitting an asynchronous write takes longer than SLOW_NS, the call must have blocked the
+ * event loop. Worker threads then do all writes for the next SLOW_PAUSE_NS. */
 #define SLOW_NS       (UINT64_C(10) * 1000000)
 #define SLOW_PAUSE_NS (UINT64_C(1000) * 1000000)
 
@@ -90,7 +90,7 @@ static void on_writes_completed(uv_poll_t *poll, int status, int events)
     (void)status;
     (void)events;
     if (read(u->writes_fd, &count, sizeof count) < 0) {
-        return; /* EAGAIN: the completions have already been handled. */
+        return; /* EAGAIN: all finished writes have already been handled. */
     }
     int n = io_getevents(u->writes, 0, WRITES_MAX, done, &now);
     ASSERT(n >= 0 || n == -EINTR);

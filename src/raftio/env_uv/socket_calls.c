@@ -14,7 +14,8 @@
 #define LOG_MODULE "net"
 #include "base/log.h"
 
-/* Smaller batches use plain system calls, so a lightly loaded node never opens a ring. */
+/* A batch of fewer socket calls than this uses plain system calls, so a lightly loaded node never
+ * sets up io_uring. */
 #define RING_CALLS_MIN 3
 
 struct socket_ring {
@@ -98,7 +99,8 @@ static size_t run_in_ring(struct socket_ring *r, enum socket_verb verb, struct s
         reap_completion(r);
     }
     if (submitted < count) {
-        /* The remaining calls are still in the ring. Close it so that they do not run twice. */
+        /* The calls that the kernel did not accept are still queued in the ring. Close the ring, so
+         * that they cannot run later in addition to their retry. */
         close_ring(r);
     }
     return submitted;

@@ -32,14 +32,14 @@
 #include "raftio/journal/journal_impl.h"
 #include "raftio/stages.h"
 
-/* Maximum size of a batch. The limit exists because entries are in memory twice while they are
- * written. */
+/* Maximum size of one batch of log writes. It limits memory use, because the entries are copied
+ * into a buffer to be written. */
 #define BATCH_WRITE_MAX ((uint64_t)16 * 1024 * 1024)
-/* The log's cumulative size is sampled each time it has grown by this many bytes. This is therefore
- * the accuracy of journal_log_bytes() after a compaction. */
+/* The journal records the log's total size each time the log has grown by this many bytes. After a
+ * compaction, journal_log_bytes() is therefore accurate to within this amount. */
 #define SAMPLE_BYTES    ((uint64_t)64 * 1024)
-/* If writes take less than this many microseconds, the event loop polls for their completion,
- * because waking from sleep would add a tenth to their latency. */
+/* The event loop busy-polls for the completion of log writes if they take less than this many
+ * microseconds. Sleeping and waking up would add about 10% to the latency of such a write. */
 #define QUICK_WRITE_US  400
 
 /* Schedules journal_pump() for the end of this event loop iteration. */
@@ -100,7 +100,9 @@ static void compact_samples(struct journal *j, uint64_t index)
         j->bytes_base = j->samples[drop].bytes;
         drop++;
     }
-    drop -= drop > 0; /* Keep the last sample at or before `index`, where the log now starts. */
+    /* The log now starts at `index`, so keep the last size sample that was taken at or before
+     * it. */
+    drop -= drop > 0;
     if (drop > 0) {
         j->samples_count -= drop;
         memmove(j->samples, j->samples + drop, j->samples_count * sizeof *j->samples);
@@ -270,8 +272,8 @@ static uint64_t batch_limit(const struct journal *j)
     return current_space > spare ? current_space : spare;
 }
 
-/* Moves the queued vote operations to j->running, in order, so that they overtake the appends that
- * are waiting for disk space. Returns false if there are no votes. */
+/* Moves the queued vote operations to j->running, keeping their order. The votes thus overtake the
+ * appends that are waiting for disk space. Returns false if no vote is queued. */
 static bool dequeue_votes(struct journal *j)
 {
     QUEUE(struct op) votes = { NULL, NULL };
@@ -350,8 +352,8 @@ static void start_write(struct journal *j, bool direct)
         direct ? direct_job(j)
                : (struct env_job){ .run = write_run, .done = write_done, .arg = j, .urgent = true };
     j->env->ops->job(j->env, &j->write.job);
-    /* If writes are fast, busy-poll for the result instead of sleeping, for 1.25 times the average
-     * duration of a write. The factor 1250 also converts microseconds to nanoseconds. */
+    /* If writes are fast, busy-poll for the result instead of sleeping. Polling lasts up to 1.25
+     * times the average duration of a write (1250 = 1.25 * 1000 ns per microsecond). */
     if (direct && j->write_us < QUICK_WRITE_US) {
         j->env->ops->stay_awake(j->env, j->write_ns + j->write_us * 1250);
     }
@@ -574,8 +576,8 @@ void journal_continue_close(struct journal *j)
         return;
     }
     if (!j->final_tick_started) {
-        /* Run the periodic tick one last time to record how far the log is synced. It calls this
-         * function again when it has finished. */
+        /* Run the periodic job one last time to record how far the log is synced. When that job has
+         * finished, it calls this function again. */
         j->final_tick_started = true;
         journal_start_tick(j);
         return;

@@ -115,9 +115,9 @@ void journal_compact(struct journal *j, uint64_t index);
  * from the leader. */
 void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg);
 /* Starts a new segment after all queued operations, so that the entries so far can be deleted
- * without waiting for their segment to fill. Appends never wait for this: if the next segment does
- * not exist yet, the call starts creating it, and cb gets ERR_BUSY. Call again later, but
- * never before cb has run. */
+ * without waiting for their segment to fill. Appends are never delayed by the switch. If the next
+ * segment's file does not exist yet, the call starts creating it, and cb gets ERR_BUSY. The caller
+ * can try again once cb has run. */
 void journal_new_segment(struct journal *j, journal_cb cb, void *arg);
 /* Durably deletes the segments before the one that journal_new_segment() last started, and the
  * snapshots below `snapshot_index`. A snapshot must cover all entries of those segments. cb gets 0

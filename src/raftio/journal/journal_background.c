@@ -42,8 +42,8 @@ static void removal_run(struct env_job *job)
         mem_free(path);
     }
     if (rc != 0) {
-        /* A leftover segment only wastes space. The next journal_open() sees that a snapshot covers
-         * its entries. */
+        /* The failure is harmless, because a leftover segment only wastes space. The next
+         * journal_open() will find that a snapshot already covers the segment's entries. */
         log_warn("cannot delete an old log segment: %s", e.message);
     }
     j->removal.status = ops->sync_dir(j->env, j->dir, &j->removal.error);
@@ -55,8 +55,8 @@ static void removal_done(struct env_job *job)
     struct journal *j = job->arg;
     j->removal.running = false;
     if (j->removal.status == ERR_BUSY) {
-        /* Skipping the directory sync is safe: if a deleted segment reappears after a power loss,
-         * the snapshot covers it. */
+        /* The failed directory sync is harmless. If a deleted segment reappears after a power loss,
+         * the snapshot already covers its entries. */
         log_warn("%s; the directory will be synced when the next segment is deleted",
                  j->removal.error.message);
     } else if (j->removal.status != 0) {
@@ -102,7 +102,8 @@ static void spare_run(struct env_job *job)
                                      &j->spare_file, &j->spare.error);
 }
 
-/* Handles a transient failure to create the next segment, which the next tick tries again. */
+/* Handles a temporary failure to create the next log segment. The journal's periodic job tries
+ * again on its next run. */
 static void postpone_spare(struct journal *j)
 {
     int status = j->spare.status;
@@ -180,8 +181,8 @@ static void tick_run(struct env_job *job)
         j->tick_writes_mark ? slots_write_mark(&j->slots, j->tick_mark, &j->tick.error) : 0;
 }
 
-/* Returns true if `free_bytes` is less than the configured reserve, plus the size of the next log
- * segment if that has not been allocated yet. */
+/* Returns true if `free_bytes` is less than the configured reserve. If the next log segment has not
+ * been allocated yet, the limit is higher by the size of that segment. */
 bool journal_space_is_low(const struct journal *j, uint64_t free_bytes)
 {
     bool has_spare = j->spare_ready || j->spare.running;
@@ -225,8 +226,8 @@ static void tick_done(struct env_job *job)
 void journal_start_tick(struct journal *j)
 {
     /* Write the synced position to the file `mark` only if the log is idle. During a write, only
-     * the worker may read `log.durable`, and the next log record will store that position
-     * anyway. */
+     * the worker thread may read that position (`log.durable`). A busy log also does not need the
+     * file, because each log record stores the position. */
     bool idle = !j->write.running && j->waiting.first == NULL && j->failed == 0;
     j->tick_mark = idle ? j->log.durable : 0;
     j->tick_writes_mark = idle && j->tick_mark != j->slots.current_mark.a;

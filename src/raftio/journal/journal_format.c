@@ -46,7 +46,8 @@ static uint64_t get64(const uint8_t *p)
 /* Returns true if all `len` bytes are zero. */
 bool bytes_are_zero(const uint8_t *p, size_t len)
 {
-    /* Comparing the range with itself, shifted by one byte, checks it at the speed of memcmp(). */
+    /* If the first byte is zero and every byte equals the next one, all bytes are zero. Checking
+     * this with memcmp() is faster than a loop. */
     return len == 0 || (p[0] == 0 && (len == 1 || memcmp(p, p + 1, len - 1) == 0));
 }
 
@@ -127,8 +128,8 @@ void record_encode(struct buf *out, uint64_t node_id, uint64_t position, const s
         return;
     }
     uint8_t *p = out->data + out->len;
-    /* Zero the last 8 bytes, which hold the padding, before writing the fields. In a record without
-     * a payload, those bytes are the `durable` field. */
+    /* Zero the record's last 8 bytes, which contain any padding. This must precede writing the
+     * fields, because in a record without a payload those bytes are the `durable` field. */
     memset(p + size - 8, 0, 8);
     put32(p + 8, (uint32_t)r->len);
     p[12] = r->kind;
@@ -260,7 +261,8 @@ bool snapshot_meta_ok(const uint8_t header[SNAPSHOT_HEADER_BYTES], const uint8_t
     return get64(header + 32) == hash64(meta, len);
 }
 
-/* Returns the checksum seed that ties a block to its snapshot and its position in it. */
+/* Returns the checksum seed for a block. The seed makes the block valid only in this snapshot and
+ * at this block number. */
 static uint64_t block_seed(const struct snapshot_header *h, uint64_t number)
 {
     return hash_mix(hash_mix(h->index, h->term), number);

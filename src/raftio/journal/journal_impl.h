@@ -65,8 +65,8 @@ struct log_writer {
     uint64_t spare_capacity;
     uint64_t next_index; /* Index that the next appended entry must have. */
     uint64_t durable;    /* Everything before this position has been synced. */
-    /* The segment has been written up to this offset. The buffered records go between it and
-     * `offset`. */
+    /* The segment has been written up to this offset. The buffered records will fill the range from
+     * here to `offset`. */
     uint64_t range_at;
     /* The buffered records, preceded by the existing bytes of the block that contains range_at. */
     struct buf range;
@@ -88,8 +88,8 @@ int log_put(struct log_writer *w, const struct log_record *r, struct error *e);
 int log_new_segment(struct log_writer *w, struct error *e);
 /* Writes and syncs the buffered records. */
 int log_flush(struct log_writer *w, struct error *e);
-/* Describes the write of the buffered records in *out. The caller performs that direct write
- * itself, instead of calling log_flush(), and then calls log_written() to record its success. The
+/* Fills *out with the parameters for writing the buffered records. The caller performs that write
+ * itself, instead of calling log_flush(), and calls log_written() once it has succeeded. The
  * buffered records must be in one segment and must not exceed LOG_DIRECT_BYTES. */
 int log_prepare(struct log_writer *w, struct env_write *out, struct error *e);
 void log_written(struct log_writer *w);
@@ -350,9 +350,9 @@ void journal_remove_old_segments(struct journal *j);
 void journal_request_spare(struct journal *j, uint64_t bytes);
 void journal_start_tick(struct journal *j);
 void journal_on_timer(void *arg);
-/* Returns true if the disk is nearly full. That is so if free_bytes is less than
- * options.reserve_bytes. While the next log segment does not exist yet, its size is added to that
- * limit. */
+/* Returns true if the disk is nearly full, which means that free_bytes is less than
+ * options.reserve_bytes. If the next log segment has not been created yet, the limit is higher by
+ * the size of that segment. */
 bool journal_space_is_low(const struct journal *j, uint64_t free_bytes);
 
 #endif

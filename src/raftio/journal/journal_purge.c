@@ -1,8 +1,9 @@
 /* Deletes the log segments and snapshots that may hold erased personal data.
  *
- * Ordinary compaction ignores a file that it cannot delete. A purge must be certain, so it lists
- * the directory, which also finds the leftovers of earlier runs, and reports every failure. The
- * files may be deleted in any order, because opening ignores the segments before a gap. */
+ * * Ordinary compaction ignores a file that it cannot delete. A purge must guarantee that the files
+ * are gone, so it reports every failure. It also lists the directory, to find files that earlier
+ * runs left behind. The files may be deleted in any order, because journal_open() ignores the
+ * segments before a gap in the numbering. */
 #include <string.h>
 
 #define LOG_MODULE "journal"

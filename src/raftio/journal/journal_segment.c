@@ -149,8 +149,8 @@ bool log_is_direct(const struct log_writer *w, uint64_t bytes)
            round_up_to_block(w->offset + SEGMENT_HEADER_BYTES + bytes) <= w->capacity;
 }
 
-/* Describes the write of the buffered log records in *out, as whole blocks in aligned memory. The
- * caller performs it, and then calls log_written(). */
+/* Fills *out with the parameters for writing the buffered log records, as whole blocks in aligned
+ * memory. The caller performs that write, and then calls log_written(). */
 int log_prepare(struct log_writer *w, struct env_write *out, struct error *e)
 {
     if (w->range.failed) {
@@ -165,8 +165,8 @@ int log_prepare(struct log_writer *w, struct env_write *out, struct error *e)
     return 0;
 }
 
-/* Records that the buffered log records are on disk. It keeps the bytes of the last, partial block,
- * because the next write rewrites that block. */
+/* Updates the log writer after its buffered records have reached the disk. The bytes of the last,
+ * partial block stay in memory, because the next write rewrites that block. */
 void log_written(struct log_writer *w)
 {
     uint8_t last[ENV_BLOCK_BYTES];
@@ -253,7 +253,8 @@ static int switch_to_spare(struct log_writer *w, struct error *e)
     return 0;
 }
 
-/* Continues the log in an empty segment, and buffers that segment's header. */
+/* Switches the log writer to an empty segment, and adds that segment's header to the write
+ * buffer. */
 int log_new_segment(struct log_writer *w, struct error *e)
 {
     int rc = w->offset > 0 ? switch_to_spare(w, e) : 0;
@@ -281,8 +282,8 @@ int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
     case RECORD_TRUNCATE: w->next_index = r->index; break;
     case RECORD_RESTART:
         w->next_index = r->index + 1;
-        /* A restart makes all earlier segments obsolete. Setting this segment's first index to 0
-         * lets journal_remove_old_segments() delete them. */
+        /* A restart record discards the whole log, so all earlier segments are obsolete. Setting
+         * this segment's first index to 0 lets journal_remove_old_segments() delete them. */
         w->segments[w->segments_count - 1].first_index = 0;
         break;
     default: break;

@@ -25,8 +25,8 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
-/* The hint that is added to errors about damaged files. The node has cast votes and acknowledged
- * entries based on its files, so it must not continue with only a part of their contents. */
+/* The hint that is added to errors about damaged files. A node that ran without the damaged data
+ * could forget a vote that it has cast or a log entry that it has acknowledged. */
 #define REBUILD                                                                                    \
     "the node cannot run safely with damaged files: restore them, or rebuild it from the others: " \
     "usher node --id N --rebuild"
@@ -148,8 +148,8 @@ static int read_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot
 }
 
 /* Returns ERR_CORRUPT if `status` shows that a vote or mark record belongs to another node or has
- * an unknown version, and 0 otherwise. A torn write or bit rot cannot cause that, so it is an error
- * even if the record's other copy is valid. */
+ * an unknown version, and 0 otherwise. Neither can result from an incomplete write or from disk
+ * damage, so both are errors even if the record's other copy is valid. */
 static int reject_foreign_slot(const char *dir, const char *name, uint64_t at,
                                enum format_status status, struct error *e)
 {

@@ -53,7 +53,8 @@ struct link {
     unsigned callbacks_running; /* Number of running callbacks that use this link. */
     /* The reason for the last failure that was reported to the transport's owner. */
     char reported_reason[ERROR_MESSAGE_BYTES];
-    /* Node ID of the authenticated peer in the last report to the owner, or 0. */
+    /* The peer's node ID in the last report to the transport's owner, or 0 if the peer was not
+     * authenticated. */
     uint64_t reported_node_id;
     struct link *prev, *next;
 };

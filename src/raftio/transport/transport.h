@@ -7,9 +7,9 @@
  * per-connection key and its sequence number, so a replayed, reordered or modified frame closes the
  * connection. Without a secret, the same protocol runs with an empty one (on loopback only).
  *
- * During a rotation, a node has two secrets. It proves the first one, and accepts a proof of
- * either. When its first secret changes, it proves the new one on its open connections, so that
- * they outlive the old secret.
+ * * While the cluster secret is being changed, a node has two secrets. It authenticates itself with
+ * the first, and accepts peers that use either. When its first secret changes, it authenticates
+ * again on its open connections, so that they stay open after the old secret is dropped.
  *
  * No frame is delivered before the handshake is complete. A node that is still bootstrapping or
  * joining uses cluster ID 0. The `admit` callback decides which peers are accepted.
@@ -60,8 +60,9 @@ struct transport_options {
     uint32_t version, feature_level;
     /* Returns this node's current cluster ID, or 0 if it is not in a cluster. */
     uint64_t (*cluster_id)(void *arg);
-    /* Decides whether to accept a peer that has proved the secret. It is called on both sides.
-     * Returns 0, or an error whose text is sent to the peer and logged there once. */
+    /* Decides whether to accept a peer that has proved that it knows the cluster secret. It is
+     * called at both ends of a connection. Returns 0, or an error whose text is sent to the peer
+     * and logged there once. */
     int (*admit)(void *arg, const struct transport_peer *peer, struct error *e);
     /* Delivers a complete, authenticated frame. The data is valid only during the call. */
     void (*frame)(void *arg, const struct transport_peer *peer, enum transport_channel ch,
@@ -79,8 +80,9 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
  * fails. */
 int transport_set_secrets(struct transport *t, struct span first, struct span second,
                           struct error *e);
-/* Returns a fingerprint with which authenticated peers compare a secret, or 0 if libcrypto fails.
- * Never show it to clients, because it allows guessing the secret offline. */
+/* Returns a fingerprint of the secret, or 0 if libcrypto fails. Authenticated peers use it to check
+ * that they have the same secret. Never show it to clients, because it allows guessing the secret
+ * offline. */
 uint64_t transport_secret_id(struct span secret);
 /* Closes all links and connections, frees the transport and then calls cb. */
 void transport_close(struct transport *t, void (*cb)(void *arg), void *arg);

@@ -143,8 +143,8 @@ void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error 
 
 /* ---- Sending ---- */
 
-/* Sends the bytes of `b` unchanged and takes over its memory. If b->failed is set, it fails the
- * connection instead. */
+/* Sends the bytes of `b` unchanged and takes over its memory. If b->failed is set, the buffer is
+ * incomplete, and the connection is closed with an error instead. */
 void conn_write(struct peer_conn *c, struct buf *b)
 {
     if (b->failed) {
@@ -343,8 +343,8 @@ static bool frame_length(struct peer_conn *c, const uint8_t *head, size_t *len)
     struct reader r;
     reader_init(&r, head, 4);
     *len = reader_u32(&r);
-    /* The side that opened the connection receives only short control frames, and so does any
-     * connection that is not UP yet. */
+    /* Large frames are allowed only on an established connection that the peer opened. Any other
+     * connection receives only short control frames. */
     size_t max = c->state == CONN_UP && !c->dialer ? FRAME_BYTES_MAX : HANDSHAKE_BYTES_MAX;
     if (*len > max) {
         conn_fail(c, FAULT_PROTOCOL, ERR_TOOBIG, "a frame of %zu bytes exceeds the limit of %zu",

@@ -46,8 +46,9 @@ enum conn_fault {
 struct peer_conn;
 
 struct conn_hooks {
-    /* Decides whether to admit a peer that has proved the secret. It is called again when the
-     * peer's cluster ID changes from 0. Returns 0, or an error that is sent to the peer. */
+    /* Decides whether to admit a peer that has proved that it knows the cluster secret. It is
+     * called again when a peer that had no cluster (ID 0) joins one. Returns 0, or an error that is
+     * sent to the peer. */
     int (*admit)(void *arg, struct peer_conn *c, struct error *e);
     void (*up)(void *arg, struct peer_conn *c);
     void (*frame)(void *arg, struct peer_conn *c, enum transport_channel ch, const uint8_t *data,
@@ -88,13 +89,14 @@ struct peer_conn {
     void *link;
     struct env_stream *stream;
     enum conn_state state;
-    bool dialer, authenticated; /* `authenticated` is set once the peer has proved the secret. */
+    /* `authenticated` is set once the peer has proved that it knows the cluster secret. */
+    bool dialer, authenticated;
     struct transport_peer peer;
     /* When the connection was opened, and when it entered its current state. */
     uint64_t opened_ms, state_since_ms;
     uint64_t up_ms, last_received_ms, last_sent_ms;
-    /* Handshake state: the transcript (both greetings as sent) and the incomplete incoming
-     * message. */
+    /* Handshake state: both sides' greetings exactly as they were sent, and the partly received
+     * next message. */
     uint8_t hello[GREETING_BYTES_MAX], answer[GREETING_BYTES_MAX];
     size_t hello_len, answer_len;
     uint8_t private_key[KEY_BYTES]; /* Ephemeral X25519 private key. Its public key is our nonce. */

@@ -49,9 +49,10 @@ enum frame_cipher_mode {
 /* Creates the cipher state for one direction of a connection. Returns NULL on failure. */
 struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_cipher_mode mode);
 void frame_cipher_free(struct frame_cipher *s);
-/* Encrypts and authenticates the next frame. Writes `text`, encrypted unless the mode is
- * CIPHER_AUTH_ONLY, and its MAC to `out` (len + MAC_BYTES bytes, at most INT_MAX). `out` may be the
- * same as `text`. `head` is authenticated but not written. Returns false if libcrypto fails. */
+/* Encrypts and authenticates the next frame. `out` receives the encrypted `text` followed by its
+ * MAC, which takes len + MAC_BYTES bytes (at most INT_MAX). In the mode CIPHER_AUTH_ONLY, the text
+ * is copied unencrypted. `out` may be the same as `text`. `head` is authenticated but not written.
+ * Returns false if libcrypto fails. */
 bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *text, size_t len,
                        uint8_t *out);
 /* Verifies the next frame, which consists of len bytes at `sealed` followed by the MAC, and returns

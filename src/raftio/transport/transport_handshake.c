@@ -134,9 +134,9 @@ static void use_key(struct peer_conn *c, const uint8_t key[KEY_BYTES])
 #define LABEL_ANSWER "acceptor's proof"
 #define LABEL_PROOF  "dialer's proof"
 
-/* Creates the cipher for one direction of a connection: for the frames of the side that opened it
- * if `of_dialer` is true, and otherwise for those of the side that accepted it. `shared_secret` is
- * the X25519 shared secret, or NULL for an older peer, whose frames are only authenticated. Returns
+/* Creates the cipher for one direction of a connection. `of_dialer` is true for the frames sent by
+ * the node that opened the connection, and false for the opposite direction. `shared_secret` is the
+ * X25519 shared secret, or NULL for an older peer, whose frames are only authenticated. Returns
  * NULL on failure. */
 static struct frame_cipher *create_cipher(const struct peer_conn *c, bool of_dialer,
                                           const struct span *shared_secret)

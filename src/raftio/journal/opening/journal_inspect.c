@@ -79,7 +79,7 @@ static int compare_snapshots(const void *a, const void *b)
                                 : (x->term > y->term) - (x->term < y->term);
 }
 
-/* Reads a snapshot to the end, which verifies every block. */
+/* Reads a whole snapshot file in order to verify the checksum of every block. */
 static int read_snapshot(struct journal_inspection *in, struct inspected_snapshot *s,
                          struct error *e)
 {

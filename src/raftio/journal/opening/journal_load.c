@@ -20,7 +20,8 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
-/* Larger segment files are rejected. Offsets have 32 bits, and real segments are far smaller. */
+/* Segment files above this size are rejected. Offsets within a segment must fit into 32 bits, and
+ * real segments are far smaller than this limit. */
 #define SEGMENT_FILE_MAX ((uint64_t)1024 * 1024 * 1024)
 #define ZERO_PIECE       ((size_t)1024 * 1024)
 
@@ -280,8 +281,8 @@ static int clear_tail(struct opening *o)
                : zero_range(o->j->env, w->file, round_up_to_block(o->offset), w->capacity, o->e);
 }
 
-/* Deletes partial files and segments that are not part of the log. Errors are ignored, because the
- * next open tries again. */
+/* Deletes the segments that are not part of the log, and all unfinished *.part files. Errors are
+ * ignored, because the next journal_open() tries again. */
 static void remove_leftovers(struct opening *o)
 {
     struct journal *j = o->j;

@@ -249,7 +249,7 @@ int opening_check_snapshot(struct opening *o, bool *restart)
     return 0;
 }
 
-/* Durably restarts the log after the snapshot, discarding all entries. */
+/* Durably discards all log entries, so that the log continues after the snapshot. */
 static int restart_log(struct opening *o)
 {
     struct journal *j = o->j;

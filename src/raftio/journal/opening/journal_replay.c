@@ -89,9 +89,9 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
     }
 }
 
-/* Searches the segment after the invalid bytes at offset `bad` for a valid record that was written
- * after those bytes had been synced. Such a record proves that they are corrupt and not a torn
- * write. Returns its offset, or 0 if there is none. */
+/* Checks whether the invalid bytes at offset `bad` are corruption and not an incomplete (torn)
+ * write. The proof is a valid record later in the segment that was written after those bytes had
+ * been synced. Returns that record's offset, or 0 if there is none. */
 static uint64_t find_durability_proof(const struct replay *r, const struct replay_segment *s,
                                       uint64_t bad)
 {

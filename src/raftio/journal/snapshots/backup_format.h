@@ -18,11 +18,12 @@ struct snapshot_trailer; /* Defined in journal_format.h. */
 struct backup_head {
     uint64_t cluster_id, node_id; /* The cluster and node that made the backup. */
     uint64_t index, term;         /* The last log entry that the backup includes. */
-    uint64_t time_ms, digest;     /* The state's clock and digest at that entry. */
-    uint64_t taken_ms;            /* The node's wall-clock time of the backup. */
-    uint32_t feature_level;       /* Minimum feature level needed to restore it. */
-    uint32_t version;             /* Version of Usher that wrote it. */
-    char address[256];            /* Address of the node. */
+    /* The store's time and checksum (digest) after the backup's last log entry. */
+    uint64_t time_ms, digest;
+    uint64_t taken_ms;      /* When the backup was taken, by the node's wall clock. */
+    uint32_t feature_level; /* Minimum feature level needed to restore the backup. */
+    uint32_t version;       /* Version of Usher that wrote the backup. */
+    char address[256];      /* Address of the node. */
 };
 
 void backup_head_encode(uint8_t out[BACKUP_HEADER_BYTES], const struct backup_head *h);

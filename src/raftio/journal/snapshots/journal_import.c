@@ -1,5 +1,6 @@
-/* Imports a snapshot into a data directory. It writes and syncs a .part file, renames it and syncs
- * the directory. If a step fails, it deletes the .part file and returns that step's error. */
+/* Imports a snapshot into a data directory: writes and syncs a .part file, renames that file, and
+ * syncs the directory. If a step fails, the .part file is deleted and the step's error is
+ * returned. */
 #include "raftio/journal/journal.h"
 
 #include <string.h>

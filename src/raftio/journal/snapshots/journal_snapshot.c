@@ -282,7 +282,8 @@ static void writer_done(struct env_job *job)
     }
     struct snapshot_chunk *done = w->running;
     w->running = NULL;
-    /* job.running is still set, so calls made by these callbacks cannot start another job yet. */
+    /* Run the chunks' callbacks before clearing job.running, so that they cannot start another job
+     * yet. */
     complete_chunks(done, was_discard && w->failed == 0 ? ERR_CANCELED : w->failed);
     w->job.running = false;
     if (was_last && w->waiting.first == NULL) {
@@ -351,8 +352,8 @@ void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, v
     writer_pump(w);
 }
 
-/* Protects the `count` snapshots in `ids` from deletion, in place of those from the previous
- * call. */
+/* Protects the `count` snapshots in `ids` from deletion. This list replaces the one from the
+ * previous call. */
 void journal_keep_snapshots(struct journal *j, const struct snapshot_id *ids, size_t count)
 {
     for (size_t i = 0; i < JOURNAL_OLDER_SNAPSHOTS; i++) {
