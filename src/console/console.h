@@ -20,8 +20,8 @@ struct console_options {
     const char *profile;          /* Profile name, shown in the prompt, or NULL. */
     const char *user, *password;  /* Credentials, or NULL for none. */
     const char *format;           /* Output format from -w, or NULL for a table. */
-    /* The values of --file and --ca, or NULL. Child processes need them and `profile` to trust the
-     * same CA. */
+    /* The values of --file and --ca, or NULL. They are passed to child processes together with
+     * `profile`, so that the children trust the same CA. */
     const char *file, *authority;
     /* NULL-terminated lines from -c, or NULL to read standard input. */
     const char *const *commands;

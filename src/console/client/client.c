@@ -116,7 +116,7 @@ int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct
 }
 
 /* Appends the value of one command-line argument to `out`. For `@FILE`, the value is the text of
- * that file, or of the file with this path that is built into the binary. */
+ * that file. If FILE does not exist on disk, the built-in file with the same path is used. */
 int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e)
 {
     if (!client_names_file(arg)) {
@@ -137,8 +137,8 @@ int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, s
     return code;
 }
 
-/* Closes the connection, if there is one, and resets the console session. The client can
- * reconnect. */
+/* Closes the connection, if there is one, and resets the console session. The client remains usable
+ * and can connect again later. */
 void client_disconnect(struct client *c)
 {
     if (c->redis != NULL) {
@@ -188,7 +188,7 @@ int client_parse_error(const char *line, size_t len, struct error *e)
         word++;
     }
     int code = error_from_wire(line, word);
-    size_t at = 0; /* Without an error code, the whole line is the message. */
+    size_t at = 0; /* Start of the message in `line`. It stays 0 if the line has no error code. */
     if (code != 0) {
         at = word < len ? word + 1 : len;
     }
@@ -242,7 +242,7 @@ static int check_responds(redisContext *redis, const char *address, struct error
         error_hint(e, "check its log, or use another node with --at ADDR");
         return ERR_UNREACHABLE;
     }
-    /* Any client may send PING, so an error reply means that the node is closing the connection. */
+    /* PING needs no permission, so an error reply means that the node is closing the connection. */
     if (r->type == REDIS_REPLY_ERROR) {
         code = client_parse_error(r->str, r->len, e) == ERR_NOPERM ? ERR_NOPERM : ERR_UNREACHABLE;
         e->code = code;

@@ -40,9 +40,9 @@ void client_pause_ms(unsigned ms);
 void client_make_id(char out[CLIENT_ID_BYTES]);
 void client_disconnect(struct client *c);
 void client_next_address(struct client *c);
-/* Opens a connection and logs in, unless `password` is NULL. On success, the caller frees *out with
- * redisFree(). Returns ERR_BADARG for an invalid address, ERR_UNREACHABLE, or the node's error for
- * the login. */
+/* Opens a connection, and also logs in if `password` is not NULL. On success, the caller frees *out
+ * with redisFree(). Returns ERR_BADARG for an invalid address, ERR_UNREACHABLE, or the node's error
+ * for the login. */
 int client_dial(const char *address, const char *user, const char *password, redisContext **out,
                 struct error *e);
 /* Connects to the first reachable node. It tries each address once, starting with the current

@@ -383,7 +383,8 @@ int client_run(struct client *c, const struct client_script *script,
     const char **texts = mem_must_alloc((script->args_count + 5) * sizeof *texts);
     size_t *lens = mem_must_alloc((script->args_count + 5) * sizeof *lens), n = 1;
     texts[0] = "USHER.RUN";
-    if (script->dry_run || script->modules.len > 0) { /* Older nodes reject USHER.SCRIPT. */
+    /* Use USHER.SCRIPT only when its options are needed, because older nodes reject it. */
+    if (script->dry_run || script->modules.len > 0) {
         texts[0] = "USHER.SCRIPT";
         texts[1] = script->dry_run ? "dry-run" : "live", lens[1] = strlen(texts[1]);
         texts[2] = script->modules.len > 0 ? script->modules.data : "";
@@ -445,8 +446,8 @@ static int read_response(struct client *c, const struct client_hooks *hooks, boo
     }
 }
 
-/* Reports why a command is being retried, once it has waited for REPORT_RETRY_MS. `reported` holds
- * the last reported message, so that it is not repeated. */
+/* Reports why a command is being retried, once the retries have lasted for REPORT_RETRY_MS. The
+ * buffer `reported` holds the previous message, so that the same message is not shown twice. */
 static void report_waiting(const struct client_hooks *hooks, uint64_t started,
                            const struct error *e, char reported[ERROR_MESSAGE_BYTES])
 {
@@ -490,7 +491,8 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
     const char **texts;
     size_t *lens;
     bool final = false;
-    /* Take over the old arguments, so that c->resume can receive newer ones from this node. */
+    /* Move the saved arguments out of c->resume, so that it can receive updated arguments from the
+     * new node. */
     struct buf words = c->resume;
     size_t total = resume_args(&words, &texts, &lens);
     buf_init(&c->resume);
@@ -707,7 +709,8 @@ int client_definitions(struct client *c, struct span word, struct buf *json, str
     }
     redisReply *r = send_args(c, 1, &word.data, &word.len, e) == 0 ? next_reply(c, &w, e) : NULL;
     if (r == NULL) {
-        client_disconnect(c); /* A late reply would be mistaken for that of the next request. */
+        /* Otherwise, a late reply would be mistaken for the reply to the next request. */
+        client_disconnect(c);
         return e->code;
     }
     int code = 0;

@@ -1,8 +1,8 @@
 /* Implements TLS for client connections with a relay thread.
  *
- * The hiredis version in Debian 12 can only read from a file descriptor, and the console polls that
- * descriptor together with the keyboard. They therefore get one end of a socket pair. A background
- * thread relays between the other end and the TLS connection to the node. */
+ * * The hiredis version in Debian 12 can only read from a file descriptor, and the console polls
+ * that descriptor together with the keyboard. Both therefore use one end of an unencrypted socket
+ * pair. A background thread relays between the other end and the TLS connection to the node. */
 #include "console/client/client_tls.h"
 
 #include <arpa/inet.h>
@@ -152,7 +152,8 @@ const char *client_tls_address(const char *address, bool *tls)
 {
     static const char with[] = "rediss://", without[] = "redis://";
     if (strncmp(address, with, sizeof with - 1) == 0) {
-        /* Use TLS for later addresses too, because nodes report each other's without a scheme. */
+        /* Use TLS for later addresses too, because the addresses that nodes report have no scheme
+         * such as `rediss://`. */
         trust.always = *tls = true;
         return address + sizeof with - 1;
     }
@@ -218,7 +219,8 @@ static bool relay_to_node(struct relay *r)
         handle_ssl_stall(r);
         return false;
     }
-    p->len = 0; /* Without SSL_MODE_ENABLE_PARTIAL_WRITE, a successful write is complete. */
+    /* A successful write has sent all bytes, because SSL_MODE_ENABLE_PARTIAL_WRITE is not set. */
+    p->len = 0;
     return true;
 }
 
@@ -275,7 +277,7 @@ static void stop_relays(void)
 {
     struct timespec until;
     if (relays.pid != getpid()) {
-        return; /* A forked child does not inherit the threads. */
+        return; /* This is a forked child, in which the relay threads do not exist. */
     }
     (void)clock_gettime(CLOCK_REALTIME, &until);
     until.tv_sec += EXIT_FLUSH_TIMEOUT_S;

@@ -1,6 +1,6 @@
 /* Produces help, the manual page and shell completions without a node, using
- * lua/console/offline_help.lua. It fills a registry as a node would, with the commands of the
- * default policy and of the built-in scripts. */
+ * lua/console/offline_help.lua. Like a node, it first registers the commands of the default policy
+ * and of the built-in scripts. */
 #include "console/programs/program.h"
 
 #include <lauxlib.h>
@@ -32,17 +32,16 @@ static int add_definitions(struct offline *o, struct registry *r, struct buf *js
     struct policy *p = NULL;
     struct scripts *scripts = NULL;
     int code = policy_new(&po, r, &p, e);
-    const struct scripts_options so = {
-        .env = o->env,
-        .registry = r,
-        .policy = p,
-        .config_json = span_of("{}"),
-        .profile = "default",
-        .version = USHER_VERSION,
-        /* No user script runs here, so any limits will do that let the built-in commands load. */
-        .memory_max = 64 << 20,
-        .instructions_max = 1000000000
-    };
+    const struct scripts_options so = { .env = o->env,
+                                        .registry = r,
+                                        .policy = p,
+                                        .config_json = span_of("{}"),
+                                        .profile = "default",
+                                        .version = USHER_VERSION,
+                                        /* No user script runs here. The limits only have to be high
+                                         * enough to load the built-in commands. */
+                                        .memory_max = 64 << 20,
+                                        .instructions_max = 1000000000 };
     code = code != 0 ? code : scripts_new(&so, &scripts, e);
     buf_put_u8(json, '[');
     for (size_t i = 0; code == 0 && i < registry_count(r); i++) {
@@ -194,7 +193,8 @@ int offline_manual(struct error *e)
     return print_lua_result("manual", USHER_VERSION, SPAN_EMPTY, e);
 }
 
-/* Prints the shell completions for `line`. `answer` has a node's completions, or is empty. */
+/* Prints the shell completions for `line`. `answer` holds the completions that a node has returned
+ * for the line, or is empty if there are none. */
 int offline_complete(const char *line, struct span answer, struct error *e)
 {
     return print_lua_result("complete", line, answer, e);

@@ -24,8 +24,8 @@
 struct arguments {
     struct buf *texts;
     struct span *spans;
-    /* `count` is the number of entries in `texts`. `given` is the number of `spans` to send, which
-     * is count - 1 if --yes was removed. */
+    /* `count` is the number of entries in `texts`. The field `given` is the number of entries in
+     * `spans` that are sent: `count`, or count - 1 if --yes was removed. */
     size_t count, given;
 };
 
@@ -181,7 +181,7 @@ static int list_add_pages(struct render *render, struct client *client,
         code = client_stream(client, count, words, hooks, &page, e);
         if (code == 0 && page.len >= 2 && page.data[0] == '[') {
             json->len = (size_t)(marker.data - (char *)json->data);
-            /* An empty page must not leave a trailing comma. */
+            /* If the next page is the empty array "[]", remove the comma after the last element. */
             json->len -= page.len == 2 && json->data[json->len - 1] == ',';
             buf_put(json, page.data + 1, page.len - 1);
         }
@@ -391,8 +391,8 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
         show_response(render, &json);
     } else if (strcmp(argv[0], "help") == 0 && argc <= 2 &&
                (code == ERR_UNREACHABLE || code == ERR_NOTFOUND)) {
-        /* Fall back to the built-in help. If that lacks the topic too, prefer the node's error,
-         * because the node also knows the policy's commands. */
+        /* Fall back to the built-in help. If the topic is not there either, report the node's
+         * error, because only the node knows the commands that the policy defines. */
         struct error other;
         code = offline_help(argc == 2 ? argv[1] : NULL, &other) == 0 ? 0 : code;
         e = e.code == ERR_UNREACHABLE ? other : e;

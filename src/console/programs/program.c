@@ -43,7 +43,8 @@ static void put_value(struct program_options *o, const struct option_def *def, c
         return;
     }
     o->commands = mem_must_realloc(o->commands, (o->commands_count + 2) * sizeof *o->commands);
-    o->commands[o->commands_count++] = value; /* Only -c gets here. It may be repeated. */
+    /* This is the value of -c, the only option that may be repeated. */
+    o->commands[o->commands_count++] = value;
     o->commands[o->commands_count] = NULL;
 }
 

@@ -48,8 +48,8 @@ void usage_print(FILE *out);
 /* Prints the usage of the subcommand `word`. Returns false if there is no such subcommand. In that
  * case, `word` may still name a command of the cluster. */
 bool usage_show(const char *word);
-/* Prints an error message that consists of `text` and `what`, and then the usage of the subcommand
- * `word`. Returns EXIT_USAGE. */
+/* Prints an error message that consists of the strings `text` and `what`, and then the usage of the
+ * subcommand `word`. Returns EXIT_USAGE. */
 int usage_error(const char *word, const char *text, const char *what);
 /* Prints the error and returns the matching exit status. */
 int program_fail(const struct error *e);

@@ -26,7 +26,8 @@
 #include "console/terminal/console_impl.h"
 #include "console/terminal/terminal_io.h"
 
-/* The node's status for an incomplete statement. It is unrelated to EXIT_USAGE. */
+/* The status with which the node reports an incomplete statement. It is unrelated to the exit
+ * status EXIT_USAGE, which has the same value. */
 #define STATUS_INCOMPLETE 2
 
 /* Prints one frame of a statement's output. A frame of the kind "exit" is not printed. It ends the
@@ -239,8 +240,8 @@ static bool load_commands(struct console *c, struct error *e)
 }
 
 /* If a line failed and starts with a subcommand of `usher`, adds a hint that the subcommand must be
- * run from the shell. A cluster command may have the same name, so the line is checked again after
- * the command definitions are loaded. */
+ * run from the shell. The check is repeated after loading the node's command definitions, because
+ * the cluster may have a command with the same name. */
 static void hint_to_use_shell(struct console *c, struct error *e)
 {
     struct buf hint = BUF_INIT;
@@ -305,8 +306,9 @@ static void put_quoted(struct span text, struct buf *out)
 
 /* Expands one `@FILE` argument of a console line. Copies `line` to `out` from offset *at up to the
  * argument, appends the file's text in quotes, and advances *at past the argument. `word` is the
- * argument. `place` is the text "START END KIND", with the argument's one-based position in the
- * line. If KIND is "id" and the file cannot be read, the argument is copied unchanged. */
+ * argument's text. `place` has the form "START END KIND", where START and END are the argument's
+ * one-based offsets in the line. If KIND is "id" and the file cannot be read, the argument is
+ * copied unchanged. */
 static int put_file(struct span line, struct buf *word, struct buf *place, size_t *at,
                     struct buf *out, struct error *e)
 {
@@ -476,8 +478,8 @@ static int begin_redirection(struct console *c, struct span *line, struct buf *r
     return code;
 }
 
-/* Closes the file of a `> FILE` redirection, if there is one, and truncates it to the new output.
- * If the statement failed and printed nothing, the file keeps its old contents. */
+/* Closes the file of a `> FILE` redirection, if there is one, and cuts off any old contents beyond
+ * the new output. If the statement failed and printed nothing, the file keeps its old contents. */
 static void end_redirection(struct console *c, bool failed)
 {
     if (c->output == NULL) {

@@ -17,7 +17,8 @@
 
 static bool optional;
 
-/* Opens /dev/null on each closed standard descriptor, so that no socket gets its number. */
+/* Opens /dev/null on each closed standard descriptor, so that a socket opened later cannot become
+ * descriptor 0, 1 or 2. */
 void output_open(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {

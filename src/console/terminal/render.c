@@ -33,7 +33,7 @@ struct render {
 
 static const char *const formats[] = { "table", "json", "lua", "csv", NULL };
 
-/* A package.preload loader that runs the embedded Lua file in its upvalue. */
+/* A package.preload loader. It runs the built-in Lua file that the closure's upvalue points to. */
 static int load_embedded(lua_State *L)
 {
     const struct embed_file *file = lua_touserdata(L, lua_upvalueindex(1));
@@ -96,7 +96,8 @@ static void open_native(lua_State *L)
     lua_setfield(L, -2, "native");
 }
 
-/* Opens the standard libraries and loads the console's Lua modules. It runs in a protected call. */
+/* Opens the standard libraries and loads the console's Lua modules. It is called through
+ * lua_pcall(). */
 static int open_state(lua_State *L)
 {
     luaL_openlibs(L);
@@ -266,7 +267,8 @@ static void end_progress(struct render *r)
     }
 }
 
-/* Formats a response or frame in Lua and prints it, followed by `end`. */
+/* Formats a response or a streamed message with the Lua renderer, and prints it followed by the
+ * string `end`. */
 static void print_job(struct render *r, const struct render_job *job, const char *end)
 {
     lua_pushcfunction(r->L, render_protected);
@@ -312,7 +314,7 @@ void render_print(struct render *r, struct span json, struct span columns)
     print_job(r, &job, "\n");
 }
 
-/* Resets the streaming output for a new statement. It runs in a protected call. */
+/* Resets the streaming output for a new statement. It is called through lua_pcall(). */
 static int begin_protected(lua_State *L)
 {
     lua_getfield(L, LUA_REGISTRYINDEX, "console.live_output");

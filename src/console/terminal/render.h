@@ -11,9 +11,9 @@
 
 struct render;
 
-/* Creates a renderer that prints to `out`. A NULL format means "table", and an unknown one returns
- * ERR_BADARG. If `out` is a terminal, the output uses its width, and color unless NO_COLOR is
- * set. */
+/* Creates a renderer that prints to `out`. A NULL format means "table". Returns ERR_BADARG for an
+ * unknown format. If `out` is a terminal, the output fits the terminal's width, and is colored
+ * unless NO_COLOR is set. */
 int render_new(const char *format, FILE *out, struct render **result, struct error *e);
 void render_free(struct render *r);
 /* Changes the output format. It accepts the same values as render_new(). */

@@ -198,7 +198,8 @@ static size_t reply_length(const uint8_t *p, size_t len)
     return line + body + 2 <= len ? line + body + 2 : 0;
 }
 
-/* Records the latency and the outcome of a connection's oldest request from its raw reply. */
+/* Records the latency and the outcome of a connection's oldest pending request. `p` points to the
+ * unparsed reply. */
 static void count_reply(struct bench_load *b, struct bench_connection *c, const uint8_t *p,
                         size_t len, uint64_t now)
 {

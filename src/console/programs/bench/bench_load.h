@@ -25,11 +25,11 @@ void histogram_add(struct histogram *h, uint64_t ns);
 /* Returns the latency in microseconds at the given quantile (0 to 1), or 0 if there are no
  * samples. */
 double histogram_us(const struct histogram *h, double quantile);
-/* Prints one line for each power of two that has samples: its upper bound in microseconds, its
- * count and a bar. */
+/* Prints one line for each non-empty range of latencies, with the range's upper bound in
+ * microseconds, its number of samples and a bar. Each range ends at a power of two nanoseconds. */
 void histogram_print(const struct histogram *h, FILE *out);
-/* Appends a JSON list with one [upper bound in microseconds, count] pair for each power of two that
- * has samples. */
+/* Appends a JSON list with one [upper bound in microseconds, count] pair for each non-empty range
+ * of latencies. Each range ends at a power of two nanoseconds. */
 void histogram_json(const struct histogram *h, struct buf *out);
 
 /* ---- The load generator (bench_load.c) ---- */

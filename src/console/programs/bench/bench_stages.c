@@ -144,7 +144,7 @@ void bench_stages_free(struct bench_stages *s)
 
 /* ---- Reporting ---- */
 
-/* Returns the nanoseconds of the measurement with this name, or 0 if there is none. */
+/* Returns the value of the measurement with this name, in nanoseconds, or 0 if there is none. */
 static double field_of(const struct measured_node *n, const char *name)
 {
     for (size_t i = 0; i < n->count; i++) {

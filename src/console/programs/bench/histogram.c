@@ -5,7 +5,8 @@
 
 #define BAR_CHARS 50
 
-/* Returns the bucket for a duration. Each power of two is divided into HISTOGRAM_STEPS buckets. */
+/* Returns the histogram bucket for a duration. The range between two consecutive powers of two is
+ * divided into HISTOGRAM_STEPS buckets. */
 static size_t bucket_of(uint64_t ns)
 {
     if (ns < HISTOGRAM_STEPS) {
@@ -46,7 +47,8 @@ double histogram_us(const struct histogram *h, double quantile)
     return 0;
 }
 
-/* Returns the number of samples in all buckets of one power of two. */
+/* Returns the number of samples in row `power` of the histogram. A row consists of HISTOGRAM_STEPS
+ * consecutive buckets. */
 static uint64_t power_count(const struct histogram *h, size_t power)
 {
     uint64_t n = 0;

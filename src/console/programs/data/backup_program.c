@@ -419,7 +419,7 @@ bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t
         }
         at += quote != '\0';
     }
-    /* A line such as `backup = 3` is Lua, not the command. */
+    /* A line such as `backup = 3` is Lua code, not the `backup` command. */
     if (!backup_is_local(n, list) || strchr("=([.:,", list[1].data[0]) != NULL) {
         return false;
     }

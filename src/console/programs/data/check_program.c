@@ -75,7 +75,8 @@ static void put_log(struct buf *b, const struct journal_inspection *in)
     json_field_int(b, "torn_bytes", (int64_t)rec->cut_bytes);
 }
 
-/* Appends the list of snapshots to the JSON report, each with whether it is intact. */
+/* Appends the list of snapshots to the JSON report. Each item says whether the snapshot is
+ * intact. */
 static void put_snapshots(struct buf *b, const struct journal_inspection *in)
 {
     json_put_key(b, "snapshots");

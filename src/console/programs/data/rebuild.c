@@ -42,8 +42,8 @@
 
 extern char **environ;
 
-/* Sets *used if the directory has a term, log entries, snapshots or damage. Returns ERR_CONFLICT if
- * a running node uses it. */
+/* Sets *used to true if the directory contains a Raft term, log entries, snapshots or damaged
+ * files. Returns ERR_CONFLICT if a running node is using the directory. */
 static int inspect_directory(const char *dir, bool *used, struct error *e)
 {
     uv_loop_t loop;

@@ -70,8 +70,8 @@ static int read_directories(struct recovery *r, struct error *e)
     return 0;
 }
 
-/* Checks that the directories belong to different nodes of one cluster, and that the first has the
- * newest log. */
+/* Checks that the directories belong to different nodes of one cluster, and that the first
+ * directory has the newest log. */
 static int check_newest(const struct recovery *r, struct error *e)
 {
     const struct recover_facts *chosen = &r->facts[0];
@@ -108,8 +108,8 @@ static int check_newest(const struct recovery *r, struct error *e)
 
 enum probe { PROBE_NOT_RUNNING, PROBE_UNRESPONSIVE, PROBE_MEMBER, PROBE_OTHER_NODE };
 
-/* Looks up a top-level member of a JSON object, and copies a string to `text` or an integer to
- * *number. Returns whether it found either. */
+/* Looks up `key` at the top level of a JSON object. A string value is copied to `text`, and an
+ * integer value to *number. Returns false if the key is missing or its value has another type. */
 static bool find_field(struct span json, const char *key, char *text, size_t cap, int64_t *number)
 {
     struct json_scan s;

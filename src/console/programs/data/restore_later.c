@@ -55,8 +55,8 @@ static void put_seats(const struct comparison *c, const struct order *o)
     buf_free(&labels);
 }
 
-/* Appends the order `o`, from the archive's newest state, as JSON if it was created or changed
- * after the restore point. */
+/* Appends the order `o` as JSON if it was created or changed after the restore point. `o` comes
+ * from the archive's newest state. */
 static bool put_order(void *arg, const struct order *o)
 {
     const struct comparison *c = arg;
@@ -102,8 +102,8 @@ static void put_payments(const struct comparison *c)
     }
 }
 
-/* Appends the jobs that are pending in the restored queue `q` but are gone from the archive's
- * newest state, which means that they finished or were removed after the restore point. */
+/* Appends the jobs of queue `q` that finished or were removed after the restore point. These are
+ * the jobs that are pending in the restored state but missing from the archive's newest state. */
 static bool put_finished_jobs(void *arg, const struct job_queue *q)
 {
     const struct comparison *c = arg;

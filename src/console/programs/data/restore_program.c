@@ -69,9 +69,8 @@ static bool parse_point(struct span text, struct restore_point *out)
     return span_is(text, "end");
 }
 
-/* Appends to `json` the changes that the archive has from after the restore point. The restore does
- * not need that part of the archive, so an error in it is only reported, in the field
- * `incomplete`. */
+/* Appends to `json` the archived changes that happened after the restore point. An error while
+ * reading them does not fail the restore. It is reported in the JSON field `incomplete`. */
 static void put_later(struct buf *json, struct archive *archive, const char *file,
                       struct restore_result *result, const struct store *restored)
 {
@@ -90,7 +89,8 @@ static void put_later(struct buf *json, struct archive *archive, const char *fil
     store_free(newest);
 }
 
-/* Loads the state to restore. With --until, it appends the lists of later changes to `json`. */
+/* Loads the state to restore. With --until, it also appends to `json` what changed after the
+ * restore point and is therefore left out. */
 static int load_state(struct env *env, const struct restore_options *o, struct restore_point until,
                       struct restore_result *result, struct store **store, struct buf *json,
                       struct error *e)

@@ -55,9 +55,9 @@ struct demo {
 
 /* ---- Ports ---- */
 
-/* Reserves the current set of ports, so that two demos that start together do not choose the same
- * set. It binds an abstract Unix socket, which the kernel releases when the process exits. Returns
- * false if another demo has the set. */
+/* Reserves the set of ports in d->config, so that two demos that start together do not choose the
+ * same set. It binds an abstract Unix socket, which the kernel releases when the process exits.
+ * Returns false if another demo has the set. */
 static bool claim_ports(struct demo *d)
 {
     struct sockaddr_un name = { .sun_family = AF_UNIX };
@@ -276,7 +276,8 @@ static int wait_ready(struct demo *d, struct client **out, struct error *e)
 {
     uint64_t deadline = client_now_ms() + DEMO_START_MS;
     for (size_t i = 0; i <= d->config.nodes_count;) {
-        /* After the last node, `address` is NULL, which opens the client for the whole cluster. */
+        /* The last iteration has a NULL `address`, which makes probe_node() connect to the cluster
+         * as a whole instead of to one node. */
         const char *address = d->config.nodes[i];
         int code = check_alive(d, e);
         if (code != 0) {
@@ -376,8 +377,8 @@ static const char *local_zone(char link[PATH_MAX])
     return found != NULL ? found + sizeof folder - 1 : "UTC";
 }
 
-/* Sets up the sample theatre. A failure is printed but does not stop the demo. The user's own
- * policy or data may be the cause, and the user needs the console to change them. */
+/* Sets up the sample theatre. A failure is printed but does not stop the demo, because the user may
+ * need the console to fix the cause, such as their own policy or data. */
 static void set_up_theatre(struct client *client)
 {
     char link[PATH_MAX];

@@ -24,7 +24,7 @@
 #define RETRY_MS      50
 #define MESSAGE_BYTES 640
 
-/* Pending messages are sent in this order. */
+/* The kinds of notification to the service manager, in the order in which pending ones are sent. */
 enum notice {
     NOTICE_STARTED,
     NOTICE_ROLE,
@@ -41,7 +41,7 @@ static struct {
     const char *address;
     uv_signal_t hangup, terminate, interrupt;
     uv_timer_t retry;
-    char pending[NOTICES][MESSAGE_BYTES]; /* "" if nothing is pending */
+    char pending[NOTICES][MESSAGE_BYTES]; /* The unsent message of each kind, or "". */
 } notify;
 
 /* Makes log lines start with their syslog priority if stderr is connected to the systemd

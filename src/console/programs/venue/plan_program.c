@@ -1,8 +1,9 @@
 /* Implements `usher plan`.
  *
- * Both subcommands run `add-chart` in a private policy VM with a private store. `check` then draws
- * the chart, and `import` sends it to the cluster in its stored form. Reading a stadium's plan
- * takes seconds, so doing it here means that the leader does not have to pause bookings. */
+ * * Both subcommands run `add-chart` in a private policy VM with a private store. `check` then
+ * draws the chart, and `import` sends it to the cluster in its stored form. The plan is read in the
+ * client because a stadium's plan takes seconds to read, which would pause bookings if the leader
+ * did it. */
 #include "console/programs/venue/venue_programs.h"
 
 #include <stdio.h>
@@ -212,8 +213,8 @@ static int check_plan(struct draft *d, const struct plan_request *r, const char 
     if (code == 0) {
         render_print(render, buf_span(&d->answer.json), SPAN_EMPTY);
         (void)fflush(stdout);
-        /* Programs parse the formats other than `table`, so in those formats the summary goes to
-         * standard error. */
+        /* Output in any format other than `table` is meant for programs, so send the summary to
+         * standard error in that case. */
         bool for_people = format == NULL || strcmp(format, "table") == 0;
         (void)fprintf(for_people ? stdout : stderr, "\n%.*s", SPAN_ARG(buf_span(&summary)));
     }
@@ -254,8 +255,8 @@ static int import_plan(struct draft *d, struct client *client, const struct plan
                                       buf_span(&plan) };
         code = plan.failed ? error_set(e, ERR_NOMEM, "out of memory")
                            : client_call(client, 4, words, &json, e);
-        /* The local VM has just accepted the same ID and chart, so the cluster probably runs an
-         * older release. */
+        /* This binary has just accepted the same ID and seating chart locally. If the cluster
+         * rejects them, it probably runs an older release. */
         if (code == ERR_BADARG) {
             error_hint(e, "if the cluster runs an older release, use add-chart with a JSON plan");
         }

@@ -83,8 +83,8 @@ static void put_contents(struct buf *out, struct span bytes)
     buf_put_str(out, "\"}");
 }
 
-/* Writes the first argument of `install-plugin` to `out`: the files of the folder `word` as JSON,
- * or the name of a shipped plugin. */
+/* Writes the first argument of `install-plugin` to `out`. If `word` is a folder, that argument is
+ * the folder's files as JSON. Otherwise it is the name of a shipped plugin. */
 static int read_source(const char *word, struct buf *out, struct error *e)
 {
     if (is_shipped(word) && path_exists(word)) {
@@ -170,7 +170,8 @@ static int check_locally(const char *word, struct span source, struct policy_res
     return rc;
 }
 
-/* Prints the strings of the list `member` under a heading, or nothing if it is empty. */
+/* Prints a heading and the strings of the list in the response's JSON field `member`. Prints
+ * nothing if that list is empty. */
 static void print_list(FILE *out, struct span response, const char *member, const char *heading)
 {
     struct span list = SPAN_EMPTY;
@@ -356,8 +357,9 @@ static int install_program(struct client *c, const char *format, int argc, char 
     return rc == 0 ? EXIT_DONE : report_error(&e);
 }
 
-/* Returns whether the cluster has a user-defined command named `wanted`. A definition without the
- * member `since` is user-defined, because only built-in commands have that member. */
+/* Returns whether the cluster has a user-defined command named `wanted`. Such a command is
+ * recognized by its JSON definition, which lacks the `since` field that every built-in command
+ * has. */
 static bool has_user_command(struct client *c, const char *wanted)
 {
     struct buf json = BUF_INIT;
@@ -394,8 +396,8 @@ bool cluster_defines(const struct console_options *o, const char *name)
     return own;
 }
 
-/* Returns true for `usher plugin test` or `check` on a folder or a shipped plugin, which need no
- * cluster. */
+/* Returns true if the command needs no cluster. That is the case for `usher plugin test` and `usher
+ * plugin check` on a folder or on a plugin that ships with Usher. */
 bool plugin_is_local(int argc, char **argv)
 {
     return argc >= 2 &&

@@ -465,8 +465,8 @@ static int call_and_print(struct policy_session *s, const struct span *words, si
     return rc;
 }
 
-/* Writes the number of the newest policy version to `out`, or "0" if there is none. `policies`
- * lists the newest version first. */
+/* Writes the number of the newest policy version to `out`, or "0" if there is none. It is the first
+ * entry in the response of the `policies` command. */
 static int newest_version(struct policy_session *s, char out[24], struct error *e)
 {
     struct buf json = BUF_INIT;
@@ -730,7 +730,8 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
     n++;
     size_t len = 0;
     for (const char *const *a = o->addresses; *a != NULL && len < sizeof addresses; a++) {
-        /* Without the scheme, the child would use TLS only if the node required it. */
+        /* Pass the `rediss://` scheme on to the child process if TLS is in use. Without it, the
+         * child would use TLS only if the node required it. */
         bool tls;
         const char *address = client_tls_address(*a, &tls);
         len += (size_t)snprintf(addresses + len, sizeof addresses - len, "%s%s%s",

@@ -31,7 +31,7 @@ struct debugger {
 
 static struct debugger *debugger_of(lua_State *L) { return lua_touserdata(L, lua_upvalueindex(1)); }
 
-/* Pushes a buffer's contents as a string and frees it. */
+/* Pushes a buffer's contents as a Lua string, and frees the buffer. */
 static void push_and_free(lua_State *L, struct buf *b)
 {
     if (b->failed) {
@@ -57,8 +57,9 @@ static void on_frame(void *arg, struct span kind, struct span text, struct span 
     }
 }
 
-/* Implements call(words), which runs a command on the cluster. Returns the JSON response and any
- * downloaded bytes, or nil, code, message and hint. */
+/* Implements call(words), which runs a command on the cluster. On success, it returns the JSON
+ * response and any downloaded bytes. On failure, it returns nil and the error's code, message and
+ * hint. */
 static int call(lua_State *L)
 {
     struct debugger *d = debugger_of(L);
@@ -223,8 +224,8 @@ static int absolute_path(lua_State *L)
     return 1;
 }
 
-/* Runs console.debugger.main under lua_pcall(), and returns its exit status. Its argument is a
- * struct debugger. */
+/* Runs the debugger's Lua function console.debugger.main, and returns its exit status. This
+ * function is called through lua_pcall(), with a struct debugger as its argument. */
 static int run_protected(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "call", call },

@@ -19,8 +19,8 @@
 
 /* ---- Loading built-in modules ---- */
 
-/* Pushes the chunk that overrides the built-in file `name`, if the folder $USHER_LUA has such a
- * file. Otherwise pushes nothing and returns false. [-0, +1] */
+/* If the folder $USHER_LUA has a file that overrides the built-in file `name`, pushes that file
+ * compiled as a function. Otherwise pushes nothing and returns false. [-0, +1] */
 static bool push_override(lua_State *L, const char *name)
 {
     const char *names[] = { name, embed_former_name(name), NULL }, *dir = getenv("USHER_LUA");
@@ -35,8 +35,8 @@ static bool push_override(lua_State *L, const char *name)
     return false;
 }
 
-/* Pushes the chunk of the built-in file `name`. If there is no such file, it pushes nothing and
- * returns false. [-0, +1] MAY_RAISE */
+/* Pushes the built-in Lua file `name`, compiled as a function. If there is no such file, it pushes
+ * nothing and returns false. [-0, +1] MAY_RAISE */
 static bool push_chunk(lua_State *L, const char *name)
 {
     if (push_override(L, name)) {
@@ -54,8 +54,9 @@ static bool push_chunk(lua_State *L, const char *name)
     return true;
 }
 
-/* Pushes the _ENV table for Usher's built-in Lua modules. It forwards to the globals, except that
- * its `require` prefers built-in modules over a user's files with the same name. [-0, +1] */
+/* Pushes the _ENV table for Usher's built-in Lua modules. The table gives access to all globals,
+ * but has its own `require`, which prefers a built-in module over a user's file with the same name.
+ * [-0, +1] */
 static void push_globals(lua_State *L)
 {
     lua_newtable(L);
@@ -163,7 +164,8 @@ static int add_traceback(lua_State *L)
     return 1;
 }
 
-/* Runs the specs under lua_pcall(). Its argument is a struct test_run. */
+/* Runs the specs. This function is called through lua_pcall(), with a struct test_run as its
+ * argument. */
 static int run_protected(lua_State *L)
 {
     const struct test_run *run = lua_touserdata(L, 1);

@@ -1,8 +1,9 @@
 /* Implements the verbs `new` and `types` of `usher policy`, `usher plugin` and `usher script`.
  *
- * `new` copies a template or a shipped plugin into a new folder, and removes that folder again if
- * it fails. Both verbs write the files for editors, which lua/console/editor_files.lua builds. They
- * replace the folder of types, but never an existing .luarc.json. */
+ * * `new` copies a template or a shipped plugin into a new folder, and removes that folder again if
+ * it fails. Both verbs write the Lua type annotations and settings for code editors, which
+ * lua/console/editor_files.lua generates. An existing folder of annotations is replaced, but an
+ * existing .luarc.json is kept. */
 #include <errno.h>
 #include <ftw.h>
 #include <lauxlib.h>
@@ -96,7 +97,7 @@ static int copy_built_in(const char *prefix, const char *folder, const char *nam
     return rc;
 }
 
-/* Copies the plugin `word`, which must be one that is shipped with Usher, into `folder`. */
+/* Copies a plugin that is shipped with Usher into `folder`. `word` is the plugin's name. */
 int plugin_copy_shipped(const char *word, const char *folder, struct error *e)
 {
     char prefix[ID_BYTES_MAX];
@@ -117,8 +118,8 @@ struct types_request {
     struct error *e;
 };
 
-/* Runs an embedded Lua file and returns its module. It is a package.preload loader, whose upvalue
- * is the file. */
+/* A package.preload loader. It runs the built-in Lua file that the closure's upvalue points to, and
+ * returns the resulting module. */
 static int load_built_in(lua_State *L)
 {
     const struct embed_file *f = lua_touserdata(L, lua_upvalueindex(1));
@@ -153,7 +154,7 @@ static struct span string_at(lua_State *L, int index)
 }
 
 /* Builds and writes the files that code editors need: the type annotations, and .luarc.json if it
- * is missing. Argument 1 is a struct types_request. Runs in a protected call. */
+ * is missing. Argument 1 is a struct types_request. This function is called through lua_pcall(). */
 static int write_editor_files(lua_State *L)
 {
     const struct types_request *r = lua_touserdata(L, 1);

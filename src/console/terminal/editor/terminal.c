@@ -6,8 +6,8 @@
  * the console reconnects automatically, to another address if necessary. While a statement runs,
  * input stays in the terminal's queue without echo, and becomes the next lines.
  *
- * The arguments that may follow are shown at the right edge if they fit, because libedit has a
- * right prompt but no inline hints. */
+ * * A hint with the command's remaining arguments is shown if it fits. It appears at the right
+ * edge, because libedit supports a prompt there but no hints next to the cursor. */
 #include <errno.h>
 #include <langinfo.h>
 #include <locale.h>
@@ -23,7 +23,8 @@
 #include "console/terminal/editor/terminal_state.h"
 #include "console/terminal/terminal_io.h"
 
-/* Encloses color codes in prompts, so that libedit does not count their width. */
+/* The character that marks the start and end of a color code in a prompt, so that libedit does not
+ * count the code toward the prompt's width. */
 #define PROMPT_ESCAPE '\1'
 
 /* ---- Tab completion ---- */

@@ -144,8 +144,8 @@ static bool read_escape_sequence(struct terminal *t)
     while (!ended && len + 1 < sizeof text && has_input(SEQUENCE_MS) &&
            read(STDIN_FILENO, text + len, 1) == 1) {
         char c = text[len++];
-        /* ESC x is Alt-x. Sequences that start with ESC O or ESC [ end at the first byte from '@'
-         * to '~'. */
+        /* ESC followed by one character means Alt with that key. A sequence that starts with ESC O
+         * or ESC [ is longer, and ends at the first byte in the range '@' to '~'. */
         ended = len == 2 ? c != '[' && c != 'O' : (c >= '@' && c <= '~');
     }
     bool key = len > 2;
@@ -259,7 +259,8 @@ static unsigned char on_paste(EditLine *el, int key)
     struct buf text = BUF_INIT;
     unsigned char result = CC_REFRESH;
     (void)key;
-    /* Insert what followed the last newline of the previous paste. */
+    /* If the previous paste ended with an incomplete line, insert that line instead of reading a
+     * new paste. */
     if (t->pasted_at < t->pasted.len) {
         buf_put(&text, t->pasted.data + t->pasted_at, t->pasted.len - t->pasted_at);
         buf_clear(&t->pasted);

@@ -52,7 +52,7 @@ bool terminal_update_prompt(struct terminal *t)
     struct span args[] = { status, span_of(c->o->profile != NULL ? c->o->profile : ""),
                            span_of("yes") };
     if (t->connected && status.len == 0) {
-        /* The node has not sent prompt data yet. */
+        /* The node has not reported its status yet, so the prompt shows only its address. */
         buf_printf(&next, "%s> ", client_address(c->client));
     } else {
         (void)call_line_help_with_json(c->render, "prompt", args, silent ? 3 : 2, &next, NULL);
@@ -70,8 +70,8 @@ bool terminal_update_prompt(struct terminal *t)
     return true;
 }
 
-/* Computes the argument hint for the current line, truncated to the free space. Returns true if it
- * has changed. */
+/* Computes the argument hint for the current line, and shortens it to the free space on that line.
+ * Returns true if the hint has changed. */
 bool terminal_update_hint(struct terminal *t)
 {
     const LineInfo *li = el_line(t->el);
@@ -203,7 +203,8 @@ void terminal_load_commands(struct terminal *t)
 /* The number of times the process was resumed after being suspended (Ctrl-Z). */
 static volatile sig_atomic_t terminal_continued;
 
-/* Handles SIGCONT by counting it, so that the editor can notice that it was suspended. */
+/* Counts SIGCONT signals, from which the line editor learns that the process was suspended and
+ * resumed. */
 static void on_continued(int number)
 {
     (void)number;
@@ -239,7 +240,8 @@ bool terminal_refresh(struct terminal *t)
     bool changed = terminal_update_prompt(t);
     if (t->continued_seen != terminal_continued) {
         t->continued_seen = terminal_continued;
-        /* The shell has used the terminal meanwhile, so set its modes again and redraw the line. */
+        /* The shell used the terminal while this process was suspended, so set the terminal's modes
+         * again and redraw the line. */
         (void)el_set(t->el, EL_PREP_TERM, 0);
         (void)el_set(t->el, EL_PREP_TERM, 1);
         changed = true;

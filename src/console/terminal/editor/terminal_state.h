@@ -29,7 +29,8 @@ struct terminal {
     struct buf commands_prompt; /* The node's status when the command definitions were loaded. */
     unsigned logged;            /* Number of log lines printed when the prompt was last drawn. */
     struct winsize size;
-    int continued_seen; /* Number of resumes after Ctrl-Z already handled. */
+    /* The number of SIGCONT signals (`fg` after Ctrl-Z) that have been handled. */
+    int continued_seen;
     bool connected;
     mbstate_t bytes;
     char queued[16]; /* Bytes of an escape sequence that libedit has not read yet. */
@@ -107,17 +108,18 @@ bool terminal_confirm(struct terminal *t, struct buf *line);
 
 /* ---- terminal_edit.c: the external editor ---- */
 
-/* Opens `file` in the user's editor, or the previous statement if `file` is empty, and appends the
- * saved text to `out`. If nothing was saved or an error occurs, it prints why and appends nothing.
- */
+/* Opens `file` in the user's editor and appends the saved text to `out`. If `file` is empty, the
+ * editor shows the previous statement instead. If nothing was saved or an error occurs, this
+ * function prints the reason and appends nothing. */
 void terminal_edit(const struct terminal *t, struct span file, struct buf *out);
 
 /* ---- line_history.c: the history file ---- */
 
 #define HISTORY_LINES 2000
 
-/* Writes the path of the history file. It is $XDG_STATE_HOME/usher/history, whose directories are
- * created, or else ~/.usher_history. Returns false if there is no usable location. */
+/* Writes the path of the history file. If $XDG_STATE_HOME is an absolute path, the file is
+ * $XDG_STATE_HOME/usher/history, and its directory is created. Otherwise it is ~/.usher_history.
+ * Returns false if there is no usable location. */
 bool history_path(char *path, size_t cap);
 /* Calls `cb` with each of the newest HISTORY_LINES statements, oldest first, as a NUL-terminated
  * string. If the file has twice that many, it is truncated to those statements. */
