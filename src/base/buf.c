@@ -25,8 +25,8 @@ void buf_clear(struct buf *b)
     b->failed = false;
 }
 
-/* Empties the buffer for reuse. Its memory is freed if its capacity exceeds `kept` bytes or if an
- * allocation has failed. */
+/* Empties the buffer for reuse. `kept` is the largest capacity to keep. A larger buffer is freed,
+ * and so is one whose allocation has failed. */
 void buf_recycle(struct buf *b, size_t kept)
 {
     if (b->cap > kept || b->failed) {

@@ -19,7 +19,7 @@ struct buf {
     bool failed;
 };
 
-/* A view of bytes that it does not own. The bytes are not NUL-terminated. */
+/* A pointer and a length that refer to bytes owned elsewhere. The bytes are not NUL-terminated. */
 struct span {
     const char *data;
     size_t len;
@@ -36,7 +36,8 @@ struct span {
 void buf_init(struct buf *b);
 void buf_free(struct buf *b);  /* Frees the memory and leaves an empty buffer. */
 void buf_clear(struct buf *b); /* Empties the buffer but keeps its memory. */
-/* Empties the buffer for reuse, and frees its memory if the capacity exceeds `kept` bytes. */
+/* Empties the buffer for reuse. `kept` is the largest capacity to keep, and a larger buffer is
+ * freed. */
 void buf_recycle(struct buf *b, size_t kept);
 /* Returns a copy of the buffer without spare capacity. The copy's `failed` flag is set if b->failed
  * is set or if memory runs out. */

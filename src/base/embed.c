@@ -40,8 +40,8 @@ const struct embed_file *embed_find_path(const char *path)
     return NULL;
 }
 
-/* Returns the first built-in file in the source folder `path`, or NULL. Sets *name_len to the
- * length of the folder's prefix in the file's name, including the slash. */
+/* Returns the first built-in file in the source folder `path`, or NULL. The file's name starts with
+ * the folder's name and a slash, and *name_len is set to the length of that part. */
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
 {
     size_t len = strip_lua_folder(&path);
@@ -54,8 +54,8 @@ const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
     return NULL;
 }
 
-/* Returns the current name of a built-in Lua file that had this name in an earlier release, or
- * `name` itself if no file was renamed from it. */
+/* Given the name that a built-in Lua file had in an earlier release, returns its current name.
+ * Returns `name` itself if it is not the former name of a renamed file. */
 const char *embed_present_name(const char *name)
 {
     for (const struct embed_rename *r = embed_renames; r->former != NULL; r++) {

@@ -51,26 +51,26 @@ struct env_job {
     /* The job is long and no request waits for it, so it has the lowest priority. Its `run`
      * function must call env_ops.rest() often. */
     bool background;
-    /* Optional. If the job only performs one durable write, this describes that write. `run` must
-     * then do nothing but perform it and store its result. The implementation may skip `run` and
+    /* Optional. Set it if the job consists of a single durable write. `run` must then do nothing
+     * but perform that write and store the result. The env implementation may skip `run` and
      * perform the write itself. */
     struct env_write *write;
-    struct env_job *next; /* This and the following members belong to the implementation. */
+    struct env_job *next; /* `next` and the members below are private to the env implementation. */
     void *naps;
     void *impl[17];
 };
 
 /* A callback that runs once at the end of the current event loop iteration, after all input of that
- * iteration has been delivered. This is how the requests of one iteration become one batch, and
- * their responses one write. The caller owns the struct, zeroes it, and sets the first three
- * members. */
+ * iteration has been delivered. It is used to combine the requests of one iteration into one batch,
+ * and their responses into one write. The caller owns the struct, zeroes it, and sets `cb`, `arg`
+ * and `late`. */
 struct env_defer {
     void (*cb)(void *arg);
     void *arg;
     /* If true, this callback may run last in the event loop iteration: after the other deferred
-     * callbacks, and after the iteration's network writes and jobs have been started. Disks and
-     * followers can then already work while this callback runs, for example to send responses to
-     * clients. */
+     * callbacks, and after the iteration's network writes and jobs have been started. A callback
+     * that sends responses to clients, for example, then runs while disks and followers are already
+     * working. */
     bool late;
     struct env_defer *next;
     bool pending;
@@ -87,9 +87,9 @@ enum env_open {
     ENV_DIRECT = 32,
 };
 
-/* The callbacks of a stream, which all run on the event loop. `closed` is called exactly once, as
- * the last one, and the stream is invalid afterwards. Its `status` is 0 at the end of the stream or
- * after stream_close(), and an error code otherwise. */
+/* The callbacks of a stream, which all run on the event loop. `closed` is always the last callback
+ * and runs exactly once. The stream is invalid afterwards. The `status` of `closed` is 0 at the end
+ * of the stream or after stream_close(), and an error code otherwise. */
 struct env_stream_events {
     void (*data)(void *arg, const uint8_t *bytes, size_t len);
     void (*drained)(void *arg); /* Called when the send queue becomes empty. May be NULL. */
@@ -122,8 +122,9 @@ struct env_ops {
      * before the loop starts. undefer() cancels a pending callback. */
     void (*defer)(struct env *env, struct env_defer *d);
     void (*undefer)(struct env *env, struct env_defer *d);
-    /* Hints that I/O is expected soon, so the event loop should poll instead of sleeping until the
-     * monotonic time `until_ns`. If it is called several times, the latest time applies. */
+    /* Hints that I/O is expected soon, so the event loop should keep polling, without sleeping,
+     * until the monotonic time `until_ns`. If it is called several times, the latest time
+     * applies. */
     void (*stay_awake)(struct env *env, uint64_t until_ns);
 
     /* Starts a job on a worker thread. Jobs run concurrently and finish in any order. */

@@ -25,9 +25,9 @@ static void translate(char *key, const char *from, const char *to)
     }
 }
 
-/* Creates the key with which a link lets a browser act as the guest `customer`. It is the base64url
- * form of the binary customer ID, followed by the start of an HMAC under `secret`. Returns false if
- * `secret` is empty or the customer is not a guest. */
+/* Creates a guest key. A link that contains this key lets a browser act as the guest `customer`.
+ * The key encodes two parts in base64url: the binary customer ID, and the first bytes of its HMAC
+ * under `secret`. Returns false if `secret` is empty or the customer is not a guest. */
 bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY_BYTES + 1])
 {
     unsigned char raw[ID_BYTES + EVP_MAX_MD_SIZE] = { 0 };

@@ -12,11 +12,11 @@
 #define GUEST_KEY_BYTES      40       /* The length of a key, which is in base64url. */
 #define GUEST_CUSTOMER_BYTES (6 + 32) /* "guest-" followed by 32 hexadecimal digits. */
 
-/* Creates the guest key for a customer ID, and writes it to `key` with a final NUL. Returns false
- * if `secret` is empty or the customer is not a guest. */
+/* Creates the guest key for a customer ID, and writes it to `key` as a NUL-terminated string.
+ * Returns false if `secret` is empty or the customer is not a guest. */
 bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY_BYTES + 1]);
-/* Verifies a guest key, and writes the customer ID that it contains to `customer` with a final NUL.
- * Returns false unless the key was signed with `secret`. */
+/* Verifies a guest key, and writes the customer ID that it contains to `customer` as a
+ * NUL-terminated string. Returns false unless the key was signed with `secret`. */
 bool guest_key_verify(struct span secret, struct span key, char customer[GUEST_CUSTOMER_BYTES + 1]);
 
 #endif

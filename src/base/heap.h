@@ -2,7 +2,7 @@
  *
  * heap_put() is the only operation. To add an item, increase the count and put the item into the
  * new last slot. To remove an item, decrease the count and put the former last item into the freed
- * slot, unless that was the removed one.
+ * slot, unless the removed item was itself the last one.
  *
  * Each node has four children, which halves the depth of a binary heap and keeps siblings adjacent
  * in memory. The functions are inlined, so the comparison costs no call. */
@@ -32,8 +32,8 @@ heap_place(const struct heap_rules *r, void *context, char *place, const void *i
     }
 }
 
-/* Inserts *item into the heap and restores the heap order. The array `items` has `count` slots, of
- * which the slot `at` is unused. `item` must not point into the array. */
+/* Inserts *item into the heap and restores the heap order. The array `items` has `count` slots, and
+ * `at` is the index of the empty one. `item` must not point into the array. */
 static inline __attribute__((always_inline)) void heap_put(const struct heap_rules *r,
                                                            void *context, void *items, size_t count,
                                                            size_t at, const void *item)

@@ -410,9 +410,9 @@ enum json_token json_next(struct json_scan *s)
     return s->state == WANT_KEY || s->state == WANT_KEY_OR_END ? read_key(s) : read_value(s);
 }
 
-/* Skips the rest of the value whose first token, `first`, was just returned, and sets *raw to the
- * value's source text. `from` is the position before that token. Returns false if the value is
- * invalid. */
+/* Skips the rest of the current value, and sets *raw to the value's source text. `first` is the
+ * value's first token, which json_next() has just returned, and `from` is the position before that
+ * token. Returns false if the value is invalid. */
 bool json_skip(struct json_scan *s, enum json_token first, const char *from, struct span *raw)
 {
     unsigned depth = s->depth;

@@ -43,14 +43,15 @@ struct json_scan {
 void json_scan_init(struct json_scan *s, struct span text);
 void json_scan_free(struct json_scan *s);
 enum json_token json_next(struct json_scan *s);
-/* Skips the rest of the value whose first token, `first`, was just returned. `from` is the position
- * before that token. Sets *raw to the value's source text, and returns false if it is invalid. */
+/* Skips the rest of the current value, and sets *raw to the value's source text. `first` is the
+ * value's first token, which json_next() has just returned, and `from` is the position before that
+ * token. Returns false if the value is invalid. */
 bool json_skip(struct json_scan *s, enum json_token first, const char *from, struct span *raw);
 
 /* Returns 0 if `text` is exactly one JSON value in UTF-8, with finite numbers and at most
  * JSON_DEPTH_MAX levels. Otherwise it returns ERR_BADARG or ERR_NOMEM. Unlike the scanner, it
- * rejects a byte order mark, because callers store the text as it is. Use text_without_mark()
- * first. */
+ * rejects a byte order mark, because callers store the text as it is. To accept one, call
+ * text_without_mark() first. */
 int json_check(struct span text, struct error *e);
 
 #endif

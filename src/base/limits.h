@@ -11,8 +11,8 @@
  * not documents. */
 #define JSON_TEXT_BYTES_MAX     (64 * 1024)
 #define JSON_DEPTH_MAX          64
-/* These limit the size and the number of values of a JSON text that a script encodes in one call.
- * Encoding the largest one blocks the event loop for about 300 ms. */
+/* The limits for a JSON text that a script encodes in one call: its size, and its number of values.
+ * Encoding a text of this size blocks the event loop for about 300 ms. */
 #define JSON_BYTES_MAX          (32 << 20)
 #define JSON_VALUES_MAX         2000000
 /* The largest value that a policy can store under one key. */
@@ -25,11 +25,11 @@
 #define CHARGE_TEXT_BYTES_MAX   60
 /* The most seats in a chart: ten times the largest stadium. */
 #define CHART_SEATS_MAX         1000000
-/* The maximum number of categories in a chart. A seat's category and flags share 16 bits, and a
- * real venue has at most a few dozen categories. */
+/* The maximum number of categories in a chart. A seat's category must fit into 16 bits together
+ * with its flags. A real venue has at most a few dozen categories. */
 #define CHART_CATEGORIES_MAX    1000
-/* The maximum number of standing areas in a chart. The chart's index needs the numbers of all seats
- * and areas to stay below 2^20. */
+/* The maximum number of standing areas in a chart. The chart's lookup index requires the total
+ * number of seats and areas to stay below 2^20. */
 #define CHART_AREAS_MAX         10000
 /* The largest capacity of a standing area, which is enough for any city square. */
 #define CHART_AREA_CAPACITY_MAX 10000000
@@ -45,15 +45,16 @@
 #define BATCH_REQUESTS_MAX      1024
 /* The maximum number of log entries in flight: one being written, one being sent, and one spare. */
 #define PIPELINE_ENTRIES_MAX    3
-/* The most bytes of log entries that the leader may not have written to its own disk yet. Its disk
- * can lag because the followers alone can commit an entry. The limit equals about two seconds of
- * the heaviest load. A disk that is further behind has stalled, and waiting for it would only use
- * more memory. */
+/* The limit on the size of the log entries that the leader has not written to its own disk yet. The
+ * leader's disk can lag because the followers alone can commit an entry. The limit equals about two
+ * seconds of the heaviest load. A disk that is further behind has stalled, and waiting for it would
+ * only use more memory. */
 #define UNSTORED_BYTES_MAX      (64 * 1024 * 1024)
 /* The most requests that may wait for evaluation on one node. Further ones fail with BUSY. */
 #define QUEUE_REQUESTS_MAX      65536
-/* The most reads that may wait for this node to reach a given log index. This is enough for one
- * read on every connection of a lagging follower, and still leaves space in the request queue. */
+/* The maximum number of read requests that may wait for this node to reach a given log index. This
+ * is enough for one read on every connection of a lagging follower, and still leaves space in the
+ * request queue. */
 #define INDEX_WAITS_MAX         16384
 /* The time limit for evaluating one batch of requests, so that slow policy rules cannot delay Raft
  * heartbeats. */
@@ -61,8 +62,8 @@
 /* The time limit for evaluating reads in one event loop iteration, so that they cannot delay
  * heartbeats. */
 #define READS_TIME_NS           (5ull * 1000 * 1000)
-/* The most expired holds that the leader releases in one log entry, and the most ended orders that
- * it deletes in one. */
+/* The limit per log entry on the expired holds that the leader releases. The same limit applies to
+ * the ended orders that it deletes. */
 #define BATCH_EXPIRE_MAX        256
 /* The default deadline of a request. It matches the timeout of the console and of most clients. */
 #define REQUEST_DEADLINE_MS     30000
@@ -80,8 +81,8 @@
 #define SERVICE_LISTENERS_MAX   5
 /* Ended orders are kept for this long, so that `order` and `explain` can still show them. */
 #define ENDED_KEEP_MS           (30ull * 24 * 60 * 60 * 1000)
-/* How many request results are stored, and for how long. They ensure that a request that is
- * repeated within a day takes effect only once. */
+/* How many request results are stored, and for how long. A request that is repeated within a day
+ * gets the stored result, so it takes effect only once. */
 #define RESULTS_MAX             1000000
 #define RESULTS_KEEP_MS         (24ull * 60 * 60 * 1000)
 /* The most items in one list response. A longer list ends with a marker for the next page. */
@@ -91,8 +92,8 @@
 #define SNAPSHOT_CHUNK_BYTES    (256 * 1024)
 /* The number of policy versions that are kept for rollback. */
 #define POLICIES_KEPT           16
-/* The largest policy bundle. Every node compiles the bundle on its event loop, which must take only
- * milliseconds. */
+/* The size limit of a policy with all its files. Every node compiles the policy on its event loop,
+ * so compiling must take only milliseconds. */
 #define POLICY_BUNDLE_BYTES_MAX (1024 * 1024)
 #define POLICY_FILES_MAX        256
 /* The most memory that a loaded policy may keep. The rest of POLICY_MEMORY_BYTES is for
@@ -127,20 +128,21 @@
 /* The timeout of a name lookup. Resolvers give up on their own after 5 to 10 s. */
 #define LOOKUP_TIMEOUT_MS       5000
 
-/* The largest block that a script may allocate. It allows a doubling buffer for the largest
- * request, and keeps any single string copy or comparison within a few milliseconds. */
+/* The largest memory block that a script may allocate. It is large enough for a buffer that grows
+ * by doubling to hold the largest request, and small enough that copying or comparing any string
+ * takes only a few milliseconds. */
 #define SANDBOX_BLOCK_BYTES_MAX        (64u * 1024 * 1024)
 /* The CPU time limit of one script run, in case the instruction budget does not stop it. */
 #define SANDBOX_CPU_MS_MAX             5000
 /* The most values that functions such as table.unpack and string.byte may return at once. */
 #define SANDBOX_UNPACK_MAX             10000
 /* The CPU time limit of a client's transaction, during which all other requests wait. It is half
- * the default election timeout, so that a busy leader is not replaced: nodes that run older
- * versions cannot report that they are busy. Operators' commands, such as adding a chart of a
- * million seats, may use SANDBOX_CPU_MS_MAX instead. */
+ * the default election timeout, so that the followers do not replace a busy leader. This matters
+ * because older versions cannot report that a node is busy. Operators' commands, such as adding a
+ * chart of a million seats, may use SANDBOX_CPU_MS_MAX instead. */
 #define POLICY_CPU_MS_MAX              250
 /* The deepest nesting of Lua calls. Each level slows the garbage collector and the budget hook, and
- * Lua's own limit of about 200,000 would cost a quarter of a second. */
+ * reaching Lua's own limit of about 200,000 levels would take a quarter of a second. */
 #define SANDBOX_CALLS_MAX              10000
 /* The default instruction budget and memory limit of the policy VM. A booking takes about 300
  * instructions. */
@@ -153,11 +155,11 @@
  * bounds the memory for undo records and log data, which the sandbox's memory limit does not cover.
  * A transaction with 100,000 effects already blocks the node for half a second. */
 #define POLICY_INSTRUCTIONS_PER_EFFECT 100
-/* The most blocks of seats that tx:best, the search for the best seats, passes to the policy's
- * rules and score function. */
+/* The maximum number of candidate seat groups that the search for the best seats (tx:best) passes
+ * to the policy's rules and score function. */
 #define BEST_CANDIDATES_MAX            1000
-/* tx:attempt stops the function that it runs when this percentage of the instruction budget has
- * been used. The rest of the budget is left for the caller. */
+/* tx:attempt(f) stops the function f once this percentage of the instruction budget has been used.
+ * The rest of the budget is left for the caller. */
 #define POLICY_ATTEMPT_PERCENT         75
 /* A hook's effects can trigger further hooks. Nesting deeper than this is treated as an infinite
  * loop. */
@@ -169,8 +171,7 @@
 #define LINK_QUEUE_BYTES_MAX           (64 * 1024 * 1024)
 /* The most peer connections that may be in the handshake at once. A new one evicts the oldest. */
 #define HANDSHAKES_MAX                 64
-/* A peer's handshake takes two round trips. The connection is closed if it takes longer than
- * this. */
+/* The timeout of the handshake between two nodes, which takes two round trips. */
 #define HANDSHAKE_MS                   5000
 /* Both ends of a peer link send a keepalive every LINK_KEEP_MS, and close the link after
  * LINK_SILENT_MS of silence. TCP alone would need about 15 minutes to notice a peer that has lost
@@ -188,8 +189,8 @@
 #define LINK_RETRY_MIN_MS              20
 #define LINK_RETRY_MAX_MS              1000
 
-/* A node script runs in slices of about a third of a millisecond. The memory limit applies to all
- * scripts of a node together. The limits for a single script are set in the configuration. */
+/* A node script runs in time slices of about a third of a millisecond. The memory limit applies to
+ * all scripts of a node together. The limits for a single script are set in the configuration. */
 #define SCRIPT_SLICE_INSTRUCTIONS 50000
 #define SCRIPT_SLICE_NS           (300ull * 1000)
 #define SCRIPTS_MEMORY_BYTES_MAX  ((size_t)1024 * 1024 * 1024)
@@ -210,7 +211,8 @@
 #define SCRIPTS_TICK_MS           200
 /* The time allowed for `stop` hooks, out of the 5 s that a node has for shutting down. */
 #define HOOK_STOP_MS              1500
-/* The timeout for a script's doctor check or tab completion. */
+/* The timeout for a script function that runs a check for `usher doctor` or completes an
+ * argument. */
 #define SCRIPT_CHECK_MS           5000
 /* The limits of the script function append(), which writes to a file: the size of one text, and the
  * number of rotated files that are kept. */
@@ -236,7 +238,7 @@
 #define PLUGIN_INSTRUCTIONS_MAX   200000000ull
 /* A plugin that computes continuously gets 1/PLUGIN_CPU_DIVISOR of the event loop's time. */
 #define PLUGIN_CPU_DIVISOR        4
-/* The CPU time that a plugin may use without a pause after it has been idle. */
+/* After a plugin has been idle, it may use this much CPU time without being paused. */
 #define PLUGIN_CPU_BURST_NS       (10ull * 1000 * 1000)
 /* How long code that cannot be interrupted, such as a sort callback, may block the event loop. */
 #define PLUGIN_BLOCKING_MS_MAX    100
@@ -247,12 +249,13 @@
 #define CONNECTIONS_MAX           12000
 /* The number of file descriptors that clients may not use, so that enough are left for the log,
  * snapshots and other nodes (including HANDSHAKES_MAX handshakes). The reserve is at most a quarter
- * of all descriptors. New connections whose protocol is still unknown may use half of it. */
+ * of all descriptors. New connections whose protocol is still unknown may use half of the
+ * reserve. */
 #define DESCRIPTORS_KEPT          128
 /* The most connections that have not sent a byte yet. A new one evicts the oldest. */
 #define SILENT_MAX                1024
-/* How long a new connection may wait before sending its first byte. Connection pools connect ahead
- * of time, but not by much. */
+/* How long a new connection may wait before sending its first byte. This is enough for connection
+ * pools, which open connections shortly before they use them. */
 #define SILENT_MS                 30000
 /* How long an unauthenticated connection may stay idle if the cluster's profile defines users. */
 #define UNAUTHENTICATED_MS        60000
@@ -267,8 +270,8 @@
  * it. */
 #define PIPELINE_REQUESTS_MAX     4096
 #define PIPELINE_BYTES_MAX        (4 * 1024 * 1024)
-/* The upper bound for a user's `resends` setting, the time within which an identical request counts
- * as a retry. Client libraries reconnect within seconds, and a longer window could merge identical
+/* The maximum value of a user's `resends` setting. An identical request within that time counts as
+ * a retry. Client libraries reconnect within seconds, and a longer window could merge identical
  * requests of two different customers. */
 #define RESENDS_MS_MAX            60000
 /* The maximum number of requests between MULTI and EXEC. By default, some client libraries wrap a
@@ -278,20 +281,20 @@
  * requests. At OUT_BYTES_MAX, it disconnects the client. */
 #define OUT_BYTES_SOFT            (1024 * 1024)
 #define OUT_BYTES_MAX             (64 * 1024 * 1024)
-/* The limit on the unread responses of all clients together. Beyond it, the client with the most is
- * disconnected. */
+/* The limit on the unread responses of all clients together. When it is exceeded, the client with
+ * the most unread bytes is disconnected. */
 #define OUT_BYTES_ALL_MAX         (256 * 1024 * 1024)
-/* The most bytes of live changes that a subscriber may leave unread. */
+/* The most bytes of pushed change messages that a subscriber may leave unread. */
 #define PUSH_BYTES_MAX            (8 * 1024 * 1024)
 /* The size of the history of committed changes that is kept for clients that reconnect. It covers
  * about ten minutes at 100 bookings a second, and a few seconds at the peak of a ticket sale. */
 #define CHANGES_KEPT_BYTES        (32 * 1024 * 1024)
 /* If one log entry changes more than this many seats of an event that no client is watching, the
- * changes are not kept in the history. Blocking a whole chart then costs nothing extra. A client
- * that resumes watching later gets the status of all seats instead. */
+ * changes are not kept in the history. Blocking all seats of a chart then adds nothing to the
+ * history. A client that resumes watching later gets the status of all seats instead. */
 #define EVENT_CHANGES_MAX         10000
-/* A watcher that has missed more than this many bytes of changes gets the event's whole state
- * instead, which is smaller for most venues. */
+/* If a client that watches an event has missed more than this many bytes of changes, it gets the
+ * event's whole state instead. For most venues, the state is smaller than those changes. */
 #define EVENT_BACKLOG_BYTES_MAX   (256 * 1024)
 /* The limits of the cache that holds the seat statuses of whole events, ready to be sent. After a
  * restart, many clients request the same few events. */
@@ -307,8 +310,8 @@
 /* The longest inline command. Redis has the same limit. */
 #define INLINE_BYTES_MAX          (64 * 1024)
 #define SUBSCRIPTIONS_MAX         1024
-/* The maximum number of cluster secrets, and of passwords per user. Two allow the old and the new
- * value to work while one replaces the other. */
+/* The maximum number of cluster secrets, and of passwords per user. With two, the old and the new
+ * value both work during a rotation. */
 #define SECRETS_MAX               2
 /* The longest password. It is enough for any passphrase, and bounds the cost of hashing. */
 #define PASSWORD_BYTES_MAX        1024
@@ -323,8 +326,8 @@
 /* For this long after a successful login, the user has a separate counter of failed logins at that
  * IP address. Other people's failures from the same address then cannot lock the user out. */
 #define AUTH_KNOWN_MS             ((uint64_t)7 * 24 * 3600 * 1000)
-/* The most counters of failed logins, at 40 bytes each. There is one for each IP address, and one
- * for each user who has recently logged in from an address. */
+/* The maximum number of counters for failed logins, at 40 bytes each. There is one counter for each
+ * IP address, and one for each user who has recently logged in from an address. */
 #define AUTH_COUNTERS_MAX         16384
 
 /* ---- TLS (src/net/tls) ---- */
@@ -333,15 +336,15 @@
 #define TLS_WAITING_MAX        1024
 /* The timeout of a TLS handshake, which allows two round trips over a slow mobile connection. */
 #define TLS_HANDSHAKE_MS       10000
-/* After processing TLS handshakes for this long, the event loop spends the same time on other
- * work. */
+/* Once TLS handshakes have run for this long, they pause for the same time, so that the event loop
+ * can do other work. */
 #define TLS_SHAKE_NS           (1ull * 1000 * 1000)
-/* The most encrypted bytes that may wait for a client. The rest of a response is encrypted
- * later. */
+/* The most encrypted bytes that may be queued for one client. The rest of a response is encrypted
+ * once the client has read some. */
 #define TLS_SEALED_BYTES       (256 * 1024)
-/* The lifetime of the TLS certificates that the cluster generates, and how many days before expiry
- * a node renews its certificate. A node that was off for a month therefore still has a valid
- * certificate. */
+/* The TLS certificates that the cluster generates are valid for CERTIFICATE_DAYS. A node renews its
+ * certificate CERTIFICATE_RENEW_DAYS before it expires. A node that was off for a month therefore
+ * still has a valid certificate. */
 #define CERTIFICATE_DAYS       90
 #define CERTIFICATE_RENEW_DAYS 30
 /* If the TLS certificate comes from files, the operator must renew it. The node logs a daily
@@ -351,7 +354,8 @@
 /* ---- HTTP (src/net/http) ---- */
 /* The longest request line. RFC 9112 recommends supporting at least 8,000 bytes. */
 #define HTTP_LINE_BYTES_MAX  8192
-/* The largest request head. Browsers send all the cookies of a site with each request. */
+/* The size limit of the request line and headers. It is generous because browsers send all the
+ * cookies of a site with each request. */
 #define HTTP_HEAD_BYTES_MAX  (32 * 1024)
 #define HTTP_FIELDS_MAX      100
 /* The limit on chunk extensions and trailers, which are rare and are discarded. */
@@ -364,7 +368,8 @@
 /* The total memory for requests in progress, across all HTTP connections. Beyond this limit, large
  * requests are rejected. */
 #define HTTP_HELD_BYTES_MAX  (256 * 1024 * 1024)
-/* The time allowed for sending a request head. A slower client is only tying up the connection. */
+/* The time that a client has to send the request line and headers. A slower client is only tying up
+ * the connection. */
 #define HTTP_HEAD_MS         10000
 /* The idle timeout of an HTTP connection. It is longer than the minute for which proxies keep
  * connections open for reuse. */
@@ -372,17 +377,17 @@
 /* The heartbeat interval of event streams. Proxies drop silent connections, and the specification
  * of server-sent events recommends 15 s. */
 #define HTTP_COMMENT_MS      15000
-/* The node reads the following pages of a paginated list in advance, so that all pages show the
- * same state. These constants limit the number of pages (1 to 2 ms each), how long they are kept,
- * and the memory for all lists. */
+/* When the node serves the first page of a list, it reads the later pages in advance, so that all
+ * pages show the same state. These constants limit the number of such pages (each takes 1 to 2 ms
+ * to read), how long they are kept, and their total memory. */
 #define HTTP_PAGES_MAX       10
 #define HTTP_PAGES_MS        60000
 #define HTTP_PAGES_BYTES     ((size_t)64 * 1024 * 1024)
-/* If an event stream has this much unread data, it skips changes and gets the newest state
- * later. */
+/* If a client of an event stream has this many unread bytes, the node stops sending it changes and
+ * later sends the newest state instead. */
 #define HTTP_STREAM_BYTES    (64 * 1024)
 /* Streams of server-sent events are written in rounds, with one system call per stream. These
- * constants set the number of streams and bytes per round, and the interval between rounds. A round
+ * constants set the streams per round, the bytes per round and the interval between rounds. A round
  * delays a booking by 1 to 2 ms, and 2,000 streams are served in 50 ms. */
 #define HTTP_STREAMS_TURN    64
 #define HTTP_STREAMS_BYTES   ((size_t)2 * 1024 * 1024)
@@ -403,8 +408,8 @@
 #define VISITORS_MAX            16384
 /* The longest e-mail address that mail servers accept (RFC 5321). */
 #define CONTACT_EMAIL_BYTES_MAX 254
-/* The number of compressed seat layouts in the cache. One takes about 100 KiB for 20,000 seats, and
- * an organizer has only a few. */
+/* The number of compressed seat layouts in the cache. A layout of 20,000 seats takes about 100 KiB,
+ * and an organizer has only a few layouts. */
 #define LAYOUTS_KEPT            16
 
 /* ---- Durable jobs (src/store/jobs.h, src/script/jobs) ---------------------------------------- */
@@ -421,28 +426,28 @@
 #define JOBS_PER_OWNER_MAX         2000000
 #define JOBS_BYTES_PER_OWNER_MAX   (256 * 1024 * 1024)
 #define JOBS_PER_TRANSACTION_MAX   1000
-/* The default and the maximum number of attempts for a job. With the delays between retries, a job
- * that keeps failing uses up the default number in a day. */
+/* The default and the maximum number of attempts for a job. Because of the delays between retries,
+ * JOB_ATTEMPTS failed attempts take about a day. */
 #define JOB_ATTEMPTS               150
 #define JOB_ATTEMPTS_MAX           1000000
 /* A queue is reported as late if a job has been due for this long. */
 #define JOB_LATE_MS                (5 * 60000)
 /* The maximum numbers of jobs that run at once: in total, per owner (a plugin or the policy) and
  * per queue. The total is below OUTGOING_CALLS_MAX, so that other scripts can still send HTTP
- * requests. An owner without a running job can always start one. */
+ * requests. An owner that has no running job may start one even if the total has been reached. */
 #define JOBS_RUNNING_MAX           24
 #define JOBS_RUNNING_PER_OWNER_MAX 12
 #define JOBS_RUNNING_PER_QUEUE_MAX 8
-/* The time limit of one attempt to run a job. It is enough for three outgoing HTTP requests that
- * time out. */
+/* The time limit of one attempt to run a job. It is long enough for three outgoing HTTP requests to
+ * time out in a row. */
 #define JOB_TIMEOUT_MS             60000
 /* The maximum number of job attempts whose outcome is not committed yet. After a leader change, at
- * most this many are repeated. */
+ * most this many attempts are repeated. */
 #define JOBS_UNRECORDED_MAX        256
 
 /* ---- Outgoing requests (src/net/outgoing, src/net/webhooks) ---------------------------------- */
-/* The most concurrent HTTP requests of scripts. This throttles a hook that sends one per
- * booking. */
+/* The maximum number of concurrent HTTP requests from scripts. This slows down a hook that sends a
+ * request for every booking. */
 #define OUTGOING_CALLS_MAX        32
 #define OUTGOING_HEADERS_MAX      32
 /* The largest outgoing request body, which is enough for the report of a large venue. */
@@ -458,10 +463,12 @@
 /* The maximum number of e-mails that a node sends at once. Each uses a thread, and mail relays
  * limit the number of connections. */
 #define MAIL_OPEN_MAX             16
-#define MAIL_RECIPIENTS_MAX       50 /* Every relay must accept 100 (RFC 5321, 4.5.3.1.8). */
+/* Below the 100 recipients that every relay must accept (RFC 5321, 4.5.3.1.8). */
+#define MAIL_RECIPIENTS_MAX       50
 #define MAIL_TIMEOUT_MS           60000
-/* The maximum number of concurrent deliveries to one webhook, each for a different event. The other
- * two constants limit how many pending messages are loaded into memory for delivery. */
+/* WEBHOOK_CALLS_MAX is the maximum number of concurrent deliveries to one webhook, each for a
+ * different event. The next two constants limit how many pending messages are loaded into memory
+ * for delivery. */
 #define WEBHOOK_CALLS_MAX         8
 #define WEBHOOK_WINDOW            256
 #define WEBHOOK_WINDOW_BYTES      (1024 * 1024)
@@ -477,15 +484,16 @@
  * WEBHOOK_IDLE_SAVE_MS. */
 #define WEBHOOK_TELL_MS           30000
 #define WEBHOOK_IDLE_SAVE_MS      3600000
-/* A webhook receiver that has missed messages gets a list of the affected events. If there are more
- * than this many, it must reload all events instead. */
+/* A webhook receiver that has missed messages gets a list of the affected events. If more than this
+ * many events are affected, the receiver must reload all events instead. */
 #define MISSED_EVENTS_MAX         1000
-/* The disk space for undelivered webhook messages on each node, which holds 1.5 million messages of
- * 700 bytes. Beyond it, the oldest messages are dropped and their receiver is notified. */
+/* The disk space for undelivered webhook messages on each node. It is enough for 1.5 million
+ * messages of 700 bytes. When it is full, the oldest messages are dropped and their receiver is
+ * notified. */
 #define BACKLOG_BYTES_MAX         (1024ull * 1024 * 1024)
 #define BACKLOG_FILE_BYTES        (4 * 1024 * 1024)
-/* The most webhook data that may wait in memory to be written. A disk writes more than this in a
- * second. */
+/* The most webhook data that may wait in memory to be written. A healthy disk writes this much in
+ * less than a second. */
 #define BACKLOG_TAIL_BYTES_MAX    (64 * 1024 * 1024)
 /* The largest webhook message. An order of 1,000 seats with metadata is far smaller. */
 #define BACKLOG_RECORD_BYTES_MAX  (32 * 1024 * 1024)
@@ -498,16 +506,16 @@
 #define PRICE_MAX        1000000000000000ll
 /* The longest key in the policy's key-value store. A key is typically a path of a few IDs. */
 #define KV_KEY_BYTES_MAX 512
-/* The names of ticket types and the reasons for blocking seats are stored forever, so both their
- * size and their number are limited. */
+/* The limits on the size and the number of two kinds of stored names: ticket types, and reasons for
+ * blocking seats. They need limits because they are never deleted. */
 #define NAME_BYTES_MAX   256
 #define NAMES_MAX        1000000
-/* The limits on the internal records, such as the key for ticket codes, that the cluster keeps in
- * the replicated state. It needs only a few. */
+/* The limits on the number and size of the cluster's internal records in the replicated state, such
+ * as the key for ticket codes. The cluster needs only a few of them. */
 #define RECORDS_MAX      64
 #define RECORD_BYTES_MAX (64 * 1024)
-/* The most stored request results that one RESULT_DROP effect deletes, so that it takes at most
- * about a millisecond. The leader repeats the effect to delete more. */
+/* The maximum number of stored request results that one RESULT_DROP effect deletes. The limit keeps
+ * the effect to about a millisecond. The leader repeats the effect to delete more. */
 #define RESULTS_DROP_MAX 4096
 /* The limit on event numbers. Events are looked up by number in an array of pointers, which takes
  * 128 MB at this limit. */

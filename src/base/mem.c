@@ -1,4 +1,5 @@
-/* Wraps malloc with counters for tests. They are atomic because worker threads allocate too. */
+/* Wraps malloc with counters for tests. The counters are atomic because worker threads allocate
+ * too. */
 #include "base/mem.h"
 
 #include <stdatomic.h>
@@ -83,7 +84,7 @@ char *mem_strndup(const char *s, size_t len)
     return copy;
 }
 
-/* Returns the allocation `p`, or aborts the process if it is NULL. */
+/* Returns `p`, the result of an allocation. Aborts the process if `p` is NULL. */
 static void *require_memory(void *p, size_t bytes)
 {
     if (p == NULL) {

@@ -1,8 +1,8 @@
 /* Prefetches memory that will be needed soon.
  *
  * In a large heap, a prefetch stalls the processor during the page table lookup, which takes as
- * long as the read itself. Lookups overlap if the prefetch instructions are adjacent, so this
- * collects addresses and then prefetches them together. */
+ * long as the read itself. The lookups run in parallel if the prefetch instructions are adjacent,
+ * so this module collects addresses and then prefetches them together. */
 #ifndef USHER_BASE_PREFETCH_H
 #define USHER_BASE_PREFETCH_H
 

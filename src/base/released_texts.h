@@ -1,5 +1,5 @@
-/* Parts of error and progress messages that nodes and consoles before version 0.3.0 search for. Do
- * not reword them.
+/* Nodes and consoles older than version 0.3.0 search error and progress messages for these strings.
+ * Do not reword them.
  *
  * Those versions have no structured fields for this information, and they share a cluster with the
  * current version during an upgrade. No program parses any other message, so other messages may
@@ -15,19 +15,19 @@
  * (command/answer_facts.h). */
 #define RELEASED_ID_REUSED "this request id was used before with other arguments"
 
-/* Every client gets the following texts in its messages, because a node does not know a client's
- * version. Current code never searches for them. */
+/* The texts below appear in the messages for every client, because a node does not know a client's
+ * version. Only older versions search for them. */
 
 /* A console before version 0.3.0 recognizes an unknown command by this text in a NOTFOUND error. It
  * then adds a hint about running shell programs. */
 #define RELEASED_NO_COMMAND "there is no command"
 
-/* Before version 0.3.0, `usher policy deploy` finds this text in a NOPERM error, and replaces the
- * part of the message before it with its own wording. */
+/* In versions before 0.3.0, `usher policy deploy` searches NOPERM errors for this text. It replaces
+ * whatever precedes the text with its own wording. */
 #define RELEASED_NEEDS_ACCESS "` needs access "
 
-/* Before version 0.3.0, `add-node` advises the operator to start the new node if the leader's
- * progress message starts with this text. */
+/* If the leader's progress message starts with this text, the `add-node` command of versions before
+ * 0.3.0 advises the operator to start the new node. */
 #define RELEASED_NO_ANSWER "no answer"
 
 #endif

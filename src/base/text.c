@@ -97,9 +97,9 @@ static bool is_unprintable(uint32_t cp)
            (cp >= 0xfff0 && cp <= 0xfffb) || (cp & 0xfffe) == 0xfffe;
 }
 
-/* A lookup table for the ASCII characters that are allowed in a name, because every booking
- * validates IDs. An allowed character maps to itself. The characters : * = / , and control
- * characters map to a space. */
+/* A lookup table for the ASCII characters that are allowed in a name. A table is used for speed,
+ * because every booking validates IDs. An allowed character maps to itself. The characters : * = /
+ * , and control characters map to a space. */
 static const char plain_name[256] = "                                "
                                     " !\"#$%&'() +"
                                     " -. 0123456789 ;< >?"

@@ -95,8 +95,8 @@ static bool convert(const struct buf *b, const struct encoding *en, struct buf *
 
 /* ---- Legacy code pages ---- */
 
-/* The Windows-1252 characters for bytes 0x80 to 0x9f, where it differs from Latin-1. 0 means
- * unassigned. */
+/* The Windows-1252 characters for bytes 0x80 to 0x9f, the range in which Windows-1252 differs from
+ * Latin-1. 0 means unassigned. */
 static const uint16_t windows_1252[32] = {
     0x20ac, 0,      0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
     0x2039, 0x0152, 0,      0x017d, 0,      0,      0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
@@ -125,8 +125,8 @@ static void put_word(const struct buf *b, size_t at, struct buf *word)
     }
 }
 
-/* Reports that the file `name` is not UTF-8, showing the first invalid word as Windows-1252.
- * Returns ERR_BADARG. */
+/* Reports that the file `name` is not UTF-8. The message quotes the first word with invalid bytes,
+ * decoded as Windows-1252. Returns ERR_BADARG. */
 static int reject_not_utf8(const struct buf *b, const char *name, struct error *e)
 {
     struct span valid = text_utf8_beginning(buf_span(b));

@@ -12,7 +12,8 @@
 enum text_legacy {
     /* Fail with ERR_BADARG, because there is no way to tell which code page the text uses. */
     TEXT_REFUSE_LEGACY,
-    /* Leave the text unchanged. Lua files may have such bytes in their comments. */
+    /* Leave the text unchanged. This is for Lua files, whose comments may contain non-UTF-8
+     * bytes. */
     TEXT_KEEP_LEGACY,
 };
 

@@ -6,9 +6,11 @@
 
 #include "base/text.h"
 
-/* The smallest timestamp that is interpreted as seconds since 1970 (September 2001). */
+/* The smallest timestamp that is read as seconds since 1970, not as milliseconds. As seconds, this
+ * value is in September 2001. */
 #define EPOCH_SECONDS_MIN 1000000000LL
-/* Timestamps from this value on are interpreted as milliseconds since 1970 (March 1973). */
+/* A timestamp of at least this value is read as milliseconds since 1970, not as seconds. As
+ * milliseconds, this value is in March 1973. */
 #define EPOCH_SECONDS_MAX 100000000000LL
 
 /* The state of the date parser: the unread text, and whether an error has occurred. */
@@ -60,7 +62,7 @@ static int take_number(struct date_text *r, int digits, int least, int most)
 }
 
 /* Returns the number of days from 1970-01-01 to a Gregorian date, using Howard Hinnant's algorithm.
- * That counts years from March, so that a leap day is the last day of a year. */
+ * The algorithm counts years from March, so that a leap day is the last day of a year. */
 int64_t days_from_civil(int64_t year, int month, int day)
 {
     year -= month <= 2;
@@ -173,8 +175,8 @@ bool text_date_ms(struct span s, int64_t *ms)
     return true;
 }
 
-/* Parses a Unix timestamp into milliseconds. Its size decides whether the text is in seconds or in
- * milliseconds. */
+/* Parses a Unix timestamp into milliseconds. The number is read as seconds if it is between
+ * EPOCH_SECONDS_MIN and EPOCH_SECONDS_MAX, and otherwise as milliseconds. */
 bool text_epoch_ms(struct span s, int64_t *ms)
 {
     int64_t n;

@@ -1,16 +1,16 @@
 /* Converts between ticket codes and the tickets that they identify.
  *
- * A ticket is identified by the ID of the order that issued it and a serial number. Its code is
- * those 100 bits, encrypted with the cluster's key. A code therefore leads to its order without an
- * index, and cannot be derived from the order's ID or from other codes. A guessed code decrypts to
- * random bits, which almost never name a ticket that exists. */
+ * A ticket is identified by its order's ID and a serial number, 100 bits in total. The ticket's
+ * code is these bits encrypted with the cluster's key. Decrypting a code therefore gives the order
+ * without a lookup table, and a code cannot be derived from the order's ID or from other codes. A
+ * guessed code decrypts to random bits, which almost never name a ticket that exists. */
 #ifndef USHER_BASE_TICKET_CIPHER_H
 #define USHER_BASE_TICKET_CIPHER_H
 
 #include "base/buf.h"
 
-/* The name under which the replicated state stores the encryption key for ticket codes. The key
- * exists once the cluster has been upgraded to feature level 3. */
+/* Ticket codes are encrypted with a key that is stored under this name in the replicated state. The
+ * key exists once the cluster has been upgraded to feature level 3. */
 #define TICKET_KEY_RECORD  "ticket-key"
 #define TICKET_KEY_BYTES   16
 #define TICKET_ORDER_BYTES 13 /* The length of the order IDs that Usher generates. */

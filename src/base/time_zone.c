@@ -1,9 +1,9 @@
 /* Loads and caches the system's time zone files.
  *
  * The cache belongs to the process, like the C library's. It holds at most one entry for each file
- * of tzdata and is never freed, so it uses malloc() rather than the allocator whose blocks tests
- * count. The files are small and local, and they are read synchronously. If a file that was loaded
- * disappears or is damaged, the loaded copy stays in use.
+ * of tzdata and is never freed, so it uses malloc(). With mem_alloc(), tests would report its
+ * blocks as leaks. The files are small and local, and they are read synchronously. If a file that
+ * was loaded disappears or is damaged, the loaded copy stays in use.
  *
  * tzdata.zi is optional. It provides the version, the spelling of names, and the targets of old
  * names such as Asia/Calcutta, whose files Debian ships in a separate package. */
@@ -26,8 +26,8 @@
 
 #define FILE_BYTES_MAX (1 << 20) /* tzdata.zi has about 110 KB, and a zone has at most 4 KB. */
 #define RECHECK_MS     1000
-/* The largest edit distance at which a zone name is suggested. Names share long prefixes, so a more
- * distant one is a different city. */
+/* The largest edit distance at which a zone name is suggested. Zone names share long prefixes, so a
+ * name with more differences is probably a different city. */
 #define TYPOS_MAX      2
 
 struct cached_file {
@@ -88,8 +88,9 @@ static bool find_file(const char *name, char path[PATH_MAX], struct stat *st)
            stat(path, st) == 0 && S_ISREG(st->st_mode);
 }
 
-/* Reads the file `name` from the time zone folder into `out`. If it has not changed since `loaded`
- * was read, it is not read again and out->bytes stays NULL. Returns 0 or an errno value. */
+/* Reads the file `name` from the time zone folder into `out`. `loaded` is the cached copy. If the
+ * file has not changed since, it is not read again and out->bytes stays NULL. Returns 0 or an errno
+ * value. */
 static int read_if_changed(const char *name, const struct cached_file *loaded,
                            struct cached_file *out)
 {
@@ -124,9 +125,9 @@ static int read_if_changed(const char *name, const struct cached_file *loaded,
 
 /* ---- tzdata.zi ---- */
 
-/* Parses tzdata.zi in place, and stores its version in the cache. Each zone or link name is
- * appended to `names`, and the corresponding entry of `targets` is the zone that the name refers
- * to. The relevant lines are "# version V", "Z NAME ..." and "L TARGET NAME". */
+/* Parses tzdata.zi in place, and stores its version in the cache. Appends each zone name or alias
+ * ("link") to `names`, and the zone that it refers to at the same position in `targets`. The
+ * relevant lines are "# version V", "Z NAME ..." and "L TARGET NAME". */
 static void parse_index(char *text, const char **names, const char **targets)
 {
     char *lines = NULL;
@@ -150,8 +151,8 @@ static void parse_index(char *text, const char **names, const char **targets)
     }
 }
 
-/* Reloads the zone names and their link targets if tzdata.zi has changed. After an error, the old
- * index stays in use. */
+/* Reloads the list of zone names and aliases if tzdata.zi has changed. After an error, the old list
+ * stays in use. */
 static void refresh_index(void)
 {
     struct cached_file file;

@@ -1,8 +1,8 @@
 /* Time zones by name, from the system's tzdata: the folder in $TZDIR, or /usr/share/zoneinfo.
  *
  * A name is an IANA name in any letter case ("Europe/Berlin"), "UTC", or a fixed offset ("+02:00").
- * The last two need no files. A zone's file is cached, and reloaded within a second of a change, so
- * updating tzdata needs no restart. All functions are thread-safe, and `e` may be NULL.
+ * "UTC" and fixed offsets need no files. A zone's file is cached, and reloaded within a second of a
+ * change, so updating tzdata needs no restart. All functions are thread-safe, and `e` may be NULL.
  *
  * Errors: ERR_NOTFOUND if there is no such zone; ERR_IO if tzdata is not installed or the zone's
  * file is unreadable or damaged; ERR_NOMEM. Times are since 1970, and offsets are east of UTC. */

@@ -159,8 +159,9 @@ static int64_t change_time(const struct tzif_change *change, int64_t year)
 
 /* Returns the UTC offset at `utc_s` according to the zone's yearly daylight saving rule, by finding
  * the most recent clock change. A change can fall outside its own year, so the neighboring years
- * are searched too. If one year's daylight saving time ends exactly when the next year's begins, it
- * stays in effect. RFC 9636 expresses permanent daylight saving time that way. */
+ * are searched too. If one year's daylight saving time ends exactly when the next year's begins,
+ * daylight saving time stays in effect. RFC 9636 expresses permanent daylight saving time that
+ * way. */
 static int32_t rule_offset(const struct tzif *z, int64_t utc_s)
 {
     int64_t estimated_year = 1970 + utc_s / MEAN_YEAR_S, latest = INT64_MIN;
@@ -226,7 +227,8 @@ static bool block_is_valid(const struct tzif *z)
 }
 
 /* Parses a TZif file's footer, which is a POSIX TZ string between two newlines, into `z`. Data
- * after it is ignored, because later versions may append more. Returns false if it is malformed. */
+ * after the footer is ignored, because later versions of the format may append more. Returns false
+ * if the footer is malformed. */
 static bool read_footer(struct span rest, struct tzif *z)
 {
     const char *end =

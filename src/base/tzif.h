@@ -37,8 +37,8 @@ bool tzif_read(struct span bytes, struct tzif *out);
 /* Returns the offset in force at a UTC time. */
 int32_t tzif_offset(const struct tzif *z, int64_t utc_s);
 /* Converts a local time to UTC. A local time that occurs twice is taken as its first occurrence. If
- * the clocks skip the local time, this sets `*skipped` and uses the offset from before the gap, so
- * 02:30 means 03:30. */
+ * the clocks skip the local time, the function sets `*skipped` and uses the offset from before the
+ * gap. If 02:00 jumps to 03:00, for example, 02:30 is read as 03:30. */
 int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped);
 
 #endif
