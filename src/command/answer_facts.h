@@ -45,12 +45,13 @@ struct answer_facts {
 
     struct span rule; /* the rule that rejected the request */
     uint64_t
-        /* The length of the suggested seats (`free_nearby` and `possible`) at the start of an
-         * error's JSON fields. */
+        /* The number of bytes that the suggested seats (`free_nearby` and `possible`) occupy at the
+         * start of an error's JSON fields. */
         offer_bytes;
 
-    /* Members of struct answer that travel in this metadata when a response is sent to another
-     * node, because the frame format that older versions understand has no fields for them. */
+    /* Copies of the members of struct answer with the same names. They are stored here when a
+     * response is sent to another node, because the frame format that older versions understand has
+     * no place for them. */
     struct span fields, message;
     uint64_t index, reason;
 };

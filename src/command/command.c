@@ -118,7 +118,8 @@ static void free_guest(struct guest_def *guest)
     }
 }
 
-/* Releases one reference to the definition, and frees it with the last one. `def` may be NULL. */
+/* Releases one reference to the definition, and frees the definition if that was the last
+ * reference. `def` may be NULL. */
 void command_def_free(struct command_def *def)
 {
     if (def == NULL) {
@@ -286,8 +287,8 @@ static bool is_named(const struct arg_def *arg, const char *name)
 }
 
 /* Checks that an anonymous shop visitor (a guest) may make the call `c`. `customer` is the guest's
- * customer ID, or "" to accept any. The check uses the parsed values, because omitting one
- * positional argument would shift a value into an argument that guests may not set. */
+ * customer ID, or "" to accept any. The check uses the parsed values, because a guest could omit
+ * one positional argument and so shift a later value into an argument that guests may not set. */
 int guest_check_call(const struct call *c, const char *customer, struct error *e)
 {
     const struct guest_def *guest = c->def->guest;
@@ -438,7 +439,8 @@ static void put_brief_fields(struct buf *out, const struct command_def *def)
     buf_free(&usage);
 }
 
-/* Appends a JSON summary of a command, without its description, response type and errors. */
+/* Appends a JSON summary of a command. The summary omits the description, the response type and the
+ * errors. */
 void command_brief_json(const struct command_def *def, struct buf *out)
 {
     buf_put_u8(out, '{');

@@ -108,7 +108,7 @@ struct command_def {
     struct arg_def *args; /* The positional arguments, followed by the options. */
     size_t args_count;
     struct guest_def *guest; /* NULL if guests may not call the command. */
-    /* The number of extra references. It is 0 if there is only one owner. */
+    /* The number of references besides the first. It is 0 if the definition has one owner. */
     unsigned refs;
 };
 /* Drops one reference. After the last one, frees the definition and everything in it with
@@ -138,8 +138,8 @@ void registry_remove_kind(struct registry *r, int kind);
 #define COMMAND_QUALIFIER "usher:"
 /* Returns the command with this name, alias or qualified name, ignoring case, or NULL. */
 const struct command_def *registry_find(const struct registry *r, struct span name);
-/* Like registry_find(), but returns only a command whose name no other command can take: a user's
- * command, or a built-in command of the first release. */
+/* Like registry_find(), but returns only a user's command or a built-in command from version 0.1.0.
+ * No other command with the same name can hide these. */
 const struct command_def *registry_owner(const struct registry *r, struct span name);
 /* Returns a counter that increases whenever the definitions change. */
 uint64_t registry_changes(const struct registry *r);
@@ -193,7 +193,8 @@ struct call {
     size_t values_count;
     struct span request; /* The value of --request. It may be empty. */
     bool dry_run;
-    /* The request used usher:NAME to call a built-in command that another command hides. */
+    /* True if the request used usher:NAME to call a built-in command that is hidden by another
+     * command with the same name. */
     bool shadowed;
     uint64_t min_index; /* The value of --min-index, or 0. */
     int read;           /* enum command_read, after applying --local or --linearizable */
@@ -232,8 +233,8 @@ bool guest_declaration_is_inherited(const char *since);
  * may not pass. */
 int guest_check_call(const struct call *c, const char *customer, struct error *e);
 
-/* Validates the syntax of one value and fills in `number` and `plain`. It normalizes `text` for
- * choices and bools. The ERR_BADARG message does not name the argument. */
+/* Validates the syntax of one argument value, and sets v->number and v->plain. For a choice or a
+ * boolean, it also normalizes v->text. The ERR_BADARG message does not name the argument. */
 int arg_check(const struct arg_def *def, struct call_value *v, struct error *e);
 
 /* A parsed seat argument. The syntax is [EVENT:]LABEL, LABEL..LABEL or AREA*COUNT, optionally

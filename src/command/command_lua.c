@@ -93,9 +93,9 @@ static void check_keys(lua_State *L, int t, const char *const *names, lua_Intege
     }
 }
 
-/* Copies the list of strings at stack index `list` into a new NULL-terminated array in *to. *to is
- * set before the strings are copied, so that an error leaks nothing. `what` names the list in error
- * messages. */
+/* Copies the list of strings at stack index `list` into a new NULL-terminated array. The array is
+ * stored in *to before the strings are copied, so that an error leaks nothing. `what` names the
+ * list in error messages. */
 static void text_list(lua_State *L, int list, char ***to, const char *what)
 {
     if (lua_type(L, list) != LUA_TTABLE) {
@@ -116,8 +116,8 @@ static void text_list(lua_State *L, int list, char ***to, const char *what)
     }
 }
 
-/* Reads the string field `name` of the table at `t`, and returns the enum value that `parse` gives
- * for it. Returns `otherwise` if the field is absent. Raises an error if `parse` returns -1. */
+/* Converts the string field `name` of the table at `t` to an enum value by calling `parse`. If the
+ * field is absent, returns the default, `otherwise`. Raises an error if `parse` returns -1. */
 static int enum_member(lua_State *L, int t, const char *name, int (*parse)(struct span),
                        int otherwise)
 {
@@ -161,11 +161,12 @@ static struct arg_def *new_arg(lua_State *L, struct command_def *def)
     if (def->args_count == ARGS_MAX) {
         luaL_error(L, "more than %d arguments", ARGS_MAX);
     }
-    return &def->args[def->args_count++]; /* It is zeroed, and freed with the definition. */
+    /* The new element is already zeroed, and is freed with the definition. */
+    return &def->args[def->args_count++];
 }
 
-/* Reads an argument's type from position `at` of its table. The type is a name or a list of
- * choices. */
+/* Reads an argument's type from element number `at` of the Lua table that declares the argument.
+ * The type is a name or a list of choices. */
 static void read_type(lua_State *L, int t, lua_Integer at, struct arg_def *arg)
 {
     int type = lua_rawgeti(L, t, at);
@@ -441,9 +442,9 @@ static void read_guest_route(lua_State *L, int t, struct command_def *def)
 }
 
 /* Reads the `guest` table at stack index `t`, which declares what shop guests may do with the
- * command. A stored policy may contain a copy of a built-in command, which then uses the built-in
- * command's table, marked `inherited`. Such a table is not checked against the copy's arguments,
- * because a stored policy must always load. */
+ * command. If a stored policy has its own copy of a built-in command, the copy gets the built-in
+ * `guest` table, marked `inherited`. An inherited table is not checked against the copy's
+ * arguments, because a stored policy must always load. */
 static void read_guest(lua_State *L, int t, struct command_def *def)
 {
     static const char *const keys[] = { "args",          "customer",  "order", "contact",

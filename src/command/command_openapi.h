@@ -6,12 +6,12 @@
 
 #include "command/command.h"
 
-/* Appends a JSON copy of everything that the document depends on. `server` is the node's public
- * URL. `streams` selects OpenAPI 3.2 instead of 3.1. */
+/* Appends a JSON copy of everything that the OpenAPI document depends on. `server` is the node's
+ * public URL. `streams` selects OpenAPI 3.2 instead of 3.1. */
 void command_openapi_input(const struct registry *r, const char *server, bool streams,
                            struct buf *input);
-/* Appends the document for `input` to `out`. It uses its own Lua state, so any thread may call it.
- * Returns 0, ERR_NOMEM or ERR_INTERNAL. */
+/* Appends the OpenAPI document for `input` to `out`. It uses its own Lua state, so any thread may
+ * call it. Returns 0, ERR_NOMEM or ERR_INTERNAL. */
 int command_openapi_build(struct span input, struct buf *out, struct error *e);
 
 #endif

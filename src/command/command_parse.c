@@ -35,7 +35,7 @@ struct parse {
     size_t argc, at;
     struct call_value *options; /* In the order of arrival. */
     size_t options_count, values_cap;
-    /* The definition that the next positional value belongs to. */
+    /* The definition of the argument that receives the next positional value. */
     const struct arg_def *positional;
     const struct arg_def *end; /* Just past the last argument definition. */
     size_t words;              /* The number of arguments copied to call->argv. */
@@ -43,7 +43,8 @@ struct parse {
     struct error *e;
 };
 
-/* Adds the usage as the error's hint unless it already has one. Returns `code`. */
+/* Sets the error's hint to the command's usage line, unless the error has a hint. Returns
+ * `code`. */
 static int add_usage(struct parse *p, int code)
 {
     if (p->e != NULL && p->e->hint[0] == 0) {
@@ -392,8 +393,8 @@ static int finish_values(struct parse *p)
     return 0;
 }
 
-/* Returns a hash of the command name and the given values. It tells a retry apart from a different
- * request with the same request ID. */
+/* Returns a hash of the command name and the given values. If two requests have the same request
+ * ID, the hash shows whether the second is a retry or a different request. */
 uint64_t call_digest(const struct call *c)
 {
     uint64_t d = hash64(c->def->name, strlen(c->def->name));

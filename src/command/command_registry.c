@@ -27,8 +27,8 @@ struct registry_slot {
  * command is visible, and the others are hidden. */
 enum rank {
     RANK_OWNER, /* A user-defined command, or a built-in command from version 0.1.0. */
-    /* A built-in command from version 0.2.0, or a policy's copy of a built-in command newer than
-     * 0.1.0. */
+    /* A built-in command from version 0.2.0, or a policy's copy of a built-in command that was
+     * added after version 0.1.0. */
     RANK_YIELDS,
     RANK_PLUGIN,
     RANK_NEWEST, /* A built-in command from version 0.3.0 or later. */
@@ -47,15 +47,17 @@ struct registered {
 struct registry {
     struct registered *defs;
     size_t count, cap;
-    size_t visible_count; /* The number of visible definitions, which come first. */
+    /* The number of commands at the start of `defs` that are not hidden by another command with the
+     * same name. */
+    size_t visible_count;
     struct registry_slot *slots;
     size_t slots_count; /* A power of two, or 0. */
     uint64_t changes;
 };
 
-/* If a user defines a command with the same name as a built-in command of the first release, the
- * override is deliberate. A clash with a later built-in command may be a coincidence, because the
- * user may have chosen the name before that command existed. */
+/* A user's command may have the same name as a built-in command. If the built-in one has existed
+ * since the first release, the override is deliberate. If it was added later, the clash may be a
+ * coincidence, because the user may have chosen the name first. */
 #define FIRST_RELEASE          "0.1.0"
 #define RELEASE_BEFORE_PLUGINS "0.2.0"
 
@@ -117,8 +119,8 @@ static bool is_later_builtin(const struct command_def *def)
 
 /* Returns the command that runs when a client calls usher:NAME, or NULL if no built-in command has
  * that name. Normally this is the built-in command, even if a user's command has the same name. The
- * exception is a command of the first release that the user has replaced: that override is
- * deliberate, so it is returned. */
+ * exception is a built-in command from version 0.1.0 that the user has replaced. That override is
+ * deliberate, so the user's command is returned. */
 static const struct command_def *find_builtin(const struct registry *r, struct span name)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -144,9 +146,9 @@ const struct command_def *registry_find(const struct registry *r, struct span na
     return def;
 }
 
-/* Returns the index in r->defs of the command that `def` replaces, which has the same name and
- * kind. Returns r->count if there is none. A plugin's command never replaces another command, and
- * is never replaced. */
+/* Returns the index in r->defs of the command that has the same name and kind as `def`, and is
+ * therefore replaced by it. Returns r->count if there is none. A plugin's command never replaces
+ * another command, and is never replaced. */
 static size_t position_replaced_by(const struct registry *r, const struct command_def *def)
 {
     for (size_t at = 0; def->plugin == NULL && at < r->count; at++) {
@@ -158,8 +160,8 @@ static size_t position_replaced_by(const struct registry *r, const struct comman
     return r->count;
 }
 
-/* Returns the command with this name if no other command can hide it. That applies to user-defined
- * commands and to the built-in commands of the first release. Otherwise returns NULL. */
+/* Returns the command with this name if no other command can hide it. That is true of user-defined
+ * commands and of built-in commands from version 0.1.0. Returns NULL for any other name. */
 const struct command_def *registry_owner(const struct registry *r, struct span name)
 {
     const struct command_def *def = find_visible(r, name);
@@ -209,8 +211,8 @@ static int compare_registered(const void *a, const void *b)
     return x->hidden != y->hidden ? x->hidden - y->hidden : strcmp(x->def->name, y->def->name);
 }
 
-/* Adds a command to the hash table, with those of its aliases that no other command has. If another
- * command already has its name, marks it as hidden instead. */
+/* Adds a command and its aliases to the hash table, skipping any alias that is already in use. If
+ * the command's own name is in use, marks the command as hidden and adds nothing. */
 static void show_unless_taken(struct registry *r, struct registered *entry)
 {
     const struct command_def *def = entry->def;
@@ -227,8 +229,8 @@ static void show_unless_taken(struct registry *r, struct registered *entry)
     }
 }
 
-/* Fills the empty hash table in order of rank, so that the preferred command gets each name, and
- * then sorts the definitions. */
+/* Fills the empty hash table with the commands in order of rank, so that a contested name goes to
+ * the command with the highest priority. Then sorts the definitions. */
 static void slots_fill(struct registry *r)
 {
     r->visible_count = 0;
@@ -318,8 +320,8 @@ static void inherit_staff_role(struct command_def *def, const struct command_def
 
 /* Prepares `entry` to replace the registered command `old`. If `old` is a built-in command, it is
  * kept in entry->replaced, and otherwise it is freed. If the new command declares no response type,
- * it inherits the old one, so that the OpenAPI document still describes the response. Returns
- * false, with nothing changed, if memory runs out. */
+ * it inherits the response type of `old`, so that the OpenAPI document still describes the
+ * response. Returns false, with nothing changed, if memory runs out. */
 static bool prepare_replacement(struct registered *entry, const struct registered *old)
 {
     const char *response = old->def->response;
@@ -411,8 +413,8 @@ void registry_remove_kind(struct registry *r, int kind)
     }
 }
 
-/* Returns the name with the smallest edit distance, if it is close enough. Ties are broken
- * alphabetically. */
+/* Returns the command name or alias with the smallest edit distance to `name`, or NULL if none is
+ * close enough. Ties are broken alphabetically. */
 const char *registry_nearest(const struct registry *r, struct span name)
 {
     const char *best = NULL;

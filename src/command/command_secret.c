@@ -1,6 +1,7 @@
 /* Identifies the secret values in a request, so that they can be masked. It does not validate the
  * request, because logs also show invalid requests and requests for commands that no longer exist.
- * An option is masked by its name alone if the command does not define it. */
+ * If the command does not define an option, the option's name alone decides whether its value is
+ * masked. */
 #include "command/command_secret.h"
 
 #include <strings.h>
@@ -14,8 +15,8 @@
 /* Arguments with these names are secret in every command. */
 static const char *const secret_names[] = { "code",  "presale-code", "password", "email",
                                             "phone", "contact",      "metadata", "answers" };
-/* These commands take a code or a search text as a positional argument, so all of their values are
- * hidden. */
+/* These commands take a code or a search text as a positional argument, so the values of all their
+ * arguments are hidden. */
 static const char *const secret_commands[] = {
     "scan",  "ticket", "set-code",       "remove-code",
     "codes", "search", "set-price-list", "preview-prices"
@@ -48,8 +49,8 @@ static bool is_secret_name(struct span name)
     return false;
 }
 
-/* Marks the arguments of a command whose values must be hidden in logs, such as codes, passwords
- * and contact details. */
+/* Marks those arguments of a command that must be hidden in logs, such as codes, passwords and
+ * contact details. */
 void command_mark_secrets(struct command_def *def)
 {
     /* An argument called `name` counts as a person's name if the command also takes `email` or
@@ -113,7 +114,8 @@ static bool has_secret_content(struct span word)
 }
 
 /* Returns whether the request's next argument, `word`, must be hidden in logs. Sets *shown to the
- * number of leading bytes that are safe to show, such as the length of "--code=". */
+ * number of leading bytes that are safe to show, which is the part "--code=" of "--code=SECRET",
+ * for example. */
 bool masker_hides(struct masker *m, struct span word, size_t *shown)
 {
     int expected = m->next;

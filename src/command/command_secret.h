@@ -14,13 +14,15 @@ struct masker {
     const struct command_def *def; /* NULL if the command is unknown. */
     size_t positional;             /* The index in def->args of the next positional argument. */
     bool all_secret, options_ended;
-    enum { NEXT_ANY, NEXT_VALUE, NEXT_SECRET } next; /* What the previous option expects. */
+    /* What the next argument is: anything, the previous option's value, or its secret value. */
+    enum { NEXT_ANY, NEXT_VALUE, NEXT_SECRET } next;
 };
 
 /* Starts masking a request for `command`. `registry` may be NULL. */
 void masker_init(struct masker *m, const struct registry *registry, struct span command);
 /* Returns whether the next argument, `word`, must be masked. If so, sets *shown to the number of
- * leading bytes that are safe to show, such as the length of "--code=". */
+ * leading bytes that are safe to show, which is the part "--code=" of "--code=SECRET", for
+ * example. */
 bool masker_hides(struct masker *m, struct span word, size_t *shown);
 
 #endif

@@ -31,7 +31,8 @@ static bool digits_only(struct span s)
     return s.len > 0;
 }
 
-/* Returns true if `s` contains `c`. Sets `at` to its first position, or to the length of `s`. */
+/* Returns true if `s` contains `c`. Sets *at to the first position of `c`, or to the length of `s`
+ * if there is none. */
 static bool find_byte(struct span s, char c, size_t *at)
 {
     const char *p = s.len > 0 ? memchr(s.data, c, s.len) : NULL;
@@ -148,8 +149,8 @@ static int json_member(struct json_scan *s, enum json_token token, struct buf *s
     return 0;
 }
 
-/* Reads the value of one member of a JSON seat object into `out`. The scanner has just read its
- * name. */
+/* Reads the value of one member of a JSON seat object into `out`. The scanner has just read the
+ * member's name. */
 static int json_seat_member(struct json_scan *s, struct buf *scratch, struct seat_word *out,
                             struct error *e)
 {
@@ -233,7 +234,7 @@ static int check_seat(struct call_value *v, struct error *e)
     if (text_is_label(v->text)) {
         struct span s = v->text;
         size_t at;
-        /* With fewer than two dots, it cannot be a range such as A1..A8. */
+        /* A label with fewer than two dots cannot be a range such as A1..A8. */
         v->plain = !find_byte(s, '.', &at) || !find_byte(tail_from(s, at + 1), '.', &at);
         if (v->plain) {
             return 0;

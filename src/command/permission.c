@@ -15,8 +15,9 @@ int command_staff_role(const struct command_def *def)
     if (def->access == ACCESS_CLIENT) {
         return STAFF_CASHIER;
     }
-    /* By default, managers may run the operators' transaction commands. They may not run the
-     * operators' node commands, which inspect and control the cluster. */
+    /* By default, the staff role `manager` may run transaction commands that need operator access.
+     * It may not run node commands that need operator access, because those inspect and control the
+     * cluster. */
     return def->access == ACCESS_OPERATOR && def->kind == COMMAND_TRANSACTION ? STAFF_MANAGER
                                                                               : STAFF_NONE;
 }

@@ -20,8 +20,8 @@ int user_check_command(const struct policy_user *user, const struct command_def 
                        struct error *e);
 /* Returns the access level that determines which data the user may see, such as draft events. The
  * level is `client` for door staff and `operator` for other staff. A user without a staff role
- * keeps their own level. Lua code sees this level. Never use it to decide whether the user may run
- * a command. */
+ * keeps their own level. The result is the level that Lua code sees. Never use it to decide whether
+ * the user may run a command. */
 int user_nearest_level(const struct policy_user *user);
 
 #endif

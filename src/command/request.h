@@ -20,15 +20,15 @@ struct policy_user {
     /* The customer ID of a guest of the shop, or NULL for any other user. It is "" for a guest
      * whose ID is unknown, as when a logged request is replayed to test a policy. */
     const char *guest;
-    /* The user's enum staff_role, which is never STAFF_NONE. A user with a staff role has `access`
-     * ACCESS_PUBLIC. */
+    /* The user's staff role (enum staff_role), which is never STAFF_NONE. If the user has a staff
+     * role, `access` is ACCESS_PUBLIC. */
     int staff_role;
 };
 /* The user name under which all guests' requests are logged. */
 #define GUEST_USER "guest"
 
 struct request;
-struct watch; /* A subscription to a live feed. The service owns it. */
+struct watch; /* A subscription to live updates. The service owns it. */
 
 /* The response to a request. All of its contents are valid only during the callback. */
 struct answer {
@@ -104,12 +104,14 @@ struct request_sink {
     /* Returns true if a client is receiving the command's output. */
     bool (*listens)(struct service *s, struct request *r);
     /* Subscribes to a live feed, whose `kind` is an enum feed_kind. Returns NULL if memory runs out
-     * or the event's ID is too long. A feed of all events' changes starts after the log index
-     * `after`, and `cb` receives the past changes during this call. If `after` is 0, it starts with
-     * the next change. This member may be NULL. */
+     * or the event's ID is too long. For a feed of the changes of all events, `after` is the last
+     * log index that the caller has seen, and `cb` receives the changes since then during this
+     * call. If `after` is 0, the feed starts with the next change. This function pointer may be
+     * NULL. */
     struct watch *(*feed)(struct service *s, int kind, struct span event, uint64_t after,
                           feed_cb cb, void *arg);
-    void (*unfeed)(struct watch *w); /* Ends a subscription. Its callback may call this too. */
+    /* Ends a subscription. May be called from the subscription's own callback. */
+    void (*unfeed)(struct watch *w);
     /* Collects the recorded rejected requests from all nodes, and calls `cb` once, on the event
      * loop. This member may be NULL. */
     void (*refusals)(struct service *s, request_refusals_cb cb, void *arg);
