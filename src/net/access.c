@@ -133,7 +133,7 @@ static bool has_name(const struct account *account, struct span name)
     return span_is(name.len > 0 ? name : span_of("default"), account->name);
 }
 
-/* Returns an account of the user with this name, or NULL. */
+/* Returns one of the accounts with this user name, or NULL. A user has one account per password. */
 static struct account *find_account(const struct access *a, struct span name)
 {
     struct account *found = NULL;
@@ -154,8 +154,8 @@ void access_set_staff_role(struct access *a, const char *name, int role)
     }
 }
 
-/* Sets the user's resend window. A write that the user repeats on a new connection within `ms`
- * counts as a resend of the earlier write. */
+/* Sets the time window for detecting resent writes. If the user repeats a write on a new connection
+ * within `ms`, it counts as a resend and not as a new write. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms)
 {
     for (struct account *account = a->accounts; account != NULL; account = account->next) {
@@ -254,13 +254,12 @@ int access_add_password(struct access *a, const char *name, const char *password
     return code;
 }
 
-/* Creates an empty set of accounts that can later replace those of `a`. Returns NULL if out of
- * memory. */
+/* Creates an empty set of accounts to replace `a` in a reload. Returns NULL if out of memory. */
 struct access *access_new_like(const struct access *a)
 {
     struct access *next = mem_zalloc(sizeof *next);
     if (next != NULL) {
-        /* With the same HMAC key, the password digests of both sets can be compared. */
+        /* Copy the HMAC key, so that old and new password digests can be compared. */
         memcpy(next->key, a->key, sizeof a->key);
     }
     return next;
@@ -294,7 +293,8 @@ void access_replace(struct access *a, struct access *next)
             old->retired = true;
             old->next = a->retired;
             a->retired = old;
-        } else { /* Connections point to the old account, so it takes the place of its copy. */
+            /* Unchanged. Connections point to the old account, so keep it and free the copy. */
+        } else {
             struct account *copy = *at;
             old->resends_ms = copy->resends_ms;
             old->next = copy->next;
@@ -308,8 +308,9 @@ void access_replace(struct access *a, struct access *next)
     mem_free(next);
 }
 
-/* Returns true if `user` logged in with an account that a reload has since removed or changed. A
- * user's name points into its account, so the pointers are compared. */
+/* Returns true if `user` logged in with an account that has since been removed or changed by a
+ * reload. user->name points into the account, so the account is identified by comparing
+ * pointers. */
 bool access_is_retired(const struct access *a, const struct policy_user *user)
 {
     const struct account *account = a != NULL ? a->retired : NULL;

@@ -50,8 +50,8 @@ struct access *access_new_like(const struct access *a);
  * if `next` has one with the same name, password and rights. Otherwise it is retired: it accepts no
  * logins, but stays in memory. */
 void access_replace(struct access *a, struct access *next);
-/* Returns true if `user` has logged in with an account that a reload has since removed or
- * changed. */
+/* Returns true if `user` logged in with an account that has since been removed or changed by a
+ * reload. */
 bool access_is_retired(const struct access *a, const struct policy_user *user);
 /* Sets the resend window of an existing user. If the user repeats a write on a new connection
  * within `ms`, both writes are treated as the same request (see service/requests/resend.h). The
@@ -69,7 +69,8 @@ struct policy_user access_anonymous(const struct access *a);
 
 enum access_result { ACCESS_DENIED, ACCESS_GRANTED, ACCESS_SLOW };
 /* Checks a password without blocking. An empty name means the user "default". On ACCESS_GRANTED,
- * fills `user` with pointers into `a`. On ACCESS_SLOW, the caller must use the functions below. */
+ * fills `user` with pointers into `a`. On ACCESS_SLOW, the caller must check the password in the
+ * background with the access_attempt functions below. */
 enum access_result access_check(const struct access *a, struct span name, struct span password,
                                 struct policy_user *user);
 
@@ -77,9 +78,9 @@ enum access_result access_check(const struct access *a, struct span name, struct
  * may happen while it runs. */
 struct access_attempt {
     struct account *candidates[SECRETS_MAX], *matched;
-    /* A failed check always computes `hashes` hashes, so that its duration does not reveal the
-     * user. If there are fewer candidates, the rest are dummy hashes with `iterations`
-     * iterations. */
+    /* A failed check always computes the same number of hashes, `hashes`, so that its duration does
+     * not reveal the user. If the user has fewer passwords, dummy hashes make up the difference.
+     * `iterations` is the PBKDF2 iteration count of those dummy hashes. */
     unsigned hashes, iterations;
 };
 /* Prepares `t` for checking a password of the user `name`. Call it on the event loop. */

@@ -349,8 +349,8 @@ static int resolve_host(const char *host, const char *port, struct addrinfo **li
 }
 
 /* Returns true if `host` is a name, other than localhost, that resolves only to loopback addresses.
- * Debian maps the machine's own name to 127.0.1.1 in /etc/hosts. Other nodes resolve that name to a
- * different address and could never connect. */
+ * For example, Debian maps the machine's own name to 127.0.1.1 in /etc/hosts. If the node listened
+ * only there, other nodes could never connect. */
 static bool resolves_only_to_loopback(const char *host, const struct addrinfo *list)
 {
     struct in6_addr literal;

@@ -45,8 +45,8 @@ struct listener_options {
  * ERR_BADARG if the address is unusable. */
 int listener_start(const struct listener_options *o, struct listener **out, struct error *e);
 void listener_set_cluster(struct listener *l, struct cluster *c);
-/* Applies new limits for shop guests, and closes the connections whose account a reload has removed
- * or changed. Returns the number of those connections. */
+/* Applies new limits for shop guests after a reload, and closes each connection whose account was
+ * removed or changed. Returns the number of these connections. */
 size_t listener_reload(struct listener *l, const struct config_guest_limits *limits);
 /* Stops accepting connections. Established connections stay open. */
 void listener_stop_accepting(struct listener *l);

@@ -51,8 +51,8 @@ static void send_http_error(const struct new_client *client, const char *status,
     send_and_close(client, response);
 }
 
-/* Tells an HTTP client that connected to the RESP port where HTTP is served, and closes the
- * connection. */
+/* Handles an HTTP client that has connected to the RESP port: tells it the correct HTTP address,
+ * and closes the connection. */
 static void reject_misdirected_http(const struct listener *l, const struct new_client *client)
 {
     char text[ADDRESS_BYTES_MAX + 100];

@@ -19,8 +19,8 @@ struct outgoing {
     struct webhooks *webhooks;  /* NULL if the profile has no webhooks */
 };
 
-/* Adds a URL and its optional CA file to the allowlist. An error message starts with the name of
- * the setting, which is `key` followed by `name`, such as "webhooks." and "crm". */
+/* Adds a URL and its optional CA file to the allowlist. `key` and `name` together name the setting
+ * in error messages: "webhooks." and "crm" give "webhooks.crm". */
 static int add_address(struct allowed_addresses *a, const char *url, const char *ca,
                        const char *key, const char *name, struct error *e)
 {
@@ -106,7 +106,7 @@ static int send_request(void *arg, const struct http_call *call, uint64_t *id, s
     CURLU *url = NULL;
     const char *ca;
     return o->client != NULL ? http_client_call(o->client, call, id, e)
-                             /* There is no HTTP client if the allowlist is empty. This lookup then
+                             /* With an empty allowlist there is no HTTP client. This lookup then
                               * fails and sets the error. */
                              : allowed_find(o->allowed, call->url, &url, &ca, e);
 }

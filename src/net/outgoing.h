@@ -1,4 +1,5 @@
-/* Outgoing HTTP of a node: http{...} in scripts, and webhooks. */
+/* A node's outgoing HTTP requests, which come from webhooks and from the script function
+ * http{...}. */
 #ifndef USHER_NET_OUTGOING_H
 #define USHER_NET_OUTGOING_H
 
@@ -26,7 +27,7 @@ struct outgoing_options {
     const char *venue_zone; /* The venue's time zone, as in policy_options. */
 };
 int outgoing_new(const struct outgoing_options *o, struct outgoing **out, struct error *e);
-/* Starts the webhooks. It blocks, so call it before the event loop runs. */
+/* Starts the webhooks. This call blocks, so make it before the event loop runs. */
 int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e);
 /* Removes erased data from the webhook files, for the purge at log index `index`. Call it
  * repeatedly until it returns true. */

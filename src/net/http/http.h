@@ -15,7 +15,8 @@ struct http_options {
     struct env *env;
     struct service *service;
     struct access *access; /* NULL if the profile has no users. */
-    /* `scripts`, `metrics` and `resp` may be NULL. /metrics reports on them. */
+    /* The sources of the values that /metrics reports. `scripts`, `metrics` and `resp` may each be
+     * NULL. */
     struct scripts *scripts;
     const struct metrics *metrics;
     const struct resp *resp;
@@ -38,8 +39,8 @@ struct http_peer {
 /* Takes ownership of a connected stream and starts serving it. Copies `peer`. */
 void http_accept(struct http *h, struct env_stream *stream, const struct http_peer *peer);
 size_t http_connections(const struct http *h);
-/* Applies new limits for shop guests, and closes the streamed responses whose user account a reload
- * has removed or changed. Returns the number of closed streams. */
+/* Applies new limits for shop guests after a reload, and closes each streamed response whose user
+ * account was removed or changed. Returns the number of closed streams. */
 size_t http_reload(struct http *h, const struct config_guest_limits *limits);
 /* Stops reading requests, finishes those already read and then closes each connection. Calls cb
  * when no connection is left. If http_close() is called first, cb is never called. */

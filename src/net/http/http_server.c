@@ -109,8 +109,8 @@ int http_new(const struct http_options *o, struct http **out, struct error *e)
     return 0;
 }
 
-/* Returns true if the connection streams a response to a user whose account a reload has removed or
- * changed. */
+/* Returns true if the connection is streaming a response and its user's account has been removed or
+ * changed by a reload. */
 static bool has_retired_stream(const struct http_conn *c)
 {
     for (const struct http_exchange *x = c->pipeline.first; x != NULL; x = x->next) {
@@ -122,8 +122,8 @@ static bool has_retired_stream(const struct http_conn *c)
     return false;
 }
 
-/* Applies new limits for shop guests, and closes the streamed responses whose user account a reload
- * has removed or changed. Returns the number of closed connections. */
+/* Applies new limits for shop guests after a reload, and closes each connection that is streaming
+ * to a user whose account was removed or changed. Returns the number of closed connections. */
 size_t http_reload(struct http *h, const struct config_guest_limits *limits)
 {
     size_t closed = 0;

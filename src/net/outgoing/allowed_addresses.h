@@ -1,4 +1,5 @@
-/* The allowlist of addresses that a node may send to: the profile's `outgoing` and its webhooks.
+/* The allowlist of addresses that a node may send to: those in the profile's `outgoing` setting and
+ * the URLs of the profile's webhooks.
  *
  * An address without a path allows every path on that host. An address with a path allows only that
  * path, with any query. The comparison uses the URL as libcurl has parsed it, so no second parser

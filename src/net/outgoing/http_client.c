@@ -82,8 +82,8 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     if (status < 0) {
         /* After a TCP reset, the socket may still hold a complete response, which CURL_CSELECT_ERR
          * would discard. The socket is therefore reported as readable and writable, so that libcurl
-         * finds the error itself. That may take several calls, and libuv has stopped polling, so
-         * polling is restarted. */
+         * finds the error itself. libcurl may need several calls for that. libuv stops polling
+         * after an error, so polling is restarted. */
         events = UV_READABLE | UV_WRITABLE;
         (void)uv_poll_start(poll, w->events, on_poll);
     }

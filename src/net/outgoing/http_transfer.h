@@ -18,7 +18,7 @@ struct http_transfer {
     bool own, too_big;
     bool head_ended;      /* The empty line after the response headers has arrived. */
     bool idempotent;      /* Sending the request again does no harm. */
-    bool resend_rejected; /* libcurl tried to send a non-idempotent request again. */
+    bool resend_rejected; /* Aborted, because libcurl tried to resend a non-idempotent request. */
     struct buf head, body;
     void (*cb)(void *arg, const struct http_reply *r);
     void *arg;

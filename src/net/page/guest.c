@@ -30,9 +30,9 @@ void guest_new(struct env *env, struct guest *out)
     derive_customer_id(out);
 }
 
-/* Fills `out` from the value of a guest cookie. That is either a random hexadecimal token, whose
- * hash gives the customer ID, or a key signed with `secret`, which contains the customer ID.
- * Returns false if it is neither. */
+/* Fills `out` from the value of a guest cookie. The value has one of two forms. It may be a random
+ * hexadecimal token, whose hash gives the customer ID. Or it may be a key that contains the
+ * customer ID and is signed with `secret`. Returns false for any other value. */
 bool guest_read(struct span secret, struct span token, struct guest *out)
 {
     if (token.len != GUEST_TOKEN_DIGITS) {

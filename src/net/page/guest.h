@@ -18,9 +18,9 @@
 #define GUEST_COOKIE       "usher_guest"
 #define GUEST_TOKEN_DIGITS GUEST_KEY_BYTES
 
-/* A browser's guest token is replaced when it opens a buyer's link, or leaves an embedded shop to
- * pay. This cookie keeps the tokens that the browser had before, separated by dots, so that it can
- * still reach their orders. */
+/* A browser gets a different guest token when it opens a buyer's link, or when it leaves an
+ * embedded shop to pay. This cookie lists the browser's earlier tokens, separated by dots, so that
+ * the orders placed under them stay accessible. */
 #define EARLIER_GUESTS_COOKIE "usher_earlier"
 #define EARLIER_GUESTS_MAX    4
 

@@ -1,5 +1,5 @@
-/* Finds the built-in files of the web pages, determines their content types and reads files that
- * override them. */
+/* Finds the built-in files of the web pages and determines their content types. Also reads the
+ * user's files that override built-in ones. */
 #include "net/page/page_files.h"
 
 #include <string.h>

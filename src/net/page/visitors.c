@@ -134,8 +134,9 @@ static struct guest_network *entry_new(const struct visitors *v, const struct gu
     return entry;
 }
 
-/* Returns the entry for an address, creating it if needed, or enlarging it if the limits were
- * raised. Returns NULL if out of memory, in which case nothing is counted or limited. */
+/* Returns the quota counters for an address. Creates them if needed, and reallocates them if the
+ * limits were raised. Returns NULL if out of memory, in which case nothing is counted or
+ * limited. */
 static struct guest_network *find_or_add(struct visitors *v, const uint8_t address[16])
 {
     struct guest_network *old = find(v, address);
@@ -279,8 +280,8 @@ void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct spa
     }
 }
 
-/* Writes the values of the headers RateLimit-Policy (to `policy`) and RateLimit (to `left`) for an
- * address. They cover the quotas from `from` to `to` in enum visitor_quota. */
+/* Writes two header values for an IP address: RateLimit-Policy into `policy`, and RateLimit into
+ * `left`. They list each enum visitor_quota in the range `from` to `to`, inclusive. */
 void visitors_put_headers(struct visitors *v, const uint8_t address[16], int from, int to,
                           uint64_t now_ms, struct buf *policy, struct buf *left)
 {

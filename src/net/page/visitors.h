@@ -1,5 +1,5 @@
-/* Tracks how much of each quota the guests of one address are using on this node. Anyone can become
- * a new guest by deleting a cookie, so usage is counted per IPv4 address or IPv6 /64 network.
+/* Tracks the quota usage of shop guests on this node, by IP address. Anyone can become a new guest
+ * by deleting a cookie, so usage is counted per IPv4 address or IPv6 /64 network.
  *
  * An address gets an entry only when something is counted for it. At most VISITORS_MAX entries are
  * kept. */
@@ -39,8 +39,8 @@ void visitors_count(struct visitors *v, const uint8_t address[16], int quota, un
                     uint64_t now_ms);
 /* Counts a code, such as a discount code, toward QUOTA_CODES, unless the address has already tried
  * that code. Returns 0 if the code may be tried, and otherwise the seconds to wait. The code counts
- * whether or not the request succeeds, because even a price or a seat can reveal that the code was
- * valid. */
+ * whether or not the request succeeds, because even the price or seat in a response can reveal that
+ * the code was valid. */
 unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], struct span code,
                              uint64_t now_ms);
 void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool opened);

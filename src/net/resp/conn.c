@@ -101,8 +101,7 @@ void resp_conn_kill(struct resp_conn *c)
     if (c->stream != NULL) {
         c->stream_ops->stream_close(c->stream);
     }
-    /* The requests are freed later, because the caller may be inside the callback of one of
-     * them. */
+    /* Free the requests later, because this function may be running inside a request's callback. */
     c->server->o.env->ops->defer(c->server->o.env, &c->flush);
 }
 
@@ -152,8 +151,8 @@ static bool drain_linger(struct resp_conn *c)
     return true;
 }
 
-/* Starts closing a connection. It stops reading, ends the subscriptions and kills a running script
- * with the reason `why`, but pending responses are still sent. */
+/* Starts closing a connection: stops reading, ends the subscriptions and kills any running script.
+ * `why` is the reason that the script reports. Pending responses are still sent. */
 static void begin_drain(struct resp_conn *c, const char *why)
 {
     if (c->closing || c->linger_ms != 0) {
@@ -190,8 +189,8 @@ void resp_drain(struct resp *r, void (*cb)(void *arg), void *arg)
     drain_check(r);
 }
 
-/* Updates the connections after a reload of the users. Starts closing those whose account was
- * removed or changed, and returns their number. */
+/* Updates the connections after the user accounts have been reloaded. Starts closing each
+ * connection whose account was removed or changed, and returns how many there are. */
 size_t resp_reload(struct resp *r)
 {
     size_t closed = 0;
@@ -224,8 +223,8 @@ static void drop_largest_backlog(struct resp_conn *largest)
     struct resp *r = largest->server;
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
         if (c->counted_unsent > 0) {
-            /* Try to send first, so that output that fits into the socket right now does not count
-             * against the client. */
+            /* Send first, so that bytes that the socket accepts right now are not counted as this
+             * client's unsent output. */
             c->stream_ops->stream_push(c->stream);
             update_unsent_total(c);
         }
@@ -255,7 +254,7 @@ static void write_out(struct resp_conn *c)
     c->stalled_bytes = c->stream_ops->stream_queued(c->stream);
     c->writing = c->stalled_bytes > 0;
     if (c->writing) {
-        /* The added 1 keeps the time nonzero, because 0 means that no output is waiting. */
+        /* Add 1 so that the time is never 0, which would mean that no output is waiting. */
         c->stalled_ms = uv_now(c->server->o.loop) + 1;
         c->pushed_sending = c->pushed_out;
     }

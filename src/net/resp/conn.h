@@ -109,13 +109,13 @@ struct resend_state {
 
 #define LOST_WRITES 64
 
-/* Recent writes whose clients disconnected before the response. The node logs a warning if one of
- * them is sent again. */
+/* Recent write requests whose clients disconnected before they got a response. The node logs a
+ * warning if one of these requests is sent again. */
 struct lost_writes {
     struct {
         uint64_t hash, at_ms;
     } list[LOST_WRITES];
-    /* The number of writes ever recorded. `list` keeps only the newest LOST_WRITES of them. */
+    /* The number of writes ever recorded. `list` keeps only the newest ones, up to LOST_WRITES. */
     size_t count;
     uint64_t warned_ms; /* Time of the last warning, or 0 if none. */
 };
@@ -131,7 +131,7 @@ struct resp_conn {
     QUEUE(struct resp_request) requests;
     size_t pending;       /* Number of requests in the list. */
     size_t pending_bytes; /* Total size of the queued requests' arguments. */
-    /* The total numbers of requests that were ever added to the queue and removed from it. */
+    /* Running totals: how many requests were ever added to the queue, and how many were removed. */
     uint64_t appended, collected;
     struct resp_request *next_part; /* The next command of an EXEC or BATCH to run. */
     size_t parts_running; /* The number of commands of an EXEC or BATCH that are running. */
@@ -142,8 +142,9 @@ struct resp_conn {
     struct multi multi;
 
     struct buf out; /* Output that has not been passed to the stream yet. */
-    /* Unsent bytes of pub/sub push messages: those in the output buffer, those passed to the stream
-     * (an upper bound), and those queued behind pending responses. */
+    /* The unsent bytes of pub/sub messages. `pushed_out` counts those in the output buffer,
+     * `pushed_sending` those passed to the stream (an upper bound), and `pushed_queued` those
+     * queued behind pending responses. */
     size_t pushed_out, pushed_sending, pushed_queued;
     /* True while the stream has unsent bytes. Responses accumulate in `out` until it drains. */
     bool writing;
@@ -192,8 +193,8 @@ struct resp {
     size_t others_up; /* Number of other reachable nodes at the last sentinel_sweep(). */
     struct lost_writes lost;
     uint64_t unique; /* Counter that makes generated request IDs unique. */
-    /* The last command name that was not a protocol-level command such as PING. It is cached so
-     * that a repeated command skips the table lookup. */
+    /* The most recent command name that was not found in the table of protocol-level commands, such
+     * as PING. If the same name arrives again, the table lookup is skipped. */
     char last_non_verb[16];
     size_t last_non_verb_len;
     uint64_t started_ms, commands, commands_counted, commands_last_s;

@@ -33,8 +33,8 @@ enum parsed {
     PARSE_BAD,  /* An error was sent, and nothing more is parsed. */
 };
 
-/* Returns true if the next request may be parsed: the connection is open, no earlier request blocks
- * it, and its pipeline and output are below their limits. */
+/* Returns true if the next request may be parsed: the connection is open, no earlier request has
+ * paused parsing, and the pending requests and output are below their limits. */
 bool resp_conn_can_parse(const struct resp_conn *c)
 {
     return !c->closing && !c->ending && c->auth == NULL && c->next_part == NULL &&
@@ -361,7 +361,7 @@ static void parse(struct resp_conn *c, struct input *in)
 static void start_partial_timeout(struct resp_conn *c)
 {
     if (resp_conn_can_parse(c) && !between_requests(c) && c->partial_ms == 0) {
-        /* The added 1 keeps the time nonzero, because 0 means that no timeout is running. */
+        /* Add 1 so that the time is never 0, which would mean that no timeout is running. */
         c->partial_ms = uv_now(c->server->o.loop) + 1;
     }
 }

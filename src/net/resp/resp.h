@@ -20,11 +20,12 @@ struct resp_options {
     size_t unsent_max;
 };
 int resp_new(const struct resp_options *o, struct resp **out, struct error *e);
-/* Takes ownership of a stream of `env` that has not been started. Closes it if out of memory. */
+/* Takes ownership of a new connection's stream, which must belong to `env` and must not have been
+ * started yet. Closes the stream if memory runs out. */
 void resp_accept(struct resp *r, struct env *env, struct env_stream *stream);
 size_t resp_connections(const struct resp *r);
-/* Closes each connection whose user account a reload has removed or changed, once its pending
- * requests have finished. Returns the number of those connections. */
+/* Closes each connection whose user's account has been removed or changed by a reload. Pending
+ * requests finish first. Returns the number of these connections. */
 size_t resp_reload(struct resp *r);
 /* Stops reading requests, finishes those already read and then closes each connection. Calls cb,
  * possibly before returning, when no connection is left. If resp_close() is called first, cb is

@@ -12,8 +12,8 @@ enum verb_flags {
     VERB_IMMEDIATE = 2,  /* Runs immediately inside MULTI instead of being queued. */
     VERB_SUBSCRIBED = 4, /* Allowed on a RESP2 connection that has subscriptions. */
     VERB_YIELDS = 8,     /* A policy command with the same name takes precedence. */
-    /* This protocol-level command applies only if its first argument has the form `event:ID`. Other
-     * requests go to the registered command of the same name. */
+    /* The RESP server handles this command itself only if the first argument has the form
+     * `event:ID`. Otherwise the request goes to the registered command of the same name. */
     VERB_EVENTS = 16,
 };
 

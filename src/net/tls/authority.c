@@ -1,10 +1,11 @@
 /* Derives the cluster's certificate authority (CA) from the cluster secret.
  *
  * scrypt stretches the secret into a seed, and the private key is derived from the seed. OpenSSL
- * signs with a random nonce, which would produce a different CA certificate each time. Clients that
- * store certificates treat two different ones with the same name and serial number as a forgery.
- * The CA's self-signature therefore uses a nonce derived from the seed and the signed data (as in
- * RFC 6979), and OpenSSL verifies the result. Node certificates are signed in the usual way. */
+ * signs with a random nonce, which would produce a different CA certificate each time. A client
+ * that sees two different certificates with the same name and serial number treats them as a
+ * forgery. The CA's self-signature therefore uses a nonce derived from the seed and the signed data
+ * (as in RFC 6979), and OpenSSL verifies the result. Node certificates are signed in the usual
+ * way. */
 #include "net/tls/authority.h"
 
 #include <openssl/bn.h>

@@ -176,7 +176,7 @@ void tls_renew(struct tls *t)
 }
 
 /* Renews the certificate after the cluster secret has changed. If the cluster issues its own
- * certificates, their CA is derived from `secret` from now on. */
+ * certificates, its certificate authority is derived from `secret` from now on. */
 void tls_set_secret(struct tls *t, const char *secret)
 {
     if (t->authority != NULL) {
@@ -202,8 +202,8 @@ static void warn_if_expiring(const struct tls *t)
     }
 }
 
-/* Periodically checks when the certificate expires. A certificate from the cluster's CA is renewed
- * in time, while a certificate from files only causes a warning. */
+/* Periodically checks when the certificate expires. If it expires soon, a certificate from the
+ * cluster's CA is renewed. For a certificate from files, only a warning is logged. */
 static void on_check(void *arg)
 {
     struct tls *t = arg;

@@ -1,7 +1,7 @@
 /* The env for servers that use TLS. Its stream operations are implemented in tls_stream.c, and all
- * other operations go to the underlying env. Operations on a timer or a file are copied unchanged.
- * Operations that take the env as an argument need a wrapper that substitutes the underlying
- * env. */
+ * other operations go to the underlying env. The function pointers for operations on a timer or a
+ * file are copied unchanged. Operations that take the env as an argument need a wrapper that
+ * substitutes the underlying env. */
 #include "net/tls/tls_state.h"
 
 static struct env *inner(const struct env *env) { return ((const struct tls *)env)->inner; }
@@ -27,7 +27,7 @@ static void undefer(struct env *env, struct env_defer *d)
     inner(env)->ops->undefer(inner(env), d);
 }
 
-/* Tells the underlying env to poll instead of sleeping until `until_ns`. */
+/* Tells the underlying env to keep polling, without sleeping, until the time `until_ns`. */
 static void stay_awake(struct env *env, uint64_t until_ns)
 {
     inner(env)->ops->stay_awake(inner(env), until_ns);

@@ -150,7 +150,7 @@ static void leave_waiting_lists(struct tls_stream *s)
 }
 
 /* Sends the remaining ciphertext and closes the underlying stream. `status` is later passed to the
- * stream's `closed` callback. */
+ * `closed` callback of the TLS stream `s`. */
 static void close_inner(struct tls_stream *s, int status)
 {
     if (!s->closing) {
@@ -302,8 +302,8 @@ void tls_stream_close(struct env_stream *stream)
 
 /* ---- Reading ------------------------------------------------------------------------------- */
 
-/* Makes the buffered input and the new bytes available to OpenSSL, then calls `use`. Input that
- * `use` does not consume is kept for the next call. */
+/* Makes the buffered input and the new bytes available to OpenSSL, then calls the callback `use`.
+ * Any input that the callback does not consume is kept for the next call. */
 static void process_input(struct tls_stream *s, const uint8_t *bytes, size_t len,
                           void (*use)(struct tls_stream *s))
 {
@@ -572,7 +572,7 @@ static const struct env_stream_events inner_events = {
 
 /* ---- Creating streams ------------------------------------------------------------------------ */
 
-/* Wraps the stream `inner`. If memory runs out, closes it and returns NULL. */
+/* Creates a wrapper for the stream `inner`. If memory runs out, closes `inner` and returns NULL. */
 static struct tls_stream *stream_new(struct tls *t, struct env_stream *inner)
 {
     struct tls_stream *s = mem_zalloc(sizeof *s);
@@ -590,7 +590,7 @@ static struct tls_stream *stream_new(struct tls *t, struct env_stream *inner)
 }
 
 /* Wraps an unencrypted stream so that it can be used through tls_env(). If memory runs out, closes
- * it and returns NULL. */
+ * `inner` and returns NULL. */
 struct env_stream *tls_plain(struct tls *t, struct env_stream *inner)
 {
     return (struct env_stream *)stream_new(t, inner);

@@ -38,8 +38,8 @@ struct backlog_writer {
     bool overflowing;
     bool mid_entry; /* True between a log entry's first message and backlog_finish_entry(). */
     bool failing;   /* A write error has been logged. */
-    /* `tail` holds the records that wait to be written, and `batch` those that the running job
-     * writes. */
+    /* `tail` holds the records that are waiting to be written. `batch` holds the records that the
+     * background job is writing now. */
     struct buf tail, batch;
     /* An encoded header record, which starts a new file or marks a gap. The job writes it before
      * the other records. */
@@ -260,8 +260,9 @@ void backlog_put(struct backlog *b, const struct change_message *m)
     if (!w->overflowing) {
         if (!w->mid_entry) {
             /* Store the time of this log entry's messages in a progress (REACH) record in front of
-             * them. A MESSAGE record cannot get another field, because its body fills the rest of
-             * the record, whereas every version of Usher ignores extra bytes in a REACH record. */
+             * them. The time cannot be added to MESSAGE records, because the body fills the rest of
+             * such a record. It can be added to a REACH record, because every version of Usher
+             * ignores extra bytes there. */
             record_put_reach(&w->tail, b->reached, m->time_ms);
         }
         record_put_message(&w->tail, m);
@@ -327,9 +328,9 @@ void backlog_tick(struct backlog *b)
     next_job(b, w->unsynced);
 }
 
-/* Prepares a purge by making the writer stop using the backlog files that hold the messages up to
- * log entry `index`. Returns true once the files with IDs from *first to *end - 1 may be rewritten.
- * Until then, call it again with the same pointers. */
+/* Prepares the removal of erased personal data by making the writer stop using the backlog files
+ * that hold the messages up to log entry `index`. Returns true once the files with IDs from *first
+ * to *end - 1 may be rewritten. Until then, call it again with the same pointers. */
 bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t *end)
 {
     struct backlog_writer *w = b->writer;
@@ -401,9 +402,9 @@ static int read_files(struct backlog *b, struct buf *ids, struct error *e)
     return 0;
 }
 
-/* Creates the backlog directory at startup, or reads its existing files. `applied` is the node's
- * applied log index. If the files end before that index, the missing entries are recorded as a
- * gap. */
+/* Creates the backlog directory at startup, or reads its existing files. `applied` is the index of
+ * the last log entry that the node has applied. If the files end before that entry, the messages in
+ * between are recorded as lost. */
 static int open_files(struct backlog *b, uint64_t applied, struct error *e)
 {
     struct backlog_writer *w = b->writer;

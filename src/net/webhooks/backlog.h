@@ -2,8 +2,8 @@
  *
  * Every node writes the messages of each entry that it applies. Any node can therefore continue
  * where the last leader stopped, however long a receiver was down. Messages are removed once all
- * receivers have accepted them. Beyond BACKLOG_BYTES_MAX the oldest are dropped, and receivers that
- * lacked them get a `missed` message.
+ * receivers have accepted them. If the backlog exceeds BACKLOG_BYTES_MAX, the oldest messages are
+ * dropped, and receivers that had not received them get a `missed` message.
  *
  * The event loop never waits for the disk: worker jobs do the writing and the reading
  * (backlog_read.h). After a crash, replaying the log restores the messages that the files lack.
@@ -30,7 +30,8 @@ void backlog_free(struct backlog *b);
 bool backlog_needs_entry(const struct backlog *b, uint64_t index);
 void backlog_put(struct backlog *b, const struct change_message *m);
 void backlog_finish_entry(struct backlog *b, uint64_t index);
-/* Records a gap: the messages up to log entry `index` that have not been added yet are lost. */
+/* Records that messages were lost: all those up to log entry `index` that have not been added
+ * yet. */
 void backlog_skip(struct backlog *b, uint64_t index);
 /* Removes the files that hold only messages up to log entry `index`. All receivers must have
  * accepted those messages. */

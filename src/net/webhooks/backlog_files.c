@@ -174,8 +174,9 @@ int backlog_file_cut(struct env *env, struct env_file *f, uint64_t bytes, struct
     return code != 0 ? code : env->ops->file_sync(f, e);
 }
 
-/* Reads a backlog file's header record into `f`. If `whole` is true, also scans its other records,
- * and stores the last log index that they cover in *reached and the message counts in `totals`. */
+/* Reads a backlog file's header record into `f`. If `whole` is true, also scans the other records.
+ * *reached then receives the last log index that the file covers, and `totals` the message
+ * counts. */
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
                       uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e)
 {

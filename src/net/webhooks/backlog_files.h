@@ -12,13 +12,14 @@
 #include "net/webhooks/change_messages.h"
 
 enum backlog_record {
-    /* A header record, which starts a file or marks a gap of lost messages. It holds the log index
-     * after which the following messages start, a second log index that is lower if messages were
-     * lost, and the number of earlier messages of each kind. */
+    /* A header record, which starts a file or marks a gap of lost messages. It holds two log
+     * indices, `from` and `unknown`, and the number of earlier messages of each kind. The messages
+     * that follow belong to the log entries after `from`. If `unknown` is lower than `from`, the
+     * messages in between are lost. */
     RECORD_HEAD = 1,
     RECORD_MESSAGE, /* Holds a message's index, number, event, kind and body. */
-    /* A progress record, which holds a log index and an optional time. It states that all messages
-     * up to that log index are stored before it. */
+    /* A progress record, which holds a log index and an optional time. All messages up to that log
+     * index precede this record. */
     RECORD_REACH
 };
 #define RECORD_HEAD_BYTES  12  /* The size of a record's length and hash. */
@@ -60,14 +61,16 @@ struct backlog {
     size_t count;
     uint64_t totals[MESSAGE_KINDS]; /* The number of messages ever added, by kind. */
     uint64_t reached;
-    bool closed;  /* The newest file must not be extended, because it is damaged or being purged. */
-    bool purging; /* Files must not be deleted, because a purge could write them back. */
+    bool closed; /* The newest file must not be extended, because it is damaged or being purged. */
+    /* True while a purge rewrites files. None may be deleted, or the purge could recreate it. */
+    bool purging;
     struct backlog_writer *writer; /* The writer's state, which is private to backlog.c. */
 };
 
-/* Prepares a purge by making the writer stop using the files that hold the messages up to log entry
- * `index`. Call it with the same pointers until it returns true. The purge may then rewrite the
- * files with IDs from *first up to, but not including, *end. Sets b->purging. */
+/* Prepares the removal of erased personal data (a purge) by making the writer stop using the files
+ * that hold the messages up to log entry `index`. Call it with the same pointers until it returns
+ * true. The purge may then rewrite the files with IDs from *first up to, but not including, *end.
+ * Sets b->purging. */
 bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t *end);
 /* Recalculates the checksum of a record whose `len` bytes were changed in place. */
 void record_rehash(char *record, size_t len);
@@ -83,8 +86,8 @@ void backlog_path(const char *dir, uint64_t id, char out[BACKLOG_PATH_BYTES]);
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
                       uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e);
 
-/* Truncates a file and syncs it immediately. Without the sync, a power loss could bring the removed
- * bytes back behind newer records. */
+/* Truncates a file and syncs it immediately. Without the sync, a power loss could make the removed
+ * bytes reappear after newer records. */
 int backlog_file_cut(struct env *env, struct env_file *f, uint64_t bytes, struct error *e);
 
 #endif

@@ -1,6 +1,7 @@
-/* Rewrites the backlog files one at a time. A worker reads a file, the event loop redacts its
- * messages in slices because that needs the store, and a worker replaces the file atomically.
- * Records keep their offsets, so readers need not know about the purge. */
+/* Rewrites the backlog files one at a time. A worker reads a file, the event loop removes erased
+ * personal data from a few messages at a time, and a worker replaces the file atomically. The
+ * middle step runs on the event loop because it needs the store. Records keep their offsets, so
+ * readers need not know about the purge. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/backlog_purge.h"
 
@@ -82,8 +83,9 @@ static void run_finish(struct env_job *job)
     p->code = env->ops->sync_dir(env, p->backlog->dir, &p->error);
 }
 
-/* Handles the end of a background job of the purge. After an error, the purge starts again later.
- * After a write, it moves on to the next file. */
+/* Handles the end of a background job that removes erased personal data from a backlog file. After
+ * an error, the purge starts again later. After a successful write, it moves on to the next
+ * file. */
 static void job_done(struct env_job *job)
 {
     struct backlog_purge *p = job->arg;
@@ -118,7 +120,8 @@ static bool redact_slice(struct backlog_purge *p, const struct store *s)
         struct backlog_entry entry;
         char *record = (char *)p->bytes.data + p->at;
         size_t len = record_read(span_make(record, p->bytes.len - p->at), &entry);
-        if (len == 0) { /* Readers skip everything after a damaged record. */
+        /* A damaged record. Readers skip everything after it, so overwrite the rest of the file. */
+        if (len == 0) {
             len = p->bytes.len - p->at;
             memset(record, 0, len);
             p->changed = true;

@@ -2,7 +2,7 @@
  *
  * After a crash, the messages of a log entry may be stored twice, so the reader skips messages that
  * its cursor has already passed. If a file is missing or damaged, the reader continues with the
- * next file, whose header record tells it up to which log index messages were lost. */
+ * next file, whose header record gives the log index up to which messages were lost. */
 #include "net/webhooks/backlog_read.h"
 
 #include <string.h>
@@ -28,8 +28,8 @@ void backlog_cursor_init(struct backlog_cursor *p, uint64_t index)
     *p = (struct backlog_cursor){ .index = index, .number = UINT32_MAX };
 }
 
-/* Returns the index of the newest log entry whose messages have all been read. A message number of
- * UINT32_MAX means that the entry p->index has been read completely. */
+/* Returns the index of the newest log entry whose messages have all been read. If p->number is
+ * UINT32_MAX, that entry is p->index itself. */
 uint64_t backlog_cursor_index(const struct backlog_cursor *p)
 {
     return p->number == UINT32_MAX ? p->index : p->index - 1;

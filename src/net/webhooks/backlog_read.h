@@ -26,7 +26,7 @@ uint64_t backlog_cursor_index(const struct backlog_cursor *p);
 uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds);
 
 struct backlog_handlers {
-    /* Called for each message, in order. If `missed` is true, it reports a gap instead: the
+    /* Called for each message, in order. If `missed` is true, the call reports a gap instead: the
      * messages from the cursor up to the log entry m->index are lost. Only m->index is set in that
      * case, and the cursor has not advanced yet. */
     void (*message)(void *arg, const struct change_message *m, bool missed);

@@ -39,7 +39,8 @@ int message_kind_parse(struct span word)
     return -1;
 }
 
-/* Starts a webhook's JSON body with its type and timestamp, up to the value of "data". */
+/* Appends the start of a webhook's JSON body: the type, the timestamp and the key "data". The
+ * caller appends the value of "data". */
 static void put_head(struct buf *b, const char *type, uint64_t time_ms)
 {
     time_t seconds = (time_t)(time_ms / 1000);
@@ -174,8 +175,8 @@ static void write_order(struct message_builder *t, int kind, const struct order 
 }
 
 /* Emits the webhook message for the order whose seat changes have been collected in t->change. Does
- * nothing if no changes were collected, or if they are only an intermediate step, such as the first
- * half of a seat swap. */
+ * nothing if no changes were collected, or if the changes are only an intermediate step, such as
+ * the first half of a seat swap. */
 static void flush_order_message(struct message_builder *t)
 {
     const struct order *o = t->change.order;
@@ -237,8 +238,8 @@ static void on_change(void *arg, const struct change *c)
 /* ---- Payments and refunds -------------------------------------------------------------------- */
 
 /* Emits a webhook message for the ledger entry `serial` if it is a payment or refund. A backdated
- * payment gets no message, because it did not happen now. A backdated payment comes from an import,
- * or from an order that an older version of Usher created. */
+ * payment gets no message, because it is not new: it comes from an import, or from an order that an
+ * older version of Usher created. */
 static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
 {
     struct ledger_entry entry;
@@ -261,8 +262,8 @@ static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
 /* ---- Events ---------------------------------------------------------------------------------- */
 
 /* Emits an event.changed message for an event that was created, changed or removed. A removed event
- * has no event number any more, so its message gets the number 0. Such a message is delivered only
- * after all earlier messages. */
+ * has no event number any more, so its message carries the event number 0. A message with event
+ * number 0 is delivered only after all earlier messages. */
 static void emit_event(struct message_builder *t, struct span id)
 {
     const struct event *ev = store_event(t->store, id);
@@ -378,8 +379,8 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
 }
 
 /* Appends the webhook message which reports that the messages between the log entries `after` and
- * `index` were lost. It lists the events that have changed since `after`. Returns false if there
- * are none. */
+ * `index` were lost. It lists the events that have changed since `after`. Returns false if no event
+ * has changed. */
 bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index)
 {
     size_t changed = 0;

@@ -1,6 +1,6 @@
 /* Redacts webhook messages in place. Removed text becomes white space, so that offsets in the
  * backlog files stay valid. lua/engine/erasures.lua defines the list of erasures, and
- * lua/engine/addresses.lua has the same definition of an email address. */
+ * lua/engine/addresses.lua recognizes email addresses by the same rules as this file. */
 #include "net/webhooks/message_redact.h"
 
 #include <ctype.h>
@@ -31,7 +31,8 @@ static bool is_erased(const struct store *s, const char *kind, struct span text,
            (uint64_t)json_find_int(record, "index", 0) >= index;
 }
 
-/* Returns true if `text` contains an email address that was erased at or after `index`. */
+/* Returns true if `text` contains an email address that was erased at or after log entry
+ * `index`. */
 static bool has_erased_address(const struct store *s, struct span text, uint64_t index)
 {
     char lower[ADDRESS_BYTES];
@@ -47,8 +48,9 @@ static bool has_erased_address(const struct store *s, struct span text, uint64_t
     return false;
 }
 
-/* Overwrites the value of the member `name` in the JSON object `data` with `text`, unless `text` is
- * longer than that value. `data` must point into `body`. Returns whether the value changed. */
+/* Overwrites a member's value in place with `text`, unless `text` is longer. `data` is the JSON
+ * object, and `name` is the member's name. `data` must point into `body`. Returns whether the value
+ * changed. */
 static bool replace_value(char *body, struct span data, const char *name, struct span text)
 {
     struct span raw;
@@ -88,9 +90,10 @@ static bool is_anonymous(struct span customer)
     return customer.len > len && memcmp(customer.data, FORGOTTEN_PREFIX, len) == 0;
 }
 
-/* Overwrites the personal data in the JSON body of a webhook message from log entry `index`, if
- * that data has been erased since. If `purging` is true, it also does so if the order is gone or no
- * longer has personal data. Returns whether the body changed. */
+/* Removes erased personal data from `body`, the JSON of a webhook message from log entry `index`.
+ * Data is overwritten if it was erased at or after that entry. If `purging` is true, data is also
+ * overwritten if the order is gone or no longer has personal data. Returns whether the body
+ * changed. */
 bool message_redact(const struct store *s, uint64_t index, char *body, size_t len, bool purging)
 {
     char id[ID_BYTES_MAX + 1], customer[ID_BYTES_MAX + 1];

@@ -145,8 +145,8 @@ static const struct order *apply_act(struct order_acts *a, const struct order *o
 }
 
 /* Returns the order `o` with the later changes that the same transaction made to its metadata,
- * price and fields. `r` is positioned after the recorded effect that produced `o`. The search stops
- * at the first effect that changes this order in any other way. */
+ * price and fields. The reader `r` points just past the recorded effect that produced `o`. The
+ * search stops at the first effect that changes this order in any other way. */
 static const struct order *amend(struct order_acts *a, const struct order *o, struct reader r,
                                  uint32_t transaction)
 {
@@ -163,10 +163,11 @@ static const struct order *amend(struct order_acts *a, const struct order *o, st
     return o;
 }
 
-/* Finds the recorded effect that turned an order into the version *o, and returns the effect's
- * kind. Also updates *o with later changes of metadata, price and fields from the same transaction.
- * Returns 0 if no effect matches, and ACT_STEP if this version needs no webhook message of its own.
- * `same_seats` is true if this version has the same seats as the previous one. */
+/* *o is an order as it was after one change. Finds the recorded effect that caused this change, and
+ * returns the effect's kind. Also updates *o with later changes of metadata, price and fields from
+ * the same transaction. Returns 0 if no effect matches, and ACT_STEP if this version needs no
+ * webhook message of its own. `same_seats` is true if this version has the same seats as the
+ * previous one. */
 int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **o)
 {
     struct reader r;

@@ -93,8 +93,9 @@ static void remove_post(struct webhook *w, struct webhook_post *p)
     mem_free(p);
 }
 
-/* Queues a message from the backlog if the webhook subscribes to its kind. If `missed` is true, `m`
- * stands for lost messages, and a "missed" notice for the receiver is queued instead. */
+/* Queues a message from the backlog if the webhook subscribes to its kind. If `missed` is true,
+ * messages up to log entry m->index were lost, and a notice that reports the loss is queued
+ * instead. */
 static void on_message(void *arg, const struct change_message *m, bool missed)
 {
     struct webhook *w = arg;

@@ -75,8 +75,8 @@ static void field_time(struct buf *b, const char *key, uint64_t ms)
     }
 }
 
-/* Returns the log index that a checkpoint records as delivered. After a 410 response has stopped
- * the webhook (x->ended), the index stays at its last saved value. */
+/* Returns the log index that a checkpoint records as delivered. Once the receiver has stopped the
+ * webhook with HTTP 410 (x->ended), the index stays at its last saved value. */
 static uint64_t delivered_index(const struct tracked_webhook *x, const struct webhook_state *s)
 {
     return x->ended ? x->checkpoint_index : s->delivered;

@@ -10,7 +10,7 @@
 
 struct webhook_checkpoint {
     /* `index` is the log index up to which all messages were delivered. `ended_ms` is the time at
-     * which a 410 response stopped the webhook, or 0. */
+     * which the receiver stopped the webhook with HTTP 410, or 0. */
     uint64_t index, ended_ms;
 };
 
@@ -20,8 +20,8 @@ struct tracked_webhook {
     const struct config_webhook *config;
     char key[WEBHOOK_KEY_BYTES_MAX], retry_key[WEBHOOK_KEY_BYTES_MAX];
     bool ended;
-    /* `ended_ms` is the time at which a 410 response stopped the webhook. `retried` is the time of
-     * the last `webhooks --retry` that has been handled. */
+    /* `ended_ms` is the time at which the receiver stopped the webhook by responding with HTTP 410.
+     * `retried` is the time of the last `webhooks --retry` that has been handled. */
     uint64_t ended_ms, retried;
     /* These fields describe the newest committed checkpoint. `checkpoint_failing` and
      * `checkpoint_ended` are the webhook status that it recorded. */

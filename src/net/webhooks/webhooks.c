@@ -28,7 +28,8 @@ struct webhooks {
     size_t count;
     unsigned kinds;
     int role;
-    uint64_t first; /* A webhook without a checkpoint starts after this log index. */
+    /* A webhook that has no saved progress starts with the messages after this log index. */
+    uint64_t first;
     struct env_timer *timer;
     bool stopped;
 };
@@ -45,8 +46,9 @@ static uint64_t applied_of(const struct webhooks *w)
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
-/* Starts delivery for a webhook from its saved checkpoint. If a 410 response has stopped the
- * webhook ("ended"), it stays stopped unless an operator has requested a retry since then. */
+/* Starts delivery for a webhook from its saved checkpoint. If the receiver has stopped the webhook
+ * with HTTP 410 (status "ended"), the webhook stays stopped unless an operator has requested a
+ * retry since then. */
 static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_checkpoint checkpoint = { 0 };
@@ -68,8 +70,8 @@ static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
     checkpoint_begin(x);
 }
 
-/* Handles a `webhooks --retry` that an operator has run since the last check. A webhook that a 410
- * response has stopped is restarted, and any other webhook retries its failed messages
+/* Handles a `webhooks --retry` that an operator has run since the last check. If the webhook was
+ * stopped by an HTTP 410 response, it restarts. Otherwise it retries its failed messages
  * immediately. */
 static void handle_retry_request(struct webhooks *w, struct tracked_webhook *x)
 {
@@ -186,7 +188,8 @@ void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
     backlog_finish_entry(w->backlog, index);
 }
 
-/* Records a gap in the backlog after a snapshot has replaced the store. */
+/* Records that webhook messages are missing for the log entries that were skipped when a snapshot
+ * replaced the store. */
 void webhooks_restored(struct webhooks *w, const struct store *store)
 {
     w->first = store_index(store) > w->first ? store_index(store) : w->first;
@@ -268,8 +271,8 @@ void webhooks_metrics(const struct webhooks *w, struct buf *out)
 
 /* ---- Lifecycle ------------------------------------------------------------------------------- */
 
-/* Creates one configured webhook, and sets the store keys of its checkpoint and its retry
- * requests. */
+/* Creates one configured webhook, and builds the two key-value store keys under which its delivery
+ * progress and `webhooks --retry` requests are saved. */
 static int add_webhook(struct webhooks *w, const struct config_webhook *config, struct error *e)
 {
     struct tracked_webhook *x = &w->list[w->count];

@@ -2,8 +2,8 @@
  *
  * Only the leader sends. It periodically saves each receiver's progress in the replicated state,
  * under the key `webhooks/NAME`. A new leader resumes from there, so the latest messages may be
- * delivered twice with the same ID. A new webhook receives the changes that happen after its nodes
- * have started. */
+ * delivered twice with the same ID. A new webhook receives the changes that happen after the nodes
+ * have started with it in their profile. */
 #ifndef USHER_NET_WEBHOOKS_H
 #define USHER_NET_WEBHOOKS_H
 
@@ -16,7 +16,7 @@ struct webhooks;
 struct webhooks_options {
     struct env *env;
     /* The profile's webhook settings. Everything that these options point to must outlive the
-     * webhooks. */
+     * struct webhooks. */
     const struct config_outgoing *config;
     const char *venue_zone; /* The venue's time zone, as in policy_options. */
     struct http_client *client;

@@ -66,9 +66,9 @@ static void reject_malformed(struct http_conn *c)
     reject_and_close(c, status, status == 503 ? ERR_NOMEM : code, c->reader.reason);
 }
 
-/* Rejects a request for an https URL that arrived unencrypted (RFC 9110, 7.4), and returns false.
- * Returns true for any other request. A request that a trusted gateway received over TLS counts as
- * encrypted. */
+/* Returns false after rejecting a request that names an https URL but arrived unencrypted (RFC
+ * 9110, 7.4). Returns true for any other request. A request that a trusted gateway received over
+ * TLS counts as encrypted. */
 static bool check_scheme(struct http_exchange *x)
 {
     if (!x->in.https || proxy_secure(x)) {

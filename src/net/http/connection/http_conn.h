@@ -115,8 +115,8 @@ struct http_conn {
      * part is complete. */
     uint64_t request_start_ms, head_start_ms;
     uint64_t idle_ms; /* Time at which the connection became idle or sent its FIN. */
-    /* seen_index is the newest log index that this connection has seen, which lets it read its own
-     * writes (see request.h). */
+    /* `seen_index` is the newest log index that this connection has seen. It ensures that the
+     * connection reads its own writes (see request.h). */
     uint64_t id, seen_index;
     /* The login check in progress, or NULL. Reading is paused during it. */
     struct login_job *login;
@@ -154,8 +154,8 @@ struct http {
     struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
     struct visitors *visitors;
     struct config_guest_limits guest_limits; /* From `o.web`, or from the last reload. */
-    /* A counter that numbers the requests of shop guests. While a request runs, the quota table
-     * counts its seats as a temporary hold with that number. */
+    /* A counter that numbers the requests of shop guests. While a request runs, its seats count
+     * toward the guest's quota as a temporary hold, and the number identifies that hold. */
     uint64_t shop_holds;
     struct proxies *proxies;
     struct route_rates *route_rates; /* Rate counters of plugin routes, or NULL until first used. */
@@ -163,13 +163,13 @@ struct http {
     struct login_throttle *throttle; /* NULL until the first login. */
     /* The second, on the monotonic clock, of the most recent failed login. */
     uint64_t failures_second;
-    /* The number of failed logins in the second `failures_second`. It is used to limit log
-     * output. */
+    /* The number of failed logins during the one-second interval stored in `failures_second`. It
+     * limits how many of them are logged. */
     unsigned failures_logged;
     void (*exchange_cleanup)(
         struct http_exchange *x); /* Called just before an exchange is freed. */
-    /* Scheduled whenever a connection or a background job ends, because http_drain() or
-     * http_close() may be waiting for it. */
+    /* A deferred call that is scheduled whenever a connection or a background job ends, because
+     * http_drain() or http_close() may be waiting for the last one to end. */
     struct env_defer end;
     bool closing, draining;
     void (*drained)(void *arg);
@@ -192,8 +192,9 @@ void exchange_free(struct http_exchange *x);
 void exchange_update_size(struct http_exchange *x);
 void exchanges_free_spare(struct http *h);
 void exchange_queue(struct http_exchange *x);
-/* Stops reading the current request, which was rejected after its headers. If `must_close` is true,
- * for example because a body follows, the connection closes after the response. */
+/* Stops reading the current request, which was rejected as soon as its headers had arrived. If
+ * `must_close` is true, for example because a body follows, the connection closes after the
+ * response. */
 void exchange_rejected(struct http_conn *c, bool must_close);
 /* Returns the buffer to append the response to. The response may be written in pieces until
  * exchange_done() is called. */
@@ -210,8 +211,8 @@ void exchange_submit(struct http_exchange *x, exchange_result_fn on_result);
 
 /* http_response.c: each function that sends a complete response also completes the exchange, so `x`
  * may be freed when the function returns. */
-/* Adds a header of any length to the response, which must not have been written yet. Control bytes
- * in the value become spaces. */
+/* Adds a header of any length to the response. Call it before the response is written. Control
+ * bytes in the value become spaces. */
 void response_add_header(struct http_exchange *x, const char *name, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void respond(struct http_exchange *x, int status, const char *type, struct span body);
@@ -246,8 +247,8 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
 int problem_status(const struct error *e, bool has_key);
 
 /* http_guard.c: decides whether to accept a request before its body is read, and sets x->user.
- * Returns false if the request has already received a response, or if conn->login is still checking
- * the credentials. */
+ * Returns false if the request has already received a response, or if its credentials are still
+ * being checked (conn->login). */
 bool guard_accepts(struct http_exchange *x);
 /* Returns true if a local request without credentials can have admin access. */
 bool guard_trusts_local(const struct http *h);
@@ -260,8 +261,8 @@ void login_detach(struct http_conn *c);
 
 /* http_proxy.c: these functions describe the request as the client sent it to a reverse proxy.
  * Returned spans are valid as long as the exchange. */
-/* Parses `web.proxies` and `web.url`. `web` may be NULL and must outlive *out, which the caller
- * frees with mem_free(). Returns 0, ERR_BADARG or ERR_NOMEM. */
+/* Parses the settings `web.proxies` and `web.url`. `web` may be NULL. Otherwise it must outlive
+ * *out. The caller frees *out with mem_free(). Returns 0, ERR_BADARG or ERR_NOMEM. */
 int proxies_new(const struct config_web *web, struct proxies **out, struct error *e);
 /* Returns true if the profile sets `web.proxies` or `web.url`. */
 bool proxy_expected(const struct http *h);
@@ -365,7 +366,7 @@ void http_batch_run(struct http_exchange *x);
 /* Frees the batch of an exchange that is being freed. */
 void http_batch_free(struct http_exchange *x);
 
-/* http_shop*.c: the guest API under /shop/ */
+/* Applies the guest limits from the server's options to the quota table, if that table exists. */
 void shop_serve(struct http_exchange *x);
 /* Applies the limits in the server's options to its table of quotas, if it has one. */
 void shop_update_limits(struct http *h);

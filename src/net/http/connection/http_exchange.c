@@ -47,8 +47,8 @@ static void destroy(struct http_exchange *x)
     mem_free(x);
 }
 
-/* Sets how much memory the exchange is charged for, and adjusts the totals of its connection and
- * the server. */
+/* Sets the number of bytes that are accounted to this exchange, and adjusts the memory totals of
+ * its connection and the server. */
 static void set_held_bytes(struct http_exchange *x, size_t bytes)
 {
     x->conn->bytes += bytes - x->held;
@@ -105,8 +105,8 @@ void exchange_queue(struct http_exchange *x)
     c->exchanges++;
 }
 
-/* Stops reading a request that was rejected after its headers. If `must_close` is true, the
- * connection ends after the response. */
+/* Stops reading a request that was rejected as soon as its headers had arrived. If `must_close` is
+ * true, the connection ends after the response. */
 void exchange_rejected(struct http_conn *c, bool must_close)
 {
     c->reading = NULL;

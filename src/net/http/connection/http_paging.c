@@ -19,13 +19,13 @@
 #include "net/http/connection/http_conn.h"
 
 /* `events` is the only command whose HTTP responses get pagination cursors, because the other lists
- * that have a URL are always short. The pages of `events` can be cached for all users, because
- * every user who may read the list sees the same one. */
+ * that have a URL are always short. The pages of `events` can be cached for all users, because the
+ * list is the same for every user who may read it. */
 #define LIST_COMMAND "events"
 
 struct list_cursor {
-    /* The log index at which the list's first page was read, and the one at which the previous page
-     * was read. */
+    /* `first_index` is the log index at which the list's first page was read, and `index` is the
+     * log index at which the previous page was read. */
     uint64_t first_index, index;
     size_t after_len;
     char after[ID_BYTES_MAX];
@@ -114,8 +114,8 @@ bool paging_put_args(struct http_exchange *x, const char *command)
 }
 
 /* Prepares the cursor for the next page of a list, by storing the ID after which that page starts.
- * The ID comes from the command for the next page, "events --after ID", which is attached to the
- * response `a`. Returns false if there is no such command. */
+ * The response `a` carries the command that reads the next page, "events --after ID", and the ID is
+ * taken from there. Returns false if `a` carries no such command. */
 static bool read_continuation(const struct answer *a, struct list_cursor *c)
 {
     static const char args[] = LIST_COMMAND " --after ";
@@ -242,8 +242,8 @@ struct answer paging_cached_result(const struct http_exchange *x, const struct a
 }
 
 /* Returns true if the query has the parameter `after`, which means that the client pages through a
- * list without cursors. No pages are read in advance for such a client, because each of its
- * requests would read the rest of the list again. */
+ * list without cursors. No pages are read in advance for such a client, because the node would then
+ * read the rest of the list again on each request. */
 static bool pages_with_after(struct span query)
 {
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;
@@ -287,8 +287,8 @@ struct span without_index(const struct answer *a)
     return bytes < a->json.len ? span_make(a->json.data, a->json.len - bytes) : a->json;
 }
 
-/* Sends the JSON `shown` as the result of a read, or 304 if the client already has it. The ETag is
- * a hash of its first `tagged_len` bytes. */
+/* Responds to a read with the JSON text in `shown`, or with 304 if the client already has that
+ * text. The ETag is a hash of the text's first `tagged_len` bytes. */
 void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
                   const struct answer *a)
 {

@@ -203,7 +203,7 @@ void respond_chunked(struct http_exchange *x, int status, const char *type)
 }
 
 /* Sends the next part of a streamed response. An empty part ends the response. HTTP/1.0 has no
- * chunked coding, so there the connection is closed instead. */
+ * chunked encoding, so an HTTP/1.0 response is ended by closing the connection. */
 void respond_chunk(struct http_exchange *x, struct span text)
 {
     struct buf *b = exchange_out(x);
@@ -299,7 +299,8 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
     json_field_string(b, "detail", span_of(e->message));
     json_field_string(b, "code", span_of(code));
     if (e->code == ERR_NOAUTH) {
-        /* The error's own hint is about the RESP command AUTH, so HTTP clients get another. */
+        /* The error's own hint is about the RESP command AUTH, so HTTP clients get a different
+         * hint. */
         json_field_string(b, "hint", span_of("send a name and password (Basic) or a key (Bearer)"));
     } else if (e->hint[0] != 0) {
         json_field_string(b, "hint", span_of(e->hint));

@@ -21,7 +21,8 @@ struct batch_part {
     struct request request; /* In use by the service while `submitted` is true. */
     struct arg_list args;
     struct buf response;
-    struct error error; /* The error in the part's arguments. Its code is 0 if they are valid. */
+    /* The error in this command's arguments. Its code is 0 if they are valid. */
+    struct error error;
     bool submitted, has_key;
 };
 
@@ -109,8 +110,8 @@ static void on_service_result(struct request *r, const struct answer *a)
 static void submit_all(struct batch_job *j)
 {
     struct http_conn *c = j->exchange->conn;
-    /* Count one extra command, so that the batch cannot complete inside this loop. The final
-     * part_done() removes it. */
+    /* Count one extra command, so that the batch cannot complete inside this loop. The call of
+     * part_done() after the loop removes the extra count. */
     j->remaining = j->count + 1;
     for (size_t i = 0; i < j->count; i++) {
         struct batch_part *p = part_at(j, i);
@@ -180,9 +181,8 @@ static int read_members(struct json_scan *s, struct part_text *t, struct error *
                      "\"key\": string}");
 }
 
-/* Adds one request to the batch. If the request has no idempotency key, its key is derived from
- * `batch_key`. An error in the request's arguments becomes its own response and does not fail the
- * batch. */
+/* Adds one request to the batch. If the request has no idempotency key, one is derived from
+ * `batch_key`. Invalid arguments fail only this request, not the whole batch. */
 static void add_part(struct batch_job *j, struct part_text *t, struct span batch_key)
 {
     struct registry *registry = service_registry(j->exchange->conn->server->o.service);

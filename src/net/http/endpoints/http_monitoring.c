@@ -254,8 +254,8 @@ static void put_clients(struct buf *b, const struct http *h)
     }
 }
 
-/* Serves /metrics in the Prometheus text format. It requires operator access or a key for metrics.
- */
+/* Serves /metrics in the Prometheus text format. It requires operator access, or an API key that
+ * was created for reading metrics. */
 void monitoring_metrics(struct http_exchange *x)
 {
     const struct http *h = x->conn->server;

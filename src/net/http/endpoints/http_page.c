@@ -198,8 +198,8 @@ static void send_built_in(struct http_exchange *x, struct span name)
 
 /* ---- Files from `web.files` ------------------------------------------------------------------ */
 
-/* Reads and compresses a file from the `web.files` folder on a background thread. w->in holds its
- * name. */
+/* Reads and compresses a file from the `web.files` folder on a background thread. w->in holds the
+ * file's name. */
 static void read_file(struct http_work *w)
 {
     struct http *h = w->server;
@@ -235,8 +235,8 @@ void page_serve_login(struct http_exchange *x)
     put_html(x, span_make((const char *)file->bytes, file->len), &html);
     x->conn->out.failed = x->conn->out.failed || html.failed;
     /* The login page's script later loads the plugin's page into the same document, and the
-     * document keeps this Content-Security-Policy. The header must therefore equal the default one
-     * of plugin routes. */
+     * document keeps this Content-Security-Policy. It must therefore be the same as the default
+     * policy for plugin routes. */
     response_add_header(
         x, "Content-Security-Policy",
         "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "

@@ -1,9 +1,9 @@
 /* Serves the routes of plugins under /x/NAME/ (docs/guides/plugin-routes.md).
  *
  * The route is chosen as soon as the request's headers have arrived, because it decides whether a
- * login is needed and how large the body may be. A streamed response uses the chunked coding. If
- * the plugin fails, the stream ends without the last chunk, so the client can tell that it is
- * incomplete. */
+ * login is needed and how large the body may be. A streamed response uses chunked transfer
+ * encoding. If the plugin fails, the stream ends without the last chunk, so the client can tell
+ * that it is incomplete. */
 #include <string.h>
 
 #include "base/hash.h"
@@ -23,7 +23,7 @@
 
 #define RATE_WINDOW_MS 60000
 #define RATE_SLOTS     16384
-#define RATE_WAYS      4 /* The number of slots in which a counter may be stored. */
+#define RATE_WAYS      4 /* Each rate counter is stored in one of this many consecutive slots. */
 
 /* Counts the requests from one address to one route in the current minute. */
 struct rate_counter {
@@ -268,8 +268,8 @@ static void put_cookies(struct buf *out, struct span list)
     }
 }
 
-/* Returns true if this Authorization value is a Basic login sent by a browser. A browser may add a
- * staff user's credentials to any request automatically. */
+/* Returns true if this Authorization value is a Basic login sent by a browser. Once a staff user
+ * has logged in this way, the browser may add the credentials to any request automatically. */
 static bool is_basic_from_browser(const struct http_exchange *x, struct span value)
 {
     return http_request_field(&x->in, "sec-fetch-site", 0).data != NULL && value.len > 6 &&

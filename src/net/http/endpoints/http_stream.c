@@ -105,8 +105,8 @@ static void record_write(struct http_stream *s)
 
 static bool is_head(const struct http_exchange *x) { return span_is(x->in.method, "HEAD"); }
 
-/* Returns true if the client can be sent status 503. A browser's EventSource cannot, because it
- * never reconnects after an error status. It is recognized by its Accept header. */
+/* Returns true if status 503 may be sent to this client. Returns false for a browser's EventSource,
+ * which never reconnects after an error status and is recognized by its Accept header. */
 static bool tolerates_503(const struct http_exchange *x)
 {
     static const char type[] = "text/event-stream";
@@ -215,8 +215,9 @@ static bool serve_stream(struct http_stream *s)
     struct error e;
     bool wrote_any = !s->headers_sent;
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
-        /* This node is not up to date, so end the stream. The exception is a browser's stream whose
-         * headers have not been sent: it waits, which gives this node BEGIN_MS to catch up. */
+        /* This node is not up to date, so end the stream. But if the client is a browser and no
+         * headers have been sent yet, keep waiting. The node then has up to BEGIN_MS to catch
+         * up. */
         if (s->headers_sent || tolerates_503(x)) {
             fail_stream(s, &e);
         }
@@ -321,8 +322,8 @@ void http_streams_free(struct http *h)
 }
 
 /* Parses the stream's query parameters into *after and *heartbeat. The Last-Event-ID header
- * overrides the parameter `after`, because the header is more recent. Returns false after
- * responding with an error. */
+ * overrides the parameter `after`, because a reconnecting browser sends its newest position in that
+ * header. Returns false after responding with an error. */
 static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *heartbeat)
 {
     struct span index_text = http_request_field(&x->in, "last-event-id", 0), query = x->in.query;

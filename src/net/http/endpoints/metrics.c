@@ -10,8 +10,8 @@
 #include "base/limits.h"
 #include "base/mem.h"
 
-/* The upper bounds of the histogram buckets. A booking takes a few milliseconds, and a seat map
- * less than one. */
+/* The upper bounds of the histogram buckets. A booking takes a few milliseconds, and reading a seat
+ * map takes less than a millisecond. */
 static const struct {
     uint64_t ns;
     const char *le;

@@ -58,8 +58,8 @@ static bool is_known_host(const struct http_exchange *x)
     if (host.len == 0 || is_ip_address(host) || text_ieq(host, span_of("localhost"))) {
         return true;
     }
-    /* A proxy may send the name of its upstream group as the host. A name without a dot is safe,
-     * because public DNS has no such names. */
+    /* A proxy may send its own name for the backend, such as an nginx upstream name, as the host. A
+     * name without a dot is safe from DNS rebinding, because public DNS has no such names. */
     if (proxy_expected(x->conn->server) && memchr(host.data, '.', host.len) == NULL) {
         return true;
     }
@@ -175,8 +175,8 @@ bool guard_trusts_local(const struct http *h)
 }
 
 /* Returns true if the request gets admin access without a login: the node trusts local clients, and
- * the request comes from this machine without passing through a proxy. An Origin header that
- * differs from Host also counts as a sign of a proxy, which has rewritten Host. */
+ * the request comes from this machine without passing through a proxy. If the Origin header differs
+ * from the Host header, a proxy is assumed to have rewritten Host. */
 static bool is_local_admin(const struct http_exchange *x)
 {
     struct span origin = get_header(x, "origin");

@@ -34,8 +34,8 @@ struct login_job {
     struct http *server;
     struct http_conn *conn; /* NULL if the connection has closed. */
     struct access_attempt attempt;
-    /* The credentials to check. For an API key, `name` is instead the key-value store's key under
-     * which the API key's record is stored. */
+    /* The credentials to check. For an API key, `name` holds the location of its record in the
+     * key-value store instead of a user name. */
     struct buf name, password;
 };
 
@@ -370,9 +370,9 @@ static void on_caught_up(void *arg, int status, uint64_t index)
     job_free(j);
 }
 
-/* Checks an API key, and returns true if the key is accepted immediately. Otherwise, either an
- * error has been sent, or this node first catches up with the leader and then looks the key up
- * again. */
+/* Checks an API key, and returns true if the key is accepted immediately. Returns false if an error
+ * has been sent, or if the key will be looked up again once this node has caught up with the
+ * leader. */
 static bool check_bearer(struct http_exchange *x, struct span key)
 {
     struct service *s = x->conn->server->o.service;

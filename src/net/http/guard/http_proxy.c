@@ -281,8 +281,8 @@ bool proxy_secure(const struct http_exchange *x)
            text_ieq(forwarded_value(x, "x-forwarded-proto", "proto="), span_of("https"));
 }
 
-/* Returns the host that the client addressed: that of `web.url` if it is set, or else the one that
- * a trusted proxy reports, or else the Host header. */
+/* Returns the host name that the client used. In order of preference, it comes from `web.url`, from
+ * a trusted proxy's headers or from the Host header. */
 struct span proxy_host(const struct http_exchange *x)
 {
     const struct proxies *p = x->conn->server->proxies;
@@ -295,7 +295,7 @@ struct span proxy_host(const struct http_exchange *x)
 
 /* ---- The path prefix ------------------------------------------------------------------------ */
 
-/* Returns true if `path` equals `prefix` or continues it with a slash. */
+/* Returns true if `path` equals `prefix`, or starts with `prefix` followed by a slash. */
 static bool is_below(struct span path, struct span prefix)
 {
     return path.len >= prefix.len && memcmp(path.data, prefix.data, prefix.len) == 0 &&
@@ -333,8 +333,8 @@ static struct span public_prefix(const struct http_exchange *x)
     return valid ? prefix : SPAN_EMPTY;
 }
 
-/* Returns the path prefix to put before this node's paths in links. A prefix that collides with one
- * of the node's own paths is used only if the request came through a proxy. */
+/* Returns the path prefix to put before this node's paths in links. If the prefix equals one of the
+ * node's own paths, such as /shop, it is used only for requests that came through a proxy. */
 struct span proxy_prefix(const struct http_exchange *x)
 {
     struct span prefix = public_prefix(x);

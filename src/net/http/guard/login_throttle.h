@@ -1,7 +1,8 @@
 /* Limits how fast one client can guess passwords.
  *
- * Failures are counted per IPv4 address or IPv6 /64 network. After AUTH_GUESSES_MAX of them, all
- * passwords from there are rejected unchecked until AUTH_GUESSES_MS after the first.
+ * Failures are counted per IPv4 address or IPv6 /64 network. After AUTH_GUESSES_MAX failures, all
+ * passwords from that address are rejected without being checked. The block ends AUTH_GUESSES_MS
+ * after the first failure.
  *
  * Many people can share an address. A user who has logged in from an address before therefore has a
  * separate counter there, and guesses at other names do not lock that user out.

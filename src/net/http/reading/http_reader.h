@@ -39,7 +39,7 @@ struct http_request {
 
 enum http_step {
     HTTP_MORE,    /* All input was consumed, and more is needed. */
-    HTTP_HEAD,    /* The head is complete. Returned once per request. */
+    HTTP_HEAD,    /* All headers have arrived. Returned once per request. */
     HTTP_REQUEST, /* The request is complete. Call http_reader_begin() next. */
     HTTP_INVALID, /* The request is invalid (see `status` and `reason`). Close the connection. */
 };
@@ -56,7 +56,7 @@ struct http_reader {
     uint16_t method_len, target_len;
     unsigned digits;    /* Number of digits read of the current chunk size. */
     size_t extra;       /* Total bytes of chunk extensions and trailers. */
-    uint64_t body_left; /* Bytes still to read of the body or of the current chunk. */
+    uint64_t body_left; /* The number of unread bytes in the body or in the current chunk. */
 };
 
 /* Starts parsing a new request into `request`, which is cleared but keeps its buffers. */

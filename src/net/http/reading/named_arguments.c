@@ -154,8 +154,8 @@ static bool needs_dashes(const struct collector *g)
     return false;
 }
 
-/* Appends the collected options and then the positional arguments to `out`, unless `rc` is an
- * error. Frees the collector's buffers and returns `rc`. */
+/* Appends the collected options and then the positional arguments to `out`, if `rc` (the result so
+ * far) is 0. Always frees the collector's buffers. Returns `rc`. */
 static int write_args(struct collector *g, int rc, struct arg_list *out)
 {
     const struct command_def *c = g->command;
@@ -310,8 +310,8 @@ static int collect_object(struct collector *g, struct json_scan *s)
     return g->e->code;
 }
 
-/* Converts the JSON object `json` into a command's argument list in `out`. If `request` is not
- * empty, it becomes the option --request, the request ID. */
+/* Converts the JSON object `json` into a command's argument list in `out`. `request` is the request
+ * ID. If it is not empty, it is added as the option --request. */
 int named_arguments_json(const struct command_def *def, struct span json, struct span request,
                          struct arg_list *out, struct error *e)
 {

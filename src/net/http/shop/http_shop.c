@@ -2,8 +2,9 @@
  * password, an API key or a local address.
  *
  * Guests can run only the commands whose definitions have a `guest` declaration, and only with the
- * arguments that it lists. Each guest command is served at the route in its declaration. The fixed
- * routes below are for responses that are not simply a command's response. */
+ * arguments that the declaration lists. Each guest command is served at the route in its
+ * declaration. The fixed routes below are for responses that are not simply a command's
+ * response. */
 #include "net/http/shop/http_shop.h"
 
 #include <stdio.h>
@@ -53,10 +54,10 @@ static const struct command_def *find_declared(const struct registry *registry, 
 
 /* Returns the command that guests reach at this path, or NULL.
  *
- * A command that declares the route comes first. Otherwise /shop/NAME and /shop/usher:NAME both
- * mean the built-in command NAME, which keeps it reachable if a user-defined command has taken its
- * name. Commands from versions 0.1.0 and 0.2.0 have no such fallback, so that guests cannot bypass
- * a policy that overrides them. */
+ * A command that declares the path as its route takes precedence. Otherwise /shop/NAME and
+ * /shop/usher:NAME both mean the built-in command NAME. That keeps the built-in command reachable
+ * if a user-defined command has taken its name. Commands from versions 0.1.0 and 0.2.0 have no such
+ * fallback, so that guests cannot bypass a policy that overrides them. */
 static const struct command_def *find_command(const struct registry *registry, struct span path)
 {
     size_t skip = path.len > strlen(PREFIX) ? strlen(PREFIX) : path.len;

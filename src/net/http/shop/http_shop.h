@@ -18,7 +18,7 @@ struct shop_request {
      * most recent first. */
     struct guest earlier[EARLIER_GUESTS_MAX];
     size_t earlier_count;
-    /* The number of guests in `earlier` whose orders shop_orders() has yet to read. */
+    /* The number of identities in `earlier` for which shop_orders() has not read the orders yet. */
     size_t unlisted;
 
     bool had_cookie;     /* True if the request had a valid guest cookie. */
@@ -26,14 +26,14 @@ struct shop_request {
     struct buf path_id;  /* The decoded ID from the URL path. */
     /* The command's JSON arguments, or a response that is built from several commands. */
     struct buf body;
-    /* If the response combines several commands, the log index at which the first of them was
-     * read. */
+    /* If the response combines the results of several commands, this is the log index of the first
+     * result. */
     uint64_t index;
     char key[ID_BYTES_MAX + 1];
     size_t key_len;
     struct shown_order current_order; /* The guest's order that the request names. */
-    /* The name under which the requested seats count toward the quotas until the command has
-     * finished. */
+    /* While the command runs, its seats count toward the quotas as a temporary hold with this
+     * name. */
     char hold[24];
     uint64_t event_hash; /* Hash of the `event` argument. */
     /* The parsed command and arguments. Only shop_run_command() sets this; routes with a handler of
@@ -53,16 +53,17 @@ bool shop_args_from_query(struct http_exchange *x);
 /* Returns true if `allowed` lists every parameter of the URL's query. Otherwise responds with an
  * error and returns false. */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed);
-/* Returns the secret that signs guest keys, with which a link lets a buyer open their orders in any
- * browser. It is empty until the cluster has been upgraded to feature level 3. */
+/* Returns the secret that signs guest keys. A link that contains a guest key lets a buyer open
+ * their orders in any browser. The secret is empty until the cluster has been upgraded to feature
+ * level 3. */
 struct span shop_key_secret(const struct http_exchange *x);
 /* Sets or renews the guest cookies. */
 void shop_put_cookies(struct http_exchange *x);
 /* Returns the guest with this customer ID if the browser has that guest's token, either as its
  * current token or as an earlier one. Returns NULL otherwise. */
 const struct guest *shop_find_guest(const struct shop_request *visit, const char *customer);
-/* Makes the browser act as the guest `g` from now on, by setting its cookies. The previous guest's
- * token is kept in the cookie for earlier guests. */
+/* Makes the browser act as the guest `g` from now on, by setting its cookies. The token that the
+ * browser had until now is kept in a second cookie, which lists its earlier tokens. */
 void shop_switch_guest(struct http_exchange *x, struct guest g);
 /* Submits x->args with the access level that the command declares for guests. */
 void shop_submit(struct http_exchange *x, exchange_result_fn on_result);

@@ -184,7 +184,7 @@ static void on_command_result(struct http_exchange *x, const struct answer *a)
     bool is_order = a->code == 0 && shown_order_read(a, &order);
     shop_settle_quota(x, is_order ? &order : NULL, a->code == 0);
     shop_add_limit_headers(x, QUOTA_CHANGES, visit->has_code ? QUOTA_CODES : QUOTA_SEATS);
-    /* Renew the cookie, so that it lasts as long as the newest ticket. */
+    /* Renew the guest cookie, so that its lifetime counts from the newest order. */
     if (!visit->had_cookie || is_order) {
         shop_put_cookies(x);
     }

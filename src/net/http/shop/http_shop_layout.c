@@ -1,6 +1,6 @@
 /* Serves an event's seating layout, without seat statuses. A background thread builds and
- * compresses it. The result is cached by the hash of the seating chart and its arrangement, so
- * events with the same chart share it. */
+ * compresses it. The cache key is a hash of the seating chart and the arrangement of its sections,
+ * so events with the same chart share one cached layout. */
 #include <stdio.h>
 #include <string.h>
 
@@ -143,8 +143,8 @@ static void on_layout_built(struct http_work *w, struct http_exchange *x)
     }
 }
 
-/* Serves an event's layout after the event has been read: with 304, from the cache, or by building
- * it in the background. */
+/* Serves an event's seat layout after the event has been read. Responds with 304 or with a cached
+ * layout if possible, and otherwise builds the layout in the background. */
 static void on_event_result(struct http_exchange *x, const struct answer *a)
 {
     struct http *h = x->conn->server;
@@ -156,8 +156,8 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
         return;
     }
     if (c == NULL || store_index(cluster_store(c)) < a->index) {
-        /* The response came from the leader, and this node's store is behind it. A second read
-         * waits until this node has reached that log index. */
+        /* The response came from the leader, and this node has not applied its log index yet.
+         * Submit the read again, which waits until this node has caught up. */
         exchange_submit(x, on_event_result);
         return;
     }

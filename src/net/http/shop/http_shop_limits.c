@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "net/http/shop/http_shop.h"
 
-/* How long a waiting list entry counts toward the quota of holds. */
+/* How long a guest's waiting list entry counts toward the quota of held seats per IP address. */
 #define WAITING_LIST_MS 3600000
 /* How long the seats of a request count toward the quotas if the client disconnects before the
  * response. */
@@ -21,8 +21,8 @@ static uint64_t now_ms(const struct http_exchange *x)
     return env->ops->mono_ms(env);
 }
 
-/* Adds the RateLimit headers for the guest's address. They cover the quotas from `from` to `to` in
- * enum visitor_quota. */
+/* Adds the RateLimit headers for the guest's address. `from` and `to` are the first and the last
+ * enum visitor_quota to include. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to)
 {
     struct buf policy = BUF_INIT, left = BUF_INIT;
@@ -183,8 +183,8 @@ bool shop_reserve_quota(struct http_exchange *x, const struct call *call)
 
 /* Updates the quotas of the guest's address after a command has finished. The seats that
  * shop_reserve_quota() counted in advance are replaced by those of the resulting order or waiting
- * list entry. `order` is NULL if the command returned no order, and `granted` is true if it
- * succeeded. */
+ * list entry. `order` is NULL if the command returned no order, and `granted` is true if the
+ * command succeeded. */
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted)
 {
     struct shop_request *visit = x->shop;

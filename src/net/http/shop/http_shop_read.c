@@ -40,8 +40,8 @@ static const char *local_time_zone(char out[256])
     return at != NULL && strcmp(at, "/zoneinfo/Etc/UTC") != 0 ? at + sizeof folder - 1 : "UTC";
 }
 
-/* Writes the URLs of the other nodes, to which the shop page fails over. Behind a proxy the list is
- * empty, because the proxy handles failover. */
+/* Writes the URLs of the other nodes, which the shop page tries if this node fails. If the node is
+ * behind a proxy, the list is empty, because the proxy handles failover. */
 static void put_other_nodes(struct buf *b, struct http_exchange *x)
 {
     const struct http *h = x->conn->server;
@@ -111,9 +111,9 @@ void shop_read(struct http_exchange *x) { submit_route_command(x, on_read_result
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
 
-/* Returns true if guests may see the JSON object `element` of a list, because its `status` is one
- * of `states`. If `states` is NULL, no status is visible. If `paged` is true, guests may also see
- * the marker {"more": ...}, which ends a list that has further pages. */
+/* Returns true if guests may see `element`, a JSON object from a list. That is the case if its
+ * `status` is in `states`, where NULL means none. If `paged` is true, guests may also see the
+ * marker {"more": ...}, which ends a list that has further pages. */
 static bool is_visible(struct span element, char *const *states, bool paged)
 {
     struct json_scan s;
@@ -221,7 +221,8 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
         return;
     }
     struct span event = without_index(a);
-    /* Copy the event's JSON without its closing brace, because `prices` is added later. */
+    /* Copy the event's JSON without its closing brace, because the member `prices` is appended
+     * later. */
     buf_put(&visit->body, event.data, event.len - (event.len == a->json.len));
     visit->index = a->index;
     arg_list_clear(&x->args);
@@ -269,8 +270,8 @@ static void on_order_result(struct http_exchange *x, const struct answer *a)
     const struct guest *owner =
         shown_order_read(a, &order) ? shop_find_guest(x->shop, order.customer) : NULL;
     if (owner != NULL && owner != &x->shop->guest) {
-        /* Make the owner the browser's current guest, so that /shop/key returns the key for this
-         * order's link. */
+        /* Switch the browser to the guest who owns the order, so that /shop/key returns the right
+         * key for a link to this order. */
         shop_switch_guest(x, *owner);
     }
     if (owner != NULL) {
@@ -297,7 +298,8 @@ static void on_earlier_orders_result(struct http_exchange *x, const struct answe
 }
 
 /* Requests the next part of a browser's list of orders. A browser may have had several guest
- * tokens, each with its own orders. The earlier tokens come first, and the current one last. */
+ * tokens, each with its own orders. The orders of earlier tokens are listed first, and those of the
+ * current token last. */
 static void list_next_guest(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -353,8 +355,8 @@ void shop_ticket(struct http_exchange *x) { submit_route_command(x, on_ticket_re
 
 /* ---- The guest's key ------------------------------------------------------------------------ */
 
-/* Responds with the guest's secret token as {"key": ...}, for the link with which a buyer opens an
- * order on another device. Sets the guest cookie if the request had none. */
+/* Responds with the guest's secret token as {"key": ...}. The shop puts the token into a link that
+ * opens an order on another device. Sets the guest cookie if the request had none. */
 void shop_get_key(struct http_exchange *x)
 {
     struct buf json = BUF_INIT;

@@ -10,7 +10,8 @@
 #include "cluster/cluster.h"
 #include "net/http/reading/named_arguments.h"
 
-/* One year, so that a buyer keeps access to a ticket bought long in advance. */
+/* The guest cookie lasts one year, so that a buyer keeps access to a ticket bought long in
+ * advance. */
 #define COOKIE_S 31536000
 
 /* ---- The guest ------------------------------------------------------------------------------ */
@@ -23,8 +24,8 @@ bool shop_is_open(const struct http *h)
     return state == SHOP_OPEN || (state == SHOP_UNSAID && access_count(h->o.access) == 0);
 }
 
-/* Returns the cluster's secret for signing guest keys, with which a link lets a buyer open their
- * orders in any browser. Returns an empty span if the cluster has no such secret yet. */
+/* Returns the cluster's secret for signing guest keys, or an empty span if it has none yet. A link
+ * that contains a guest key lets a buyer open their orders in any browser. */
 struct span shop_key_secret(const struct http_exchange *x)
 {
     struct cluster *c = service_cluster(x->conn->server->o.service);
@@ -175,8 +176,8 @@ bool shop_begin(struct http_exchange *x)
     return true;
 }
 
-/* Frees the shop's state for one request (x->shop), and stops counting its event stream toward the
- * quota of the client's address. */
+/* Frees the shop's state for one request (x->shop). If the request is an event stream, it stops
+ * counting toward the quota of the client's address. */
 void shop_free(struct http_exchange *x)
 {
     struct shop_request *visit = x->shop;
@@ -204,8 +205,8 @@ void shop_submit(struct http_exchange *x, exchange_result_fn on_result)
     exchange_submit(x, on_result);
 }
 
-/* Runs the command `order` for an order ID, and passes the result to `on_result`. It raises the
- * exchange's access level to `client` for that purpose. */
+/* Looks up an order by running the command `order`, and passes the result to `on_result`. The
+ * request's access level is raised to `client` so that it may run that command. */
 void shop_read_order(struct http_exchange *x, struct span order, exchange_result_fn on_result)
 {
     arg_list_clear(&x->args);

@@ -95,7 +95,8 @@ static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int6
     put_array(b, 0);
 }
 
-/* Appends the COMMAND entry of a protocol-level command. A negative arity means "at least". */
+/* Appends the COMMAND entry of a protocol-level command. As in Redis, an arity of -N means at least
+ * N arguments. */
 static void put_verb(struct resp_conn *c, struct buf *b, const struct resp_verb *v)
 {
     int64_t n = (int64_t)v->argc_min;

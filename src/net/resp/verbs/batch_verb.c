@@ -28,7 +28,8 @@ void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_requ
         struct resp_request *part = list;
         list = part->next;
         part->part = true;
-        /* argc is 0 if the request could not be parsed. It then already has its error response. */
+        /* argc is 0 if the request could not be parsed. Its error response is then already
+         * written. */
         part->state = part->argc > 0 ? REQUEST_DEFERRED : REQUEST_DONE;
         request_append(c, part);
         if (c->next_part == NULL && part->state == REQUEST_DEFERRED) {

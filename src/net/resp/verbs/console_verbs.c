@@ -53,8 +53,8 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     resp_conn_schedule_flush(c);
 }
 
-/* Sets the last seen log index of both the connection and its console session to the higher of the
- * two values. The connection and the session then see each other's writes. */
+/* The connection and its console session each track the newest log index they have seen. This
+ * function sets both to the higher value, so that each sees the other's writes. */
 static void sync_seen_index(struct resp_conn *c)
 {
     uint64_t *seen = scripts_session_seen(c->session);

@@ -120,8 +120,8 @@ static void put_cluster(struct resp_conn *c, struct buf *b)
     put_field(b, "cluster_enabled", 0);
 }
 
-/* Writes the keyspace section. Orders are reported as keys, and ended orders as expiring keys,
- * because they are deleted automatically after some time. */
+/* Writes INFO's keyspace section. Each order is reported as a Redis key. Ended orders count as
+ * expiring keys, because they are deleted automatically after some time. */
 static void put_keyspace(struct resp_conn *c, struct buf *b)
 {
     struct store_stats n;
@@ -226,7 +226,8 @@ static bool is_requested(const struct resp_request *req, const char *name)
 }
 
 /* Implements INFO, which returns the requested sections that the user may see. If the replication
- * section is not available, it is reduced to `role:master`, which client libraries need. */
+ * section cannot be shown in full, only its line `role:master` is returned, because client
+ * libraries need that line. */
 void info_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct buf text = BUF_INIT;

@@ -185,10 +185,10 @@ static void submit_transaction(struct resp_conn *c, struct resp_request *req, st
 }
 
 /* Handles the leader's response to WATCH. For each newly watched event, records the current log
- * index and whether the event exists. After its status byte, the response has one byte per event,
- * which is 1 if the event exists. A leader of an older version does not support the request, so
- * this node's own state is used instead. After any other error, the events count as changed, so
- * that EXEC fails even if the client ignores the error. */
+ * index and whether the event exists. The response is a status byte followed by one byte per event,
+ * which is 1 if the event exists. If the leader is too old to support the request, this node's own
+ * state is used instead. After any other error, the events count as changed, so that EXEC fails
+ * even if the client ignores the error. */
 static void on_watched(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;
@@ -307,8 +307,8 @@ static void copy_results(struct resp_request *req, struct span results)
 
 /* Handles the leader's response to an EXEC that follows WATCH. If no watched event has changed,
  * responds with an array header and lets the commands of the MULTI block supply the elements.
- * Otherwise drops those commands and responds with null or an error. The commands follow the EXEC
- * request in the connection's queue. */
+ * Otherwise drops those commands and responds with null or an error. In the connection's queue,
+ * those commands come after the EXEC request. */
 static void on_executed(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;

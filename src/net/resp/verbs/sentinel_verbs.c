@@ -162,9 +162,10 @@ void sentinel_verb(struct resp_conn *c, struct resp_request *req)
     run_subcommand(c, req, &st, address);
 }
 
-/* Publishes +switch-master when a node becomes unreachable. The Java client Jedis looks up the
- * master once, and keeps using it until this message arrives. The nodes do not know which clients
- * used the failed node, so every remaining node announces itself as the new master. */
+/* Publishes the Redis Sentinel message +switch-master when a node becomes unreachable. The Java
+ * client Jedis looks up the master once, and keeps using it until this message arrives. The nodes
+ * do not know which clients used the failed node, so every remaining node announces itself as the
+ * new master. */
 void sentinel_sweep(struct resp *r)
 {
     struct cluster *cluster = service_cluster(r->o.service);
