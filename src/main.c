@@ -22,8 +22,8 @@
 
 /* ---- Subcommands that connect to a node ---- */
 
-/* Returns the addresses from --at, or from $USHER_ADDR if --config is not given either. Returns
- * NULL if the profile's nodes should be used. */
+/* Returns the node addresses from --at. If neither --at nor --config is given, returns those in
+ * $USHER_ADDR. Returns NULL if the profile's nodes should be used. */
 static const char *explicit_addresses(const struct program_options *o)
 {
     const char *text = o->at;
@@ -73,8 +73,8 @@ static int run_console(const struct console_options *co, int argc, char **argv)
     return console_main(co);
 }
 
-/* Runs `usher run`. The first `--` is removed: it only protects script arguments that look like
- * options of `usher`. */
+/* Runs `usher run`. The first `--` is not passed to the script. Its only purpose is to keep `usher`
+ * from parsing the script's arguments as options. */
 static int run_script(const struct console_options *co, int argc, char **argv)
 {
     bool dry_run = argc > 0 && strcmp(argv[0], "--dry-run") == 0;
@@ -136,7 +136,8 @@ static int client_program(struct program_options *o, client_main run, int argc, 
     }
     const char *profile = o->profile;
     if (profile == NULL && explicit_addresses(o) == NULL) {
-        /* With explicit addresses there is no default: the console shows the node's profile. */
+        /* With explicit addresses, `profile` stays NULL, and the console shows the node's own
+         * profile instead of "default". */
         profile = "default";
     }
     const struct console_options co = {
@@ -193,7 +194,8 @@ static int offline_program(struct program_options *o, const char *word, int argc
                                        { "-w", &o->format, NULL },
                                        { "--yes", NULL, &o->yes },
                                        { NULL, NULL, NULL } };
-    bool restore = strcmp(word, "restore") == 0; /* Only `restore` has the first three options. */
+    /* Only `restore` accepts the first three options in `defs`. */
+    bool restore = strcmp(word, "restore") == 0;
     if (options_parse(o, argc, argv, restore ? defs : defs + 3) != 0) {
         return EXIT_USAGE;
     }
@@ -202,8 +204,8 @@ static int offline_program(struct program_options *o, const char *word, int argc
 
 /* ---- Manual page and shell completion ---- */
 
-/* Stores a node's response to `complete LINE` in `json`. Leaves `json` empty if no node responds
- * quickly. */
+/* Sends the command `complete LINE` to a node, and stores the response in `json`. Leaves `json`
+ * empty if no node responds quickly. */
 static void request_completions(const char *line, struct buf *json)
 {
     const struct program_options o = { 0 };
@@ -257,8 +259,8 @@ static int command_program(struct program_options *o, client_main run, const cha
     return status;
 }
 
-/* Parses the options of the subcommand `word` and runs it. Any other word is sent to the cluster as
- * a command. */
+/* Parses the options of the subcommand `word` and runs it. If `word` is not a subcommand, it is
+ * sent to the cluster as a command. */
 static int run_program(struct program_options *o, const char *word, int argc, char **argv)
 {
     const struct option_def node_defs[] = { { "--id", &o->id, NULL },
@@ -304,8 +306,8 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     if (strcmp(word, "check") == 0) {
         return check_main(o->format, o->argc, o->argv);
     }
-    /* `usher:NAME` and `policy` always run the built-in command. For the other names, a command
-     * that the cluster defines takes precedence. */
+    /* `usher:NAME` and `policy` always run the built-in command. For any other name, a command that
+     * the cluster defines takes precedence over the built-in one. */
     size_t qualifier = strlen(COMMAND_QUALIFIER);
     const char *name = strncmp(word, COMMAND_QUALIFIER, qualifier) == 0 ? word + qualifier : word;
     if (folder_is_command(name, o->argv[0])) {

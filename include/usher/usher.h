@@ -45,8 +45,8 @@ struct usher_options {
     const char *profile; /* Profile name, or NULL for "default". */
     const char *data;    /* Data directory, or NULL for the one that `usher node` would use. */
     int id;              /* Zero-based position of this node in the profile's list of nodes. */
-    /* 1 to create a new cluster as soon as a majority of the listed nodes is up, like the option
-     * --found. */
+    /* If 1, the node creates a new cluster as soon as a majority of the listed nodes is up, as with
+     * the option --found. */
     int found;
     enum usher_mode mode;
 };
@@ -76,9 +76,9 @@ int usher_on(struct usher_node *node, const char *hook, usher_hook callback, voi
  * reason to `error`, frees the node and returns -1. */
 int usher_start(struct usher_node *node, char *error, size_t error_size);
 
-/* Waits until the cluster serves requests through this node. A new cluster first needs its other
- * nodes. Returns 0, or -1 if timeout_ms elapses or the node stops. Do not call it from a
- * callback. */
+/* Waits until the cluster serves requests through this node. In a new cluster, this requires the
+ * other nodes to be running. Returns 0, or -1 if timeout_ms elapses or the node stops. Do not call
+ * it from a callback. */
 int usher_ready(struct usher_node *node, int timeout_ms);
 
 /* The callback for a command's response. If `ok` is 1, `text` is JSON. If `ok` is 0, `text` is
@@ -91,17 +91,17 @@ typedef void (*usher_answer)(void *arg, int ok, const char *text, size_t size);
  * usher_call(), and at the latest when the node stops. Returns -1, without a callback, if the node
  * is not running.
  *
- * Add the two arguments "--request" and an ID to make a retry after UNKNOWN safe. A read always
- * reflects the responses received before it was called. */
+ * To retry safely after the error UNKNOWN, add "--request" and an ID as two more arguments. A read
+ * always sees the effects of the calls whose responses arrived before it. */
 int usher_call(struct usher_node *node, size_t count, const char *const *words,
                usher_answer callback, void *arg);
 
 /* For USHER_CALLER only. usher_fd() returns a descriptor that becomes readable when there is work.
- * usher_timeout_ms() returns the longest time to wait for it, or -1 for no limit. */
+ * usher_timeout_ms() returns the longest time to wait on that descriptor, or -1 for no limit. */
 int usher_fd(struct usher_node *node);
 int usher_timeout_ms(struct usher_node *node);
 /* Does all work that is ready, without blocking. Returns 1 while the node runs, and 0 once it has
- * stopped. usher_stop() must still be called to free it. */
+ * stopped. usher_stop() must still be called to free the node. */
 int usher_turn(struct usher_node *node);
 
 /* Returns whether the node is running. A node can also stop on its own, for example after a disk

@@ -58,7 +58,9 @@ struct usher_node {
     enum usher_mode mode;
     struct hook_listener *listeners;
     struct node *node;
-    uint64_t seen_index; /* Highest log index seen, so that reads include this handle's writes. */
+    /* The highest log index in any response so far. It ensures that the host program reads its own
+     * writes. */
+    uint64_t seen_index;
     uv_async_t wake;
     pthread_t thread;
     pthread_mutex_t lock;
@@ -249,8 +251,8 @@ struct ready_wait {
     _Atomic int state; /* 0: no response yet; 1: ready; 2: not ready. */
 };
 
-/* Stores the outcome of a readiness check for the waiting thread: 1 for success and 2 for
- * failure. */
+/* Stores the outcome of a readiness check for the waiting thread: 1 if the node is ready, and 2 if
+ * it is not. */
 static void on_ready_response(void *arg, int ok, const char *text, size_t size)
 {
     struct ready_wait *w = arg;
@@ -283,7 +285,8 @@ int usher_ready(struct usher_node *u, int timeout_ms)
         if (submit_call(u, call, on_ready_response, &w) != 0) {
             return -1;
         }
-        /* The callback always runs and uses `w`, so wait for it even after the deadline. */
+        /* The callback always runs and writes to `w`, so wait for the callback even after the
+         * deadline. */
         while (atomic_load(&w.state) == 0) {
             wait_briefly(u);
         }

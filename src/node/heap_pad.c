@@ -5,8 +5,8 @@
  * before the event loop needs them.
  *
  * The same padding is kept when memory is freed. Sending a large venue's seats to many clients
- * allocates and frees megabytes in one iteration, which would otherwise come from the kernel each
- * time. */
+ * allocates and frees megabytes in one event loop iteration. Without the padding, that memory would
+ * come from the kernel each time. */
 #include "node/heap_pad.h"
 
 #include <malloc.h>
@@ -17,8 +17,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* Bytes prefaulted per madvise() call. It is small because the event loop cannot map memory during
- * the call, and it is a multiple of every page size. */
+/* Bytes prefaulted per madvise() call. The value is small because the event loop cannot map memory
+ * during the call. It must be a multiple of every page size. */
 #define STEP_BYTES  ((ptrdiff_t)128 * 1024)
 /* Pause between two madvise() calls that prefault heap pages. It is short enough to stay ahead of
  * the event loop's allocations, and long enough not to occupy a core. */
@@ -29,8 +29,9 @@
 #define QUICK_POLLS 200
 #define SLOW_US     250000
 
-/* Faults in the pages of a range without changing their contents, so it is safe if the event loop
- * already uses them. It stops early if the heap has shrunk, or on Linux before 5.14. */
+/* Makes the kernel map the memory pages between `from` and `to`. Their contents do not change, so
+ * this is safe even if the event loop already uses them. It stops early if the heap has shrunk, or
+ * on Linux before 5.14. */
 static void prefault_pages(char *from, const char *to)
 {
     /* Start at the next multiple of STEP_BYTES. */

@@ -1,5 +1,5 @@
-/* Keeps prefaulted free memory at the end of the heap. It changes how malloc() behaves, so use it
- * only in a process that runs nothing but a node. */
+/* Keeps free memory at the end of the heap whose pages are already mapped (prefaulted). This module
+ * changes how malloc() behaves, so use it only in a process that runs nothing but a node. */
 #ifndef USHER_NODE_HEAP_PAD_H
 #define USHER_NODE_HEAP_PAD_H
 

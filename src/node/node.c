@@ -95,8 +95,7 @@ static void cluster_stopped(void *arg)
     env_uv_when_idle(n->env, jobs_ended, n);
 }
 
-/* Continues the shutdown after the scripts have halted, by stopping outgoing requests and the
- * cluster. */
+/* Continues the shutdown once the scripts have halted: stops outgoing requests and the cluster. */
 static void scripts_halted(void *arg)
 {
     struct node *n = arg;
@@ -325,8 +324,8 @@ static int apply_profile(void *arg, const struct config *next, size_t *closed, s
 
 /* ---- Starting --------------------------------------------------------------------------- */
 
-/* Raises the limit on open files to the hard limit, at most 65536, because each connection needs a
- * descriptor. A limit that is already higher stays. */
+/* Raises the soft limit on open files to the hard limit or to 65536, whichever is lower, because
+ * each connection needs a descriptor. It never lowers the limit. */
 static void raise_file_limit(void)
 {
     struct rlimit limit;
@@ -508,7 +507,7 @@ static void fill_vitals(void *arg, struct cluster_vitals *v)
 }
 
 /* Tells the followers that this leader is still alive while a slow policy blocks the event loop, so
- * that they start no election. */
+ * that they do not start an election. */
 static void on_policy_busy(void *arg)
 {
     const struct node *n = arg;
@@ -609,7 +608,7 @@ static void close_node_handle(uv_handle_t *handle, void *arg)
 
 /* Runs the event loop after a failed start until all started work is done. A journal that is
  * closing, for example, has background jobs that still need the env. There are no peer connections
- * yet, so the loop does end. */
+ * yet that could keep the loop running forever. */
 static void finish_jobs(struct node *n)
 {
     if (n->listener != NULL) {
@@ -663,7 +662,8 @@ static void node_free(struct node *n, bool clean)
     mem_free(n);
 }
 
-/* Logs that the node accepts only local clients because the profile lacks a secret or users. */
+/* Logs that the node accepts only local clients because the profile has no secret, no users, or
+ * neither. */
 static void log_local_only(const struct config *config)
 {
     bool users = config->users_count > 0;

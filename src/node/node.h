@@ -23,9 +23,9 @@ struct node_options {
 /* Binds the address, opens the data directory and restores the state. On failure, nothing has been
  * changed and the error says what to do. */
 int node_start(const struct node_options *o, struct node **out, struct error *e);
-/* Serves until SIGINT or SIGTERM and returns 0, or until a fatal error and returns that. Frees the
- * node in both cases. After a signal, it first transfers leadership and finishes the requests in
- * progress. */
+/* Runs the node until it stops. Returns 0 after SIGINT or SIGTERM, and the error code after a fatal
+ * error. Frees the node in both cases. After a signal, it first transfers leadership and finishes
+ * the requests in progress. */
 int node_run(struct node *n, struct error *e);
 
 /* node_loop() and the functions below it replace node_run() in a program that has its own event

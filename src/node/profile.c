@@ -175,7 +175,7 @@ static char **tls_names(const struct config *config)
 }
 
 /* If the cluster issues its own TLS certificates, checks that each cluster secret is long enough to
- * derive them from. */
+ * derive a certificate authority from. */
 int profile_check_secrets(const struct config *config, struct error *e)
 {
     bool own_ca = config->tls.on && config->tls.certificate == NULL;

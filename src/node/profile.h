@@ -1,4 +1,4 @@
-/* Loads and validates what a profile in config.lua refers to: password hashes, the first policy,
+/* Loads and validates what a profile in config.lua refers to: password hashes, the initial policy,
  * scripts and the Lua directory. Node startup and `usher config check` share this code, so they
  * reject the same profiles. */
 #ifndef USHER_NODE_PROFILE_H
@@ -15,8 +15,8 @@
 int profile_access(const struct config *config, const struct access *running, struct access **out,
                    struct error *e);
 /* Validates the profile's users, TLS and outgoing settings, checks that its scripts and Lua
- * directory exist, and compiles its first policy in a separate VM. It blocks, so do not call it on
- * the event loop. An error names the configuration key. */
+ * directory exist, and compiles its initial policy in a separate VM. It blocks, so do not call it
+ * on the event loop. An error names the configuration key. */
 int profile_check(const struct config *config, struct error *e);
 
 /* The addresses at which a node and its peers serve HTTP. */
@@ -27,14 +27,14 @@ struct profile_web {
     char **others; /* The peers' "host:port"; NULL-terminated. */
 };
 /* Computes the HTTP addresses for the node at `address`. Nodes on the same machine share the
- * profile's `web.listen`, so the second one uses the next port, and so on. Call profile_web_free()
- * even after an error. */
+ * profile's `web.listen`, so they use consecutive ports starting from that one. Call
+ * profile_web_free() even after an error. */
 int profile_web(const struct config *config, const char *address, struct profile_web *out,
                 struct error *e);
 void profile_web_free(struct profile_web *web);
 
-/* Returns ERR_BADARG if the cluster issues its own TLS certificates and a cluster secret is too
- * short to derive them from. Otherwise returns 0. */
+/* Returns ERR_BADARG if the cluster issues its own TLS certificates and one of its secrets is too
+ * short to derive a certificate authority from. Otherwise returns 0. */
 int profile_check_secrets(const struct config *config, struct error *e);
 /* Creates the TLS context for clients, or sets *out to NULL if the profile does not enable TLS. A
  * generated certificate covers the hosts of all nodes and the names in `web`. An error names the

@@ -1,8 +1,9 @@
-/* A purge is requested by writing the log index of the request to a key of the replicated state
- * (lua/engine/erasures.lua). Each node compares that index with the one in its file `purged`. If
- * the request is newer, the node purges the log, the recorded rejections and the webhook backlog,
- * and only then updates the file. A node that was down or crashed midway therefore catches up
- * without a message from another node. Failures are logged and retried. */
+/* A purge removes erased personal data from a node's files. To request one, lua/engine/erasures.lua
+ * stores the current log index under a key of the replicated state. Each node compares that index
+ * with the one in its file `purged`. If the request is newer, the node purges the log, the recorded
+ * rejections and the webhook backlog, and only then updates the file. A node that was down or
+ * crashed midway therefore catches up without a message from another node. Failures are logged and
+ * retried. */
 #define LOG_MODULE "purge"
 #include "node/purge.h"
 
@@ -26,11 +27,12 @@ struct purge {
     struct purge_options o;
     struct env_timer *timer;
     bool stopped;
-    /* The log index of the last complete purge, and the number of files that it left in place. */
+    /* The log index of the last completed purge of erased personal data, and the number of files
+     * that this purge left in place. */
     uint64_t purged, kept_files;
-    /* While the job runs, it owns the following members. */
+    /* The members below belong to the background job while that job is running. */
     struct env_job job;
-    uint64_t index;     /* The log index of the purge in progress. */
+    uint64_t index;     /* The index of the log entry that requested the running purge. */
     const char *folder; /* The folder that is being listed. */
     uint64_t found;
     struct buf listing; /* A JSON list of the paths that the purge leaves in place. */
@@ -77,8 +79,8 @@ static void visit_folder(struct purge *p, const char *parent, const char *name, 
     p->folder = NULL;
 }
 
-/* Records the completed purge in the file `purged`. The file needs no sync, because losing it only
- * repeats the purge. */
+/* Records the completed purge in the file `purged`. The file needs no sync, because if it is lost,
+ * the purge simply runs again. */
 static int write_outcome(struct purge *p)
 {
     const struct env_ops *ops = p->o.env->ops;
@@ -94,14 +96,16 @@ static int write_outcome(struct purge *p)
     return code;
 }
 
-/* Finishes a purge. Lists the files that it leaves in place for the operator to check (backups, the
- * log archive and files written by scripts), and records that it is complete. */
+/* Finishes a purge of erased personal data, and records that it is complete. Also lists the files
+ * that the purge leaves in place, for the operator to check: backups, the log archive and files
+ * written by scripts. */
 static void run_finish(struct env_job *job)
 {
     struct purge *p = job->arg;
     p->code = 0;
     p->found = 0;
-    if (p->o.config->outgoing.webhooks_count == 0) { /* An earlier profile may have had webhooks. */
+    /* No webhooks are configured, but an earlier profile may have left webhook files behind. */
+    if (p->o.config->outgoing.webhooks_count == 0) {
         visit_folder(p, p->o.dir, "webhooks", remove_from_folder);
     }
     buf_clear(&p->listing);
@@ -138,8 +142,9 @@ static void on_finished(struct env_job *job)
     }
 }
 
-/* Returns the log index of the newest request for a purge, or 0 if there is none. On the leader,
- * that log entry may be uncommitted. cluster_purge() then waits for its commit. */
+/* Returns the log index of the newest request to purge erased personal data, or 0 if there is none.
+ * On the leader, that log entry may not be committed yet, in which case cluster_purge() waits for
+ * the commit. */
 static uint64_t requested_index(const struct purge *p)
 {
     struct span value;
@@ -148,7 +153,8 @@ static uint64_t requested_index(const struct purge *p)
     return found && text_int64(value, &index) && index > 0 ? (uint64_t)index : 0;
 }
 
-/* Advances the requested purge, if this node has not completed it yet. */
+/* Does the next step of the requested purge of erased personal data, unless this node has completed
+ * that purge. */
 static void on_timer(void *arg)
 {
     struct purge *p = arg;
