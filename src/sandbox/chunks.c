@@ -44,9 +44,9 @@ static int chunks_globals(lua_State *L)
     return 1;
 }
 
-/* Calls the function in upvalue 1, which returns ok, value and an optional flag. Returns the value
- * if ok is true, and otherwise raises it as an error. If the flag is true, the error is prefixed
- * with the caller's file and line. */
+/* Calls the function in upvalue 1, which has up to three results: `ok`, a value and a flag. If `ok`
+ * is true, returns the value. Otherwise raises the value as an error. If the flag is true, the
+ * error is prefixed with the caller's file and line. */
 static int call_and_raise(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));

@@ -12,7 +12,8 @@
 
 #include <lua.h>
 
-/* Pushes a table with these functions. `L` must be sandboxed. [-0, +1] MAY_RAISE */
+/* Pushes a table with the functions listed at the top of this file. `L` must be sandboxed. [-0, +1]
+ * MAY_RAISE */
 void chunks_open(lua_State *L);
 
 #endif

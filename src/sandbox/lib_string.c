@@ -300,8 +300,8 @@ static int s_format(lua_State *L)
     return 1;
 }
 
-/* Pushes the sandbox's `string` library, which combines Lua's harmless functions with bounded
- * versions of the others. */
+/* Pushes the sandbox's `string` library. Functions that could use too much time or memory are
+ * replaced by versions with limits, and the rest are Lua's own. */
 void sandbox_string_lib(lua_State *L)
 {
     static const char *const stock[] = { "byte",    "char", "len",   "lower",

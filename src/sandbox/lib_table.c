@@ -1,10 +1,10 @@
 /* The sandbox's `table` library.
  *
  * Lua's own functions run C loops whose length the script controls, for example through
- * table.move(t, 1, math.maxinteger, ...) or a false __len, and the budget hook cannot interrupt
- * them. These versions ignore metamethods and charge the budget before they do the work. table.sort
- * is a stable merge sort, so its result is the same in every process and an inconsistent comparison
- * function cannot break it. */
+ * table.move(t, 1, math.maxinteger, ...) or a __len that returns a huge length, and the budget hook
+ * cannot interrupt them. These versions ignore metamethods and charge the budget before they do the
+ * work. table.sort is a stable merge sort, so its result is the same in every process and an
+ * inconsistent comparison function cannot break it. */
 #include <string.h>
 
 #include "base/limits.h"
@@ -231,7 +231,8 @@ int sandbox_sort(lua_State *L)
     }
     luaL_argcheck(L, n < INT32_MAX, 1, "array too big");
     lua_settop(L, 2);
-    /* Sort a copy at index 3, because the comparison function may read the table. */
+    /* Copy the table to stack index 3 and sort the copy, because the comparison function may read
+     * the original. */
     lua_createtable(L, (int)n, 0);
     for (lua_Integer i = 1; i <= n; i++) {
         lua_rawgeti(L, 1, i);

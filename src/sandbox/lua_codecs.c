@@ -1,4 +1,4 @@
-/* Binds the libraries that decode seating plans and draw QR codes, and the edit distance. See
+/* Lua bindings for decoding seating plans, drawing QR codes and computing edit distances. See
  * lua_codecs.h.
  *
  * Malformed input is reported through return values and never raises an error. All work is charged
@@ -45,8 +45,8 @@ static int push_buffer(lua_State *L)
     return 1;
 }
 
-/* Pushes the contents of `b` if `valid` is true, and returns whether it did. It always frees `b`,
- * also if Lua runs out of memory, which raises an error. */
+/* Pushes the contents of `b` if `valid` is true, and returns whether it did. `b` is always freed,
+ * even if the push raises an out-of-memory error. */
 static bool return_buffer(lua_State *L, struct buf *b, bool valid)
 {
     lua_pushcfunction(L, push_buffer);
@@ -276,8 +276,8 @@ static void push_text(lua_State *L, struct xml_scanner *s)
     lua_pushlstring(L, text.data, text.len);
 }
 
-/* Returns the next XML event to Lua: "open", name, attributes; "close", name; "text", text; or
- * "error", message. Returns nothing at the end. */
+/* Returns the next XML event to Lua as one of these tuples: ("open", name, attributes), ("close",
+ * name), ("text", text) or ("error", message). Returns nothing at the end. */
 static int xml_next(lua_State *L)
 {
     struct xml_scanner *s = lua_touserdata(L, lua_upvalueindex(UP_SCANNER));

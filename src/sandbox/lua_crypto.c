@@ -87,7 +87,7 @@ static int crypto_random(lua_State *L)
     return 1;
 }
 
-/* Implements base64(bytes). The encoding of a secret is also a secret. */
+/* Implements base64(bytes). If `bytes` is a secret object instead of a string, so is the result. */
 static int crypto_base64(lua_State *L)
 {
     luaL_Buffer result;
@@ -102,8 +102,8 @@ static int crypto_base64(lua_State *L)
     return 1;
 }
 
-/* Implements unbase64(text), which returns nothing for malformed text. Decoding a secret gives a
- * secret. */
+/* Implements unbase64(text), which returns nothing for malformed text. If `text` is a secret object
+ * instead of a string, so is the result. */
 static int crypto_unbase64(lua_State *L)
 {
     luaL_Buffer result;

@@ -1,7 +1,8 @@
 /* JSON for Lua. See lua_json.h.
  *
- * It does not wrap lua-cjson, which loses the difference between `[]` and `{}` and integers above
- * 2^53, and which writes keys in no fixed order. The tests compare the two.
+ * This module does not wrap lua-cjson, because that library confuses `[]` with `{}`, rounds
+ * integers above 2^53, and writes keys in no fixed order. The tests compare this module with
+ * lua-cjson.
  *
  * A list is a table with the list metatable. Decoding marks every list, so an empty list stays a
  * list. A null inside a list leaves a hole, which is encoded as null again.
@@ -305,8 +306,8 @@ static void encode_mixed(struct encoder *c, int index, const struct frame *at)
     while (lua_next(L, index)) {
         push_string_key(c, copy + 1, at);
         lua_pushvalue(L, -1);
-        /* Two keys may become the same string. That error is raised after the loop, so that it does
-         * not depend on the order of the keys. */
+        /* Two keys, such as 1 and "1", may convert to the same string. The error for that is raised
+         * after the loop, so that it does not depend on the order of the keys. */
         collides = lua_rawget(L, copy) != LUA_TNIL || collides;
         lua_pop(L, 1);
         lua_insert(L, -2);
@@ -464,7 +465,7 @@ static void push_scalar(lua_State *L, const struct json_scan *s, enum json_token
 }
 
 /* Pops a decoded value and stores it in its parent table. If the parent is a list, *next is the
- * next index. If it is an object, *next is 0 and the key is on the stack below the value. A
+ * next index. If the parent is an object, *next is 0 and the key is on the stack below the value. A
  * top-level value stays on the stack. [-1, +0] */
 static void store_value(lua_State *L, unsigned depth, lua_Integer *next)
 {

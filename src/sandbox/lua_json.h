@@ -21,13 +21,14 @@
  * leave the stack unchanged. */
 typedef bool (*lua_json_other_cb)(lua_State *L, int index, struct buf *out);
 
-/* [-0, +1] Pushes the `json` table. json.encode uses `other`, which may be NULL, for userdata.
- * MAY_RAISE. */
+/* [-0, +1] Pushes the `json` table. `other` is the callback with which json.encode encodes
+ * userdata, and may be NULL. MAY_RAISE. */
 int lua_json_open(lua_State *L, lua_json_other_cb other);
-/* Appends the value at `index` as JSON. The caller frees `out`, also after an error. MAY_RAISE,
- * with the path of the value that cannot be encoded. */
+/* Appends the value at `index` to `out` as JSON. The caller frees `out`, even after an error. If a
+ * value cannot be encoded, raises an error that gives its path. MAY_RAISE */
 void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb other);
-/* [-0, +1] Pushes the decoded value. MAY_RAISE ("JSON: ... at line N, column M"). */
+/* Decodes JSON text and pushes the value. Invalid text raises the error "JSON: ... at line N,
+ * column M". [-0, +1] MAY_RAISE */
 void lua_json_decode(lua_State *L, struct span text);
 /* [-1, +1] Marks the table on top of the stack as a list. MAY_RAISE. */
 void lua_json_mark_list(lua_State *L);

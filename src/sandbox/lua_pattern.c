@@ -19,7 +19,7 @@
 
 #define DEPTH_MAX   200
 #define STEPS_BATCH 64
-#define OPEN        (-1) /* The length of a capture that is not closed yet. */
+#define OPEN        (-1) /* Stored in place of the length while a capture is not closed yet. */
 #define POSITION    (-2)
 #define ESCAPE      '%'
 
@@ -141,7 +141,8 @@ static bool matches_single(struct pattern *m, const char *s, const char *p, cons
     }
 }
 
-/* Matches %bxy at `s`, where `p` points to x. Returns the end of the match, or NULL. */
+/* Matches the pattern item %bxy (balanced delimiters, as in %b()) at `s`. `p` points to the opening
+ * delimiter in the pattern. Returns the end of the match, or NULL. */
 static const char *match_balance(struct pattern *m, const char *s, const char *p)
 {
     if (p >= m->pat_end - 1) {
@@ -297,8 +298,8 @@ static const char *match_escaped(struct pattern *m, const char *s, const char *p
     return match_repeated(m, s, p);
 }
 
-/* Matches the pattern `p` at `s`, according to its first item. Returns the end of the match, or
- * NULL. */
+/* Matches the pattern `p` against the text at `s`, by dispatching on the pattern's first item.
+ * Returns the end of the match, or NULL. */
 static const char *match_item(struct pattern *m, const char *s, const char *p)
 {
     switch (*p) {

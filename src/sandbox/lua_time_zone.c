@@ -55,8 +55,8 @@ static int zone_offset(lua_State *L)
     return 1;
 }
 
-/* Implements utc(zone, local_s), which converts a local time to UTC. It also returns true if a
- * clock change skips that local time. */
+/* Implements utc(zone, local_s), which returns two values: the local time converted to UTC, and
+ * whether a clock change skips that local time. */
 static int zone_utc(lua_State *L)
 {
     struct span zone = check_span(L, 1);

@@ -34,8 +34,8 @@ struct sandbox *sandbox_of(lua_State *L)
 /* This is enough for about 50 nested calls of ordinary functions, and takes 8 KiB. */
 #define RESERVED_STACK_SLOTS 512
 
-/* Reserves stack space for a Lua thread. Call it while no function is running in the thread,
- * because the garbage collector never takes back space that was reserved at such a time. */
+/* Reserves stack space for a Lua thread. Call it while no function is running in the thread. The
+ * garbage collector then never takes the reserved space back. */
 bool sandbox_reserve_stack(lua_State *thread)
 {
     return lua_checkstack(thread, RESERVED_STACK_SLOTS) != 0;
@@ -75,8 +75,8 @@ static uint64_t monotonic_ns(void)
 #define BUSY_NS              2000000
 
 /* Once a script uses more than 1/HIGH_MEMORY_DIVISOR of its memory limit, each budget check records
- * the current source line for a possible out-of-memory error. The threshold is low, so that a check
- * still runs before a string that keeps doubling reaches the limit. */
+ * the current source line for a possible out-of-memory error. The threshold is low because a script
+ * that keeps doubling a string reaches the limit within few checks. */
 #define HIGH_MEMORY_DIVISOR 32
 /* The budget hook cannot run inside C functions, so sandbox_charge() checks the time limit itself
  * after this many charged instructions. */
@@ -127,8 +127,8 @@ static void arm_hook(struct sandbox *sb, lua_State *L, int quantum)
 }
 
 /* Makes the budget hook run more often if sb->quantum has decreased. Lua allows setting a hook at
- * any time, even from a signal handler. This never lengthens the interval, because a script that
- * allocates and frees long strings could then postpone the hook forever. */
+ * any time, even from a signal handler. This function never lengthens the interval, because a
+ * script that allocates and frees long strings could then postpone the hook forever. */
 void sandbox_shorten_interval(struct sandbox *sb)
 {
     if (sb->running != NULL && sb->quantum < sb->quantum_armed) {
@@ -156,8 +156,8 @@ void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES])
     }
 }
 
-/* Records where the budget ran out. Only the first location is kept, because later ones are just
- * code that the error passes through. */
+/* Records where the budget ran out. Only the first location is kept, because later calls come from
+ * code that the error is only propagating through. */
 static void record_overrun_location(struct sandbox *sb, lua_State *L)
 {
     if (sb->where[0] == 0) {
@@ -174,7 +174,7 @@ static void raise_too_deep(lua_State *L)
 }
 
 /* The Lua count hook. It enforces the budget and the call depth, and yields when the time slice is
- * used up. It passes all other events to the debugger's hook. */
+ * used up. It passes hook events other than the count event to the debugger's hook. */
 static void budget_hook(lua_State *L, lua_Debug *ar)
 {
     struct sandbox *sb = sandbox_of(L);
@@ -193,7 +193,8 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
             raise_too_deep(L);
         }
         if (sb->memory_bytes > sb->memory_max / HIGH_MEMORY_DIVISOR && !sb->no_memory) {
-            sandbox_where(L, sb->high_memory_at); /* Lua's out-of-memory error has no location. */
+            /* Record the location now, because Lua's out-of-memory error does not include one. */
+            sandbox_where(L, sb->high_memory_at);
         }
         if (next_interval(sb) != sb->quantum_armed) {
             arm_hook(sb, L, next_interval(sb));
@@ -208,7 +209,9 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
     }
     record_overrun_location(sb, L);
     if (lua_isyieldable(L)) {
-        lua_yield(L, 0); /* This returns, and the interpreter yields after the hook. */
+        /* Inside a hook, lua_yield() returns normally. The coroutine yields once the hook has
+         * returned. */
+        lua_yield(L, 0);
         return;
     }
     arm_hook(sb, L, 1);
@@ -285,7 +288,8 @@ int sandbox_pcall(lua_State *L, int args, unsigned percent)
 
 /* ---- Base functions -------------------------------------------------------- */
 
-/* Pushes and returns a value as a string, like Lua's tostring but without memory addresses. */
+/* Converts a value to a string like Lua's tostring, but without memory addresses. Pushes the string
+ * and returns it. */
 const char *sandbox_tostring(lua_State *L, int index, size_t *len)
 {
     index = lua_absindex(L, index);

@@ -27,8 +27,8 @@
 
 struct sandbox_pool;
 
-/* The most instructions of a run that are counted one by one if `counts_exactly` is set. Counting
- * this many takes a few milliseconds. */
+/* If sb->counts_exactly is set, this many instructions at the start of a run are counted one by
+ * one. That takes a few milliseconds. */
 #define SANDBOX_EXACT_MAX     20000
 #define SANDBOX_QUANTUM       1000 /* The most instructions between two budget checks. */
 #define SANDBOX_WHERE_BYTES   (LUA_IDSIZE + 16) /* The buffer size for "FILE:LINE". */
@@ -46,8 +46,9 @@ struct sandbox {
     uint64_t cpu_ms_max;     /* The CPU time limit of a run. 0 means SANDBOX_CPU_MS_MAX. */
     uint64_t spent_at_check; /* The value of `spent` at the last budget check. */
     uint64_t cpu_read_ns;    /* Monotonic time at which the CPU clock was last read. */
-    lua_State *running;      /* The coroutine whose hook is armed, or NULL. */
-    /* The instructions between budget checks. It is lower while large memory blocks exist. */
+    lua_State *running;      /* The coroutine on which the budget hook is installed, or NULL. */
+    /* The number of instructions between budget checks. It is lowered while the script has large
+     * memory blocks allocated. */
     int quantum;
     /* The interval, in instructions, with which the hook is currently installed. If `quantum`
      * grows, the new value takes effect the next time the hook runs. */
@@ -70,8 +71,8 @@ struct sandbox {
     /* If true, the first SANDBOX_EXACT_MAX instructions of a run are counted one by one, which is
      * slow. Otherwise `spent` grows by `quantum` at a time. */
     bool counts_exactly;
-    /* An optional callback that runs whenever the hook has counted instructions. It may read the
-     * call stack, but must not raise an error. */
+    /* An optional callback that runs each time the Lua hook that enforces the instruction budget
+     * runs. It may read the call stack, but must not raise an error. */
     void (*on_count)(lua_State *L, void *arg);
     void *on_count_arg;
     /* An optional hook for a debugger, which runs at each call and before each line. */
@@ -82,7 +83,7 @@ struct sandbox {
     int (*random)(lua_State *L, uint64_t *out);
     /* The number of live large blocks in each size class. */
     uint32_t large_blocks[SANDBOX_LARGE_CLASSES];
-    int globals;  /* A registry reference to the real table of globals. */
+    int globals;  /* A Lua registry reference to the writable table of globals. */
     int env_meta; /* A registry reference to the metatable of every chunk's _ENV. */
 };
 
@@ -103,8 +104,9 @@ bool sandbox_reserve_stack(lua_State *thread);
 lua_State *sandbox_new_thread(lua_State *L);
 
 /* Starts a run with the given budget and sets the hook on its coroutine. If sb->slice is not 0, the
- * coroutine yields as soon as possible after that many instructions, and sb->sliced is set. The
- * caller can resume it after calling sandbox_arm() again, which is how node scripts run. */
+ * coroutine yields as soon as possible after that many instructions, and sb->sliced is set. To
+ * continue, the caller calls sandbox_arm() again and resumes the coroutine. Node scripts run this
+ * way. */
 void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget);
 void sandbox_disarm(lua_State *co);
 /* Writes "FILE:LINE" of the innermost running Lua function, or "" if there is none. It never raises
@@ -147,8 +149,8 @@ void sandbox_string_lib(lua_State *L);
 void sandbox_table_lib(lua_State *L);
 int sandbox_random(lua_State *L); /* Implements math.random. */
 int sandbox_sort(lua_State *L);   /* Implements table.sort. */
-/* Returns true if the second value from the top of the stack is less than the top one. [-0, +0]
- * MAY_RAISE */
+/* Compares the two values on top of the Lua stack. Returns true if the one at index -2 is less than
+ * the one at index -1. [-0, +0] MAY_RAISE */
 typedef bool (*sandbox_less)(lua_State *L);
 /* Sorts the first `n` elements of the list on top of the stack, stably. If `charge` is set, each
  * pass costs `n` instructions. [-1, +1] MAY_RAISE */

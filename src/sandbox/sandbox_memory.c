@@ -81,7 +81,7 @@ static void *small_alloc(struct sandbox_pool *pool, size_t bytes)
     return block;
 }
 
-/* Returns a block to the free list of its size class. */
+/* Puts a block back on the free list of its size class. */
 static void small_free(struct sandbox_pool *pool, void *block, size_t bytes)
 {
     size_t class = class_of(bytes);
@@ -160,8 +160,8 @@ static int quantum_of(const struct sandbox *sb)
     return quantum > QUANTUM_MIN ? quantum : QUANTUM_MIN;
 }
 
-/* Adds `change` (1 or -1) to the count of large blocks in the size class of `bytes`, and updates
- * the interval of budget checks. Small sizes are ignored. */
+/* Adds `change` (1 or -1) to the count of large blocks in the size class of `bytes`, and recomputes
+ * how often the script's budget is checked. Does nothing if `bytes` is below LARGE_BYTES. */
 static void count_large_block(struct sandbox *sb, size_t bytes, int change)
 {
     int size = -1;
@@ -211,8 +211,8 @@ void *sandbox_alloc(void *arg, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox *sb = arg;
     if (ptr == NULL) {
-        /* For a new block, Lua passes the object's type in osize. An nsize of 0 selects class 0,
-         * whose list is always empty. */
+        /* For a new block, Lua passes the object's type in `osize` instead of a size. If `nsize` is
+         * 0, it selects size class 0, whose free list is always empty. */
         void *block = is_small(nsize) ? sb->pool->free[class_of(nsize)] : NULL;
         if (block == NULL || sb->memory_bytes + nsize > sb->memory_max) {
             return alloc_any(sb, NULL, 0, nsize);

@@ -37,7 +37,8 @@ static int secret_tostring(lua_State *L)
     return 1;
 }
 
-/* Implements the `..` operator. At least one operand is a secret, and so is the result. */
+/* Implements the `..` operator for secrets. At least one operand is a secret, and the result is
+ * always a secret. */
 static int secret_concat(lua_State *L)
 {
     struct span left = secret_or_string(L, 1), right = secret_or_string(L, 2);
@@ -74,8 +75,8 @@ void secret_derive(lua_State *L, int origin)
     make_secret(L);
 }
 
-/* Pushes a secret: a Lua value that holds `bytes` but prints as "[secret NAME]". Unless the bytes
- * are very short, also remembers them for secret_redact(). */
+/* Pushes a secret: a Lua value that holds `bytes` but prints as "[secret NAME]". It also registers
+ * the bytes for secret_redact(), unless they are shorter than REDACT_BYTES_MIN. */
 void secret_push(lua_State *L, const char *name, struct span bytes)
 {
     lua_pushlstring(L, bytes.data, bytes.len);

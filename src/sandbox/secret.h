@@ -17,8 +17,8 @@
 void secret_push(lua_State *L, const char *name, struct span bytes);
 /* Returns whether the value at `index` is a secret. */
 bool secret_is(lua_State *L, int index);
-/* Returns the bytes of the secret or string at `index`, followed by a NUL byte. They are valid as
- * long as the value is. Raises an argument error for any other type. MAY_RAISE */
+/* Returns the bytes of the secret or string at `index`, followed by a NUL byte. The bytes stay
+ * valid as long as the Lua value exists. Raises an argument error for any other type. MAY_RAISE */
 struct span secret_or_string(lua_State *L, int index);
 /* Replaces the string on top of the stack with a secret that has the same name as the secret at
  * index `origin`. [-1, +1] MAY_RAISE */

@@ -11,7 +11,9 @@ return {
         file = "src/sandbox/sandbox.c",
         from = [[
     if (lua_isyieldable(L)) {
-        lua_yield(L, 0); /* This returns, and the interpreter yields after the hook. */
+        /* Inside a hook, lua_yield() returns normally. The coroutine yields once the hook has
+         * returned. */
+        lua_yield(L, 0);
         return;
     }
     arm_hook(sb, L, 1);
