@@ -76,11 +76,12 @@ bool policy_load_plugins(struct policy *p, const struct store *s, bool reload);
 /* Returns the hash that identifies the set of installed plugins (see plugins_generation()), as it
  * was when this VM loaded its plugins. */
 uint64_t policy_plugins_generation(const struct policy *p);
-/* Returns the name of the first enabled plugin that failed to load and sets *why, or returns NULL.
- * The hooks and rules of such a plugin fail, so that nothing is sold without them. */
+/* Returns the name of the first enabled plugin that failed to load, and sets *why to the error.
+ * Returns NULL if there is none. Every call of such a plugin's hooks and rules fails, so that no
+ * sale bypasses them. */
 const char *policy_broken_plugin(const struct policy *p, const struct error **why);
-/* Copies the name of the plugin that caused the latest error to `out`, and forgets it. Returns
- * false if that error did not come from a plugin. */
+/* Copies the name of the plugin that caused the latest error to `out`, and clears the stored name.
+ * Returns false if that error did not come from a plugin. */
 bool policy_failed_plugin(struct policy *p, char out[PLUGIN_NAME_BYTES_MAX + 1]);
 
 /* The response to one call. Zero it before first use. It can be reused for later calls, which keeps
@@ -124,8 +125,9 @@ int policy_check_contact(struct policy *p, struct span json, struct buf *out, st
 #define POLICY_SERVE  "serve-waiting"
 typedef bool policy_transaction_cb(void *arg, const char *command, struct span effects);
 
-/* Expires up to `most` holds that are due, and continues one waiting list that was too long to
- * serve in the transaction that freed its seats. A hold expires even if its `expire` hook fails.
+/* Expires up to `most` holds that are due, and continues offering seats to one waiting list that
+ * was too long to finish in the transaction that released the seats. A hold expires even if its
+ * `expire` hook fails.
  *
  * Each step is a transaction in the store's open group (see store_group_begin()). `cb` receives the
  * transaction's command name and effects for the log, and returns whether there is time for
@@ -134,9 +136,9 @@ typedef bool policy_transaction_cb(void *arg, const char *command, struct span e
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_transaction_cb *cb, void *arg);
 /* policy_tick() does the once-a-minute work: it runs the `tick` hook and offers free seats to
- * waiting lists. Set `begin` to true at the start of a minute; otherwise it resumes where the last
- * call stopped. Transactions are reported as in policy_expire(). Returns true when the minute's
- * work is complete. */
+ * waiting lists. Pass `begin` = true at the start of a minute. With false, the work resumes where
+ * the last call stopped. Transactions are reported as in policy_expire(). Returns true when the
+ * minute's work is complete. */
 #define POLICY_TICK_MS 60000
 #define POLICY_TICK    "tick"
 bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index, bool begin,

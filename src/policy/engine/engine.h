@@ -49,8 +49,10 @@ struct policy_engine {
     const struct result *repeated_result;
     /* The command defines `again`, which rebuilds the response to a repeated request. */
     bool has_again_function;
-    struct direct_command direct_book, direct_hold; /* Reset whenever the definitions change. */
-    char expiring[ID_BYTES_MAX];                    /* ID of the order being expired. */
+    /* The fast path's caches for `book` and `hold`. They are reset whenever the command definitions
+     * change. */
+    struct direct_command direct_book, direct_hold;
+    char expiring[ID_BYTES_MAX]; /* ID of the order being expired. */
     size_t expiring_len;
     /* Selects whose `expire` or `tick` hook runs next: 0 for the policy's, and n for that of the
      * nth plugin that has the hook. */
@@ -99,9 +101,9 @@ bool direct_take(lua_State *L);
 
 /* ---- Guests (guest_request.c) ---------------------------------------------------------------- */
 
-/* Returns whether the current call comes from a guest of the shop and must run through
- * engine/guests.lua. Raises a rejection if the command's `guest` declaration does not allow the
- * call. [-0, +0] */
+/* Returns whether the current call comes from a guest (an anonymous buyer in the web shop) and must
+ * therefore run through engine/guests.lua. Raises a rejection if the field `guest` of the command's
+ * definition does not allow the call. [-0, +0] */
 bool guest_request_begin(lua_State *L);
 /* tx:guest_forms() returns a list with {guest=, definition=} for each command that the shop shows
  * to guests as a web form. */

@@ -1,13 +1,13 @@
 /* Evaluates calls, and rebuilds the responses to repeated requests.
  *
- * policy_evaluate() marks the store and runs evaluate_entry() in the Lua coroutine. That calls
- * run_command() and turns any error into a response. run_command() builds `req`, calls the
- * command's run(tx, req) and writes the response; simple bookings take the fast path in
- * direct_take.c instead. Finally, policy_evaluate() undoes the effects if the call failed or was a
- * dry run.
+ * policy_evaluate() sets an undo point in the store and runs evaluate_entry() in the Lua coroutine.
+ * That function calls run_command() and turns any error into a response. run_command() builds
+ * `req`, calls the command's run(tx, req) and writes the response; simple bookings take the fast
+ * path in direct_take.c instead. Finally, policy_evaluate() undoes the effects if the call failed
+ * or was a dry run.
  *
  * V1: Whatever a script does, policy_evaluate() returns with a response.
- * V2: After a rejection, an error or a dry run, the store is as it was at the mark.
+ * V2: After a rejection, an error or a dry run, the store is as it was before the call.
  * V3: No C resource is held across a call into Lua. Buffers belong to the response or the VM. */
 #include <lauxlib.h>
 
@@ -65,8 +65,8 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
     return 0;
 }
 
-/* Runs the current call's command: its `run` function, or `again` for a repeated request, and
- * writes the response. */
+/* Runs the current call's command and writes the response. It calls the command's Lua function
+ * `run`, or its function `again` if the request is a repeat. */
 static int run_command(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -237,8 +237,8 @@ void policy_repeat_response(struct policy *p, struct store *s, const struct call
     error_clear(&e);
     bool rebuilt = false;
     /* If the stored result names exactly one order, that order is the response. Otherwise the
-     * command's `again` function, if it has one, rebuilds the response, because a stored result
-     * holds at most two order IDs. */
+     * stored result is not enough, because it holds at most two order IDs. The function `again` in
+     * the command's definition, if there is one, then rebuilds the response. */
     if ((r->order.len == 0 || r->order2.len > 0) &&
         engine_run(p, find_again, engine->budget, &e) == 0 && engine->has_again_function) {
         rebuilt = engine_run(p, evaluate_entry, budget_for(p, call), &e) == 0 && out->code == 0;

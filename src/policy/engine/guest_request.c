@@ -17,8 +17,8 @@ bool guest_request_begin(lua_State *L)
     if (p->user == NULL || p->user->guest == NULL) {
         return false;
     }
-    /* The shop also sends reads on a guest's behalf. It chooses their arguments itself, so they are
-     * not checked. */
+    /* The shop also sends read commands on a guest's behalf. The shop, not the guest, chooses their
+     * arguments, so the arguments are not checked. */
     if (p->call->def->read != READ_NONE) {
         return p->call->def->guest != NULL && p->call->def->guest->order != NULL;
     }
@@ -55,8 +55,8 @@ int tx_guest_forms(lua_State *L)
     return 1;
 }
 
-/* Validates the contact details in the engine's `contact_check` with engine/contact.lua, and stores
- * their normalized JSON or the error there. */
+/* Validates the contact details in the engine's member `contact_check` by calling
+ * engine/contact.lua. Stores the normalized JSON, or the error, in that same member. */
 static int normalize_contact(lua_State *L)
 {
     struct contact_check *check = engine_of(vm_of(L))->contact_check;

@@ -17,8 +17,9 @@ struct line_trace {
     struct policy *p;
     bool builtins;
     uint64_t stop, steps;
-    /* If `searching` is set, the number of the last step before the engine began to search for
-     * alternative seats. That step decided the request. */
+    /* A rejection makes the engine search for alternative seats, which sets `searching`. `decided`
+     * is then the number of the last step before that search, which is the step that rejected the
+     * request. */
     uint64_t decided;
     bool searching;
     bool entered;     /* A Lua function has been called, and its first line comes next. */

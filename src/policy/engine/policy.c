@@ -1,8 +1,8 @@
 /* Creates and frees a policy VM, and replaces its active policy.
  *
  * Loading a bundle first builds a struct loaded_policy and the definitions of all commands, and
- * then swaps both in. If the registry rejects a definition because a node command has that name,
- * the old definitions are restored. */
+ * then replaces the old ones with them. If the registry rejects a definition because a node command
+ * has that name, the old definitions are restored. */
 #include <stdio.h>
 #include <string.h>
 
@@ -51,7 +51,8 @@ static bool push_message(lua_State *L)
 }
 
 /* The Lua message handler for a load. It converts the error value to a string with a source
- * location. Rejection tables carry no location, and the stack is still intact only here. */
+ * location. A rejection table has no location of its own, and a message handler is the last chance
+ * to read one from the call stack. */
 static int add_source_location(lua_State *L)
 {
     lua_settop(L, 1);
@@ -275,8 +276,8 @@ bool policy_exhausted(struct policy *p)
     return p->sb.memory_bytes > p->sb.memory_max / 2;
 }
 
-/* Moves the last error that had no client to report to, such as a hook's, into `e`. Returns false
- * if there is none. */
+/* Moves the latest error that could not be reported to any client, such as an error in a hook, into
+ * `e`. Returns false if there is none. */
 bool policy_failed(struct policy *p, struct error *e)
 {
     struct error *unreported_error = &engine_of(p)->unreported_error;
@@ -287,8 +288,9 @@ bool policy_failed(struct policy *p, struct error *e)
 
 /* ---- Creating and freeing the VM ------------------------------------------------------------- */
 
-/* Supplies math.random. It fails outside a call, because anything a policy computed from random
- * numbers while loading would differ between nodes. */
+/* Supplies random numbers to math.random. It fails unless a call is being evaluated. In particular,
+ * a policy cannot use random numbers while it loads, because the results would differ between
+ * nodes. */
 static int next_random(lua_State *L, uint64_t *out)
 {
     struct policy *p = vm_of(L);

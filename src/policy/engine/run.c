@@ -73,8 +73,8 @@ static void set_budget_error(struct policy *p, uint64_t budget, struct error *e)
     error_hint(e, "check the policy or command for an infinite loop, or do less work per request");
 }
 
-/* Prefixes the error `e`, which may be NULL, with the name of the plugin that exhausted the budget
- * or the memory in this run, if one did. */
+/* If a plugin ran out of instructions or memory in this run, prefixes the message of `e` with that
+ * plugin's name. `e` may be NULL. */
 static void name_exhausting_plugin(struct policy *p, struct error *e)
 {
     if (p->plugins.exhausted && e != NULL && e->code == ERR_INTERNAL) {
@@ -163,9 +163,9 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
     p->freed.count = 0;
-    /* p->plugins.failed names the plugin that caused the latest error. Clear it only for a client
-     * request, because background work such as expiry makes several calls before it reads the
-     * name. */
+    /* p->plugins.failed names the plugin that caused the latest error. Clear the name only when a
+     * client's request begins. Background work, such as expiring holds, makes several calls and
+     * reads the name only afterwards. */
     if (call != NULL) {
         p->plugins.failed[0] = 0;
     }

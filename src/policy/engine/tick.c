@@ -92,8 +92,8 @@ struct tick_args {
     void *arg;
 };
 
-/* Runs one transaction of the once-a-minute work. If `ev` is NULL, it calls the `tick` hooks, and
- * puts seats that the venue has withheld on sale if they are due. Otherwise it serves the waiting
+/* Runs one transaction of the once-a-minute work. If `ev` is NULL, the transaction calls the `tick`
+ * hooks and releases the withheld seats that are due to go on sale. Otherwise it serves the waiting
  * list of the event `ev`. Returns whether there is time for another transaction. */
 static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
                                  const struct event *ev)
@@ -127,7 +127,8 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
 
 /* ---- Events with a waiting list -------------------------------------------------------------- */
 
-/* Saves the first key that a scan visits as the tick's position, and stops the scan. */
+/* A callback for store_keys() that saves the first key in engine->tick_cursor, where the
+ * once-a-minute work continues, and stops the scan. */
 static bool save_cursor(void *arg, const struct kv *kv)
 {
     struct policy_engine *engine = arg;
@@ -153,8 +154,8 @@ static bool next_list(struct policy_engine *engine, const struct store *s, struc
     *event = span_make(NULL, 0);
     if (end != NULL) {
         *event = span_make(engine->tick_cursor + skip, (size_t)(end - engine->tick_cursor) - skip);
-        /* Replace the ':' with the next character, so that the cursor sorts after every key of this
-         * list. */
+        /* Replace the ':' with ';', its successor in ASCII, so that the cursor sorts after every
+         * key of this waiting list. */
         *end = ':' + 1;
         engine->tick_cursor_len = (size_t)(end - engine->tick_cursor) + 1;
     }
@@ -162,7 +163,7 @@ static bool next_list(struct policy_engine *engine, const struct store *s, struc
 }
 
 /* Returns whether the event is open and may have free places for its waiting list. Returns false if
- * the list is already partly served, because policy_expire() continues those. */
+ * the list is already partly served, because policy_expire() finishes serving such a list. */
 static bool may_serve_waiting(const struct store *s, const struct event *ev)
 {
     char key[KV_KEY_BYTES_MAX] = WAIT_PREFIX ":";

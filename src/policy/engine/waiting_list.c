@@ -9,7 +9,7 @@
  * stored next to the list, and any leader continues it from policy_expire(), one transaction at a
  * time.
  *
- * W1: Bookings cost nothing here, because they release no seats.
+ * W1: Waiting lists add no work to a booking, because a booking releases no seats.
  * W2: If serving fails, the rest of the transaction is unaffected. If a single entry fails because
  * its rules raise an error or exceed the budget, only that entry is undone, and it is skipped as if
  * rejected.
@@ -51,8 +51,9 @@ static bool should_serve(const struct policy *p, const struct event *ev)
     return ev != NULL && ev->open && has_waiting_list(p, ev);
 }
 
-/* Calls serve(tx, event) for each event at which seats have been released. Events that are added
- * while serving are left for a later call. */
+/* Calls the Lua function serve(tx, event), which offers seats to an event's waiting list, for each
+ * event at which seats have been released. If that releases seats at further events, they are left
+ * for a later call. */
 static int serve_entry(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -110,7 +111,8 @@ bool policy_waiting_due(const struct store *s)
     return any;
 }
 
-/* Saves the first key that a scan visits as the waiting list to continue, and stops the scan. */
+/* A callback for store_keys() that saves the first key in engine->round and stops the scan. The key
+ * identifies the waiting list to continue serving. */
 static bool save_round_key(void *arg, const struct kv *kv)
 {
     struct policy_engine *engine = arg;
@@ -179,8 +181,8 @@ void waiting_continue_round(struct policy *p)
     if (e.code != 0) {
         save_error(p, &e);
     }
-    /* The event is closed or serving made no progress, so delete the saved position in its waiting
-     * list. Otherwise it would be retried forever (W3). If the event reopens, serving starts again
+    /* Delete the saved position in the waiting list, because the event is closed or no progress was
+     * made. Otherwise the list would be retried forever. If the event reopens, serving starts again
      * at the top of the list. */
     store_tx_undo_to(p->store, mark);
     struct effect f = { .kind = EFFECT_KV_SET, .id = round_key(p) };

@@ -8,11 +8,12 @@
 struct event_time {
     bool known;       /* The event has a valid `start`. The other fields are set only then. */
     int64_t start_ms; /* Milliseconds since 1970. */
-    int64_t end_ms;   /* The start plus `duration` minutes, or plus 3 hours if that is not set. */
+    /* The start plus the attribute `duration`, in minutes. The default duration is 3 hours. */
+    int64_t end_ms;
     /* The name of the event's time zone, or "" if the event has none or the zone cannot be
      * loaded. */
     char zone[TIME_ZONE_NAME_BYTES];
-    int32_t offset_s; /* The zone's offset at the start, in seconds east of UTC. */
+    int32_t offset_s; /* The zone's offset when the event starts, in seconds east of UTC. */
 };
 
 /* Computes an event's start time and time zone from its `attributes`, which is a JSON object or

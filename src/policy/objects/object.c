@@ -1,9 +1,9 @@
 /* Creates and validates the objects that scripts see.
  *
- * An object consists of an identity (kind, event number, and seat number or order ID) and the epoch
- * of the call that created it. Events, rows, seats and areas are interned per call, so `==` works
- * and they can be table keys. Places and orders are created on each use, so they are compared by
- * value and cannot be keys. */
+ * An object stores what it refers to (kind, event number, and seat number or order ID) and which
+ * call created it (`epoch`). Within a call, there is only one object for each event, row, seat or
+ * area, so `==` works and these objects can be table keys. Places and orders are created on each
+ * use, so they are compared by value and cannot be keys. */
 #include "policy/objects/object.h"
 
 #include <lauxlib.h>
@@ -55,7 +55,8 @@ static void push_cache(lua_State *L)
     p->objects.epoch = p->epoch;
 }
 
-/* Pushes this call's unique object for (kind, event, number), creating it if necessary. [-0, +1] */
+/* Pushes the object for (kind, event, number), creating it if necessary. Within one call, the same
+ * three values always give the same object. [-0, +1] */
 static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, uint32_t number)
 {
     struct policy *p = vm_of(L);

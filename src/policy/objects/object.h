@@ -35,11 +35,13 @@ void object_push_order(lua_State *L, struct span id);
 /* Pushes an object that wraps JSON text, which a response includes verbatim. */
 void object_push_json(lua_State *L, const struct buf *text);
 
-/* Returns the object at `index`. Raises an error if it has another kind or its call has ended. */
+/* Returns the object at stack index `index`. Raises an error if the object is not of this `kind`,
+ * or if the call that created it has ended. */
 struct object *object_check(lua_State *L, int index, enum object_kind kind);
 /* Checks that the first argument of a `tx` method is `tx`. */
 static inline void object_check_tx(lua_State *L) { (void)object_check(L, 1, OBJECT_TX); }
-/* Returns the name of the plugin whose `tx` is the first argument, or "" for the policy's. */
+/* Returns the name of the plugin that owns the `tx` object in the first argument, or "" if that
+ * object is the policy's. */
 static inline struct span object_tx_owner(lua_State *L)
 {
     const struct object *tx = object_check(L, 1, OBJECT_TX);
@@ -53,8 +55,8 @@ void object_check_alive(lua_State *L, const struct object *o);
 const char *object_kind_name(int kind);
 
 /* These functions return the event or order that the argument at `index` refers to, and raise
- * NOTFOUND if it does not exist. All but object_event() also accept an ID. The pointer is valid
- * until the next effect. */
+ * NOTFOUND if it does not exist. The argument may be an object or an ID, except that object_event()
+ * requires an object. The pointer is valid until the next effect. */
 const struct event *object_event(lua_State *L, int index);
 const struct event *vm_check_event(lua_State *L, int index);
 /* Returns whether the current user may know that the event exists. Only operators see drafts. */

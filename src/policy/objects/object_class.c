@@ -63,7 +63,8 @@ static int object_newindex(lua_State *L)
 }
 
 /* The __eq metamethod. Places are equal if they denote the same seats, and orders if they have the
- * same ID. Other objects are interned and do not need it. */
+ * same ID. Other kinds of object need no comparison, because a cache ensures that there is only one
+ * object for each thing. */
 static int object_eq(lua_State *L)
 {
     const struct object *a = lua_touserdata(L, 1), *b = lua_touserdata(L, 2);

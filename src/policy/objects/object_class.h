@@ -19,7 +19,8 @@ void object_add_methods(lua_State *L, const luaL_Reg *methods);
 int object_no_field(lua_State *L, int kind, int key);
 
 /* All kinds of object (seats, areas, orders and so on) share one list of field names. Reading a
- * field that only another kind has gives nil, while a misspelled name raises an error. */
+ * field that is in the list but does not apply to the object gives nil. A name that is not in the
+ * list raises an error. */
 /* clang-format would indent each line further than the previous one. */
 /* clang-format off */
 #define FIELD_MAP(X) \
@@ -40,8 +41,8 @@ enum field {
 #undef X
 };
 
-/* The field getters for each kind of Lua object. Each pushes the value and returns true, or returns
- * false if the field is nil. `field` is an enum field. */
+/* The field getters for each kind of Lua object. Each function pushes the value and returns true,
+ * or returns false if the value is nil. The parameter `field` is a value of `enum field`. */
 bool event_field(lua_State *L, const struct object *o, int field);
 bool row_field(lua_State *L, const struct object *o, int field);
 bool seat_field(lua_State *L, const struct object *o, int field);

@@ -150,14 +150,14 @@ int event_sections(lua_State *L)
 }
 
 /* Implements event:samples(), which returns one example place for each seat category, in chart
- * order. The example is the category's first free seat. If none is free, it is the first seat, and
- * if the category has no seats, it is a standing area. */
+ * order. The example is the category's first free seat. If no seat is free, the first seat is used.
+ * If the category has no seats, a standing area is used. */
 int event_samples(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
     const struct store *s = vm_store(L);
     uint32_t n = chart_categories(ev->chart), seats = chart_seats(ev->chart), free = 0;
-    /* For each category, the seat number + 1, or 0 if none was found. */
+    /* For each category, the number of its example seat plus 1, or 0 if there is none yet. */
     uint32_t *first = lua_newuserdatauv(L, (n + 1) * sizeof(*first), 0);
     bool *is_free = lua_newuserdatauv(L, (n + 1) * sizeof(*is_free), 0);
     memset(first, 0, (n + 1) * sizeof(*first));

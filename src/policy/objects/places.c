@@ -112,8 +112,8 @@ static const struct event *only_event(lua_State *L, const struct order *o)
 }
 
 /* Resolves a seat or area label in `ev` or, if that is NULL, in the order `o`. Returns the event
- * and sets `*number`, or raises an error. `script` means that the label came from Lua code, so a
- * missing event is reported as a bug in that code and not as a bad request. */
+ * and sets `*number`, or raises an error. `script` is true if the label came from Lua code. A
+ * missing event is then reported as a bug in that code, and not as a bad request. */
 static const struct event *find_place(lua_State *L, struct span label, const struct event *ev,
                                       const struct order *o, bool script, uint32_t *number)
 {
@@ -248,9 +248,9 @@ struct places *places_new(lua_State *L, uint32_t count)
     return places_init(p, count, place, (struct span *)(place + count));
 }
 
-/* Creates the table at stack index `anchors` on first use. That table references the strings that
- * the places point to, so that they are not garbage-collected if a rule removes a place from the
- * script's list. */
+/* Creates the table at stack index `anchors` on first use. The table references the strings that
+ * the C list of places points to. This keeps the strings from being garbage-collected if a rule
+ * removes a place from the script's Lua list. */
 static void ensure_anchor_table(lua_State *L, int anchors)
 {
     if (lua_isnil(L, anchors)) {
@@ -511,11 +511,13 @@ struct places *places_of_order(lua_State *L, const struct order *o)
 
 /* ---- Subtracting lists ----------------------------------------------------------------------- */
 
-/* Subtracts one list of places from another, to find what a move adds and what it releases.
+/* The functions below subtract one list of places from another, to find which places a move adds
+ * and which it releases.
  *
- * A numbered seat is either in a list or not. An area has a count, in one entry per ticket type.
- * Entries of the same type are subtracted first and the rest of the area afterwards, so a request
- * that only changes a ticket type neither adds nor releases a place. */
+ * A numbered seat is either in a list or not. A standing area has one entry, with a count, for each
+ * ticket type. Entries of the same type are subtracted first, and then the area's remaining entries
+ * regardless of type. A request that only changes a ticket type therefore neither adds nor releases
+ * a place. */
 
 static bool same_place(const struct place *a, const struct place *b)
 {

@@ -47,7 +47,8 @@ struct places *places_minus(lua_State *L, const struct places *all, const struct
 void places_push(lua_State *L, const struct places *p);
 void places_push_order(lua_State *L, const struct order *o);
 
-/* Like object_push_place(), for a place of an order whose ticket has `answers` as JSON. [-0, +1] */
+/* Like object_push_place(), but the object also gets `answers`, the buyer's answers to the ticket's
+ * checkout questions as JSON. [-0, +1] */
 void object_push_ticket(lua_State *L, const struct place *p, struct span type, struct span data,
                         struct span answers);
 
@@ -57,8 +58,8 @@ struct place_list {
     uint32_t n;
     bool ascending; /* The places are in strictly ascending order, so there are no duplicates. */
     uint64_t last;  /* The event and number of the last place, as one sort key. */
-    /* The seat labels came from Lua code, so a label without an event is a bug in that code and not
-     * a bad request. */
+    /* True if the seat labels came from Lua code. A label without an event is then reported as a
+     * bug in that code, and not as a bad request. */
     bool script;
 };
 /* Appends to `list` the places that the seat argument `word` denotes. Its label is looked up in the

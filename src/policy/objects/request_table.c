@@ -25,8 +25,9 @@ static bool has_category(const struct event *ev, struct span name)
     return ev != NULL && chart_find_category(ev->chart, name) >= 0;
 }
 
-/* Raises NOTFOUND unless the category exists in the preceding event argument, or in one of the
- * events of the preceding order argument. */
+/* Raises NOTFOUND unless the seat category `name` exists. The category is looked up in the event
+ * that an earlier argument of the request names, or in the events of the order that an earlier
+ * argument names. */
 static void check_category(lua_State *L, struct span name, const struct context *c)
 {
     const struct event *ev = c->ev;
@@ -115,7 +116,7 @@ static void reject_duplicate(lua_State *L, const struct object *o)
 /* Raises BADARG if the Lua list of `n` places contains a seat twice, because that is the caller's
  * mistake and not a conflict with another customer. An area may appear once per ticket type. If
  * `pairs` is true, the list alternates between the source and the destination of a move. A seat may
- * then appear once as each, and an area any number of times. */
+ * then appear once as a source and once as a destination, and an area any number of times. */
 static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
 {
     const struct object *few[16];

@@ -1,5 +1,5 @@
-/* Checks a plugin's command against the manifest in its record. A damaged record permits nothing.
- */
+/* Checks whether a plugin may call a command, according to the manifest in the plugin's stored
+ * record. If the record is damaged, no command is allowed. */
 #include "policy/plugins/plugin_access.h"
 
 #include <string.h>

@@ -13,7 +13,7 @@
 #define PLUGIN_ROLE        "plugin"
 
 bool user_is_plugin(const struct policy_user *user);
-/* Returns whether a record from plugin_record() is that of an enabled plugin. */
+/* Returns whether a plugin is enabled, given its record from plugin_record(). */
 bool plugin_record_enabled(struct span record);
 /* Returns 0 if the plugin that `user` represents is enabled and may call the command, and
  * ERR_NOPERM otherwise. A plugin may call its own commands and the built-in commands that manage

@@ -38,8 +38,8 @@ static bool save_first(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Advances `kv` to the next key with this prefix, and returns false at the end. Unlike a callback
- * of store_keys(), the caller may raise a Lua error between two steps. */
+/* Advances `kv` to the next key with this prefix, and returns false at the end. The caller may
+ * raise a Lua error between two calls, which a callback of store_keys() must not do. */
 static bool next_key(const struct store *s, struct span prefix, struct kv *kv)
 {
     struct span after = kv->key;
@@ -134,7 +134,7 @@ bool plugin_shipped(struct span name, struct buf *bundle)
     }
     for (const struct embed_file *f = embed_files; bundle != NULL && f->name != NULL; f++) {
         if (strncmp(f->name, folder, (size_t)len) == 0 && !is_spec(f->name)) {
-            /* Only Lua files lose their extension when they are compiled in. */
+            /* The names of compiled-in Lua files have no extension, so add ".lua" again. */
             const char *file = f->name + len;
             (void)snprintf(path, sizeof path, "%s%s", file,
                            strchr(file, '.') != NULL ? "" : ".lua");

@@ -16,7 +16,7 @@
 #define PLUGIN_RECORD_PREFIX  "\1plugin/"       /* Followed by NAME. */
 #define PLUGIN_FILES_PREFIX   "\1plugin-files/" /* Followed by NAME/REVISION/PART. */
 #define PLUGIN_DATA_PREFIX    "\1plugin-data/"  /* Followed by NAME/KEY: the plugin's own data. */
-/* Followed by NAME: the size of the plugin's data. */
+/* Followed by NAME. The value under this key is the size of the plugin's data. */
 #define PLUGIN_USAGE_PREFIX   "\1plugin-usage/"
 
 /* Returns a number that changes whenever a plugin is installed, changed or removed, or 0 if there

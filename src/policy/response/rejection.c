@@ -53,7 +53,7 @@ static bool is_word_byte(const struct span *s, size_t i)
     return i < s->len && (isalnum((unsigned char)s->data[i]) || s->data[i] == '_');
 }
 
-/* Returns whether the whole word SEAT starts at offset `i`. */
+/* Returns whether the placeholder "SEAT" appears as a whole word at offset `i` of `s`. */
 static bool is_seat_placeholder(const struct span *s, size_t i)
 {
     return s->len - i >= 4 && memcmp(s->data + i, "SEAT", 4) == 0 && !is_word_byte(s, i + 4) &&
@@ -89,10 +89,11 @@ static int push_member(lua_State *L, int table, const char *name)
 }
 
 /* Writes the response fields `free_nearby` and `possible`, which suggest alternative seats after a
- * rejection. If the policy's hint names seats, the fields are parsed from that text. Otherwise they
- * list the seats that the engine found, unless the policy has replaced the engine's hint. The
- * engine passes its suggestion in the rejection's member `offered`, a table with the seats
- * (`free_nearby` or `possible`), the whole hint (`hint`) and the part of the hint that the policy
+ * rejection. Seats that the policy names in its hint take precedence. Otherwise the fields list the
+ * seats that the engine found, unless the policy has replaced the engine's hint.
+ *
+ * The engine's suggestion is the table `offered` in the rejection. That table holds the seats
+ * (`free_nearby` or `possible`), the whole hint (`hint`), and the part of the hint that the policy
  * wrote (`own_hint`). [-0, +0] */
 static void put_offers(lua_State *L, struct policy_response *out, struct span hint)
 {

@@ -1,5 +1,6 @@
-/* Converts a command's return value into the JSON response and its facts, which are key values that
- * C code can read without parsing the JSON (command/answer_facts.h). */
+/* Converts a command's return value into the JSON response. It also records the response's most
+ * important values as "facts", which C code can read without parsing the JSON
+ * (command/answer_facts.h). */
 #include "policy/response/response.h"
 
 #include <string.h>
@@ -17,7 +18,8 @@ static void record_order_id(struct policy *p, struct span *to, int slot, struct 
     *to = span_make(p->response_ids[slot], id.len);
 }
 
-/* Appends an order's key values to `facts`, from which C code reads them without parsing JSON. */
+/* Appends an order's most important values to `facts`, from which C code reads them without parsing
+ * JSON. */
 void response_put_order_facts(struct buf *facts, const struct order *o)
 {
     uint64_t seats = 0;
@@ -34,8 +36,9 @@ void response_put_order_facts(struct buf *facts, const struct order *o)
     facts_put_number(facts, FACT_SEATS, seats);
 }
 
-/* Adds the details of the order `id` to the response's structured facts, or only the ID if the
- * order does not exist. It is used when a command returns a table of the form {order = id, ...}. */
+/* Records the details of the order `id` in the response's facts (values that C code can read
+ * without parsing the JSON). If the order does not exist, only the ID is recorded. This is for
+ * commands that return a table of the form {order = id, ...}. */
 static void put_named_order_facts(struct policy *p, struct span id)
 {
     const struct order *o = store_order(p->store, id);
@@ -114,9 +117,10 @@ static void reopen_object(struct buf *out)
     }
 }
 
-/* Returns whether the command's result table, at stack position `index`, has its own member "index"
- * (a log index). If that log index is above `newest`, this lowers it to `newest`, because the
- * session's next read would otherwise wait for an entry that does not exist yet. */
+/* Returns whether the command's result table already has a member "index", which is a log index.
+ * The parameter `index` is the table's stack position. A log index above `newest` is lowered to
+ * `newest`, because the session's next read would otherwise wait for an entry that does not exist
+ * yet. */
 static bool has_own_index(lua_State *L, int index, uint64_t newest)
 {
     lua_pushliteral(L, "index");
@@ -152,8 +156,9 @@ static void add_trace(lua_State *L, struct buf *json, bool object)
  * an effect. If so, the response lists the applied and the ignored codes. */
 static bool has_code_effects(const struct policy *p) { return p->code_effects.epoch == p->epoch; }
 
-/* Appends the member `name`: the request's codes that had an effect if `applied` is true, and the
- * other codes if it is false. [-0, +0] */
+/* Appends a JSON member called `name` that lists some of the request's discount and presale codes.
+ * If `applied` is true, it lists the codes that had an effect, and otherwise those that had none.
+ * [-0, +0] */
 static void put_codes(lua_State *L, const char *name, bool applied)
 {
     struct policy *p = vm_of(L);

@@ -125,7 +125,8 @@ static void put_rows(struct buf *out, struct store *s, const struct event *ev)
 }
 
 /* Implements tx:seats_view(event[, full[, own]]), which returns the state of an event's seats as
- * JSON. */
+ * JSON. If `full` is true, every seat is listed by row. `own` is a JSON array of seat labels that
+ * is copied to the member "own". */
 int tx_seats_view(lua_State *L)
 {
     object_check_tx(L);

@@ -9,7 +9,8 @@
 #include "policy/vm/vm_values.h"
 #include "store/order_fields.h"
 
-/* Remembers that seats were released at an event, so that its waiting list is served. */
+/* Remembers that seats were released at an event, so that they are offered to the customers on the
+ * event's waiting list. */
 static void record_event(struct policy *p, uint32_t event)
 {
     struct freed_events *f = &p->freed;
@@ -93,8 +94,8 @@ static void migrate_order(lua_State *L, struct span id)
 }
 
 /* Converts the orders that an effect is about to change to the storage format of feature level 3,
- * if the cluster has reached that level. Later code therefore never has to change an order in the
- * old format. */
+ * if the cluster has reached that level. The code that applies the effect therefore never has to
+ * change an order in the old format. */
 static void migrate_changed_orders(lua_State *L, const struct effect *f)
 {
     bool changes_order = (f->kind >= EFFECT_CONFIRM && f->kind <= EFFECT_AMEND) || f->late ||

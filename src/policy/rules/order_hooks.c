@@ -27,9 +27,9 @@ int hooks_atomic(lua_State *L, lua_CFunction f)
     return lua_gettop(L);
 }
 
-/* Pushes the list of places that the order at stack index `order` has lost. If `removed` is not
- * NULL, it is that list. Otherwise an order that has ended has lost all of its places, and any
- * other order has lost none. [-0, +1] */
+/* Pushes the list of places that were removed from the order at stack index `order`. The list is
+ * `removed` if that is not NULL. Otherwise it has all of the order's places if the order has ended,
+ * and is empty if the order is still held or booked. [-0, +1] */
 static void push_removed_places(lua_State *L, int order, const struct places *removed)
 {
     const struct order *o = object_order(L, order);
@@ -42,7 +42,8 @@ static void push_removed_places(lua_State *L, int order, const struct places *re
     }
 }
 
-/* Remembers that the order `to` was split off the order `from` without running the `split` hook. */
+/* Remembers that the `split` hook was skipped when the order `to` was split off the order
+ * `from`. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to)
 {
     struct unhooked_split *split = &p->unhooked_split;
@@ -208,14 +209,15 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *rem
     run_turns(L, hook, order, removed, other, 0, p->plugins.hooks_count[hook]);
 }
 
-/* Runs an order hook of only the policy (if `turn` is 0) or of the nth plugin that has the hook. */
+/* Runs only the policy's order hook (if `turn` is 0) or only one plugin's. A `turn` of n selects
+ * the nth plugin that has the hook. */
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)
 {
     run_turns(L, hook, lua_absindex(L, order), NULL, 0, turn, turn);
 }
 
-/* Makes the limited-use discount codes that the order at stack index `order` no longer needs
- * available again. */
+/* Gives back the uses of limited discount codes that the order at stack index `order` no longer
+ * needs, so that other orders can use the codes. */
 void hooks_free_codes(lua_State *L, int order)
 {
     const struct policy *p = vm_of(L);
@@ -245,8 +247,8 @@ static int run_one_participant(lua_State *L)
     return 0;
 }
 
-/* Runs the policy's and the plugins' `hook` for an order. A hook that fails is undone and ignored,
- * so it cannot reject the request. */
+/* Runs the policy's and the plugins' `hook` for an order. If a hook fails, its effects are undone
+ * and its error is ignored, so it cannot reject the request. */
 void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struct places *removed)
 {
     struct policy *p = vm_of(L);

@@ -1,5 +1,6 @@
-/* Determines the charges (fees, taxes and discounts) for a request. A fixed list is read when the
- * policy loads. A function is called for each request, through engine/rule_runner.lua. */
+/* Determines the charges (fees, taxes and discounts) for a request. A ruleset declares them either
+ * as a fixed list, which is read when the policy loads, or as a function, which
+ * engine/rule_runner.lua calls for each request. */
 #include "policy/rules/rules.h"
 
 #include <lauxlib.h>
@@ -271,7 +272,8 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out)
     }
     if (lua_pcall(L, lua_gettop(L) - top - 1, 0, 0) == LUA_OK) {
         lua_pushnil(L);
-        /* An error value that is not a table is a script error or an exhausted budget. */
+        /* Rejections are tables. Any other error value is a script error or an exhausted
+         * instruction budget, so raise it again. */
     } else if (lua_type(L, -1) != LUA_TTABLE) {
         lua_error(L);
     }

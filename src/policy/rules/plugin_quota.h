@@ -6,9 +6,10 @@
 
 #include "base/buf.h"
 
-/* Updates the size of a plugin's data before `key` gets a value of `value_bytes`, where 0 deletes
- * it. Does nothing for a key that belongs to no plugin. Rejects the transaction with LIMIT if the
- * data would grow beyond PLUGIN_DATA_BYTES_MAX. MAY_RAISE */
+/* Updates the recorded size of a plugin's data before `key` gets a value of `value_bytes` bytes. A
+ * size of 0 means that the key is being deleted. Does nothing for a key that belongs to no plugin.
+ * Rejects the transaction with LIMIT if the data would grow beyond PLUGIN_DATA_BYTES_MAX.
+ * MAY_RAISE */
 void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes);
 
 #endif

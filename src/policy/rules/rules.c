@@ -16,9 +16,9 @@
 
 /* ---- Attributing the budget to rules ---- */
 
-/* Adds the instructions that were used since this function last ran to the cost of the running
- * rule. If the rule is not in the list of costs and the list is full, the rule replaces the
- * cheapest entry, but only if the rule has used more instructions than that entry. */
+/* Updates the cost of the running rule with the instructions used since the last update. If the
+ * list of costs is full and does not contain the rule, the rule replaces the cheapest entry,
+ * provided that it has used more instructions than that entry. */
 static void charge_running_rule(struct policy *p)
 {
     struct rule_costs *c = &p->rule_state.costs;
@@ -42,7 +42,8 @@ static void charge_running_rule(struct policy *p)
     }
 }
 
-/* begin_rule(name) makes the following instructions count toward this rule. */
+/* Implements begin_rule(name). The Lua instructions that run from now on are counted as the cost of
+ * the rule `name`. */
 static int begin_rule(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -325,7 +326,8 @@ void rules_try_price(lua_State *L, int ask, struct places *seats)
     lua_pushlightuserdata(L, seats);
     if (lua_pcall(L, 2, 0, 0) == LUA_OK) {
         lua_pushnil(L);
-        /* An error value that is not a table is a script error or an exhausted budget. */
+        /* Rejections are tables. Any other error value is a script error or an exhausted
+         * instruction budget. */
     } else if (lua_type(L, -1) != LUA_TTABLE) {
         lua_error(L);
     }

@@ -35,10 +35,10 @@ void rules_push_ask(lua_State *L, const struct ask *ask);
 
 /* ---- Rules and prices (rules.c) -------------------------------------------------------------- */
 
-/* Evaluates a request against the rules and price functions of its events.
+/* The functions below evaluate a request against the rules and price functions of its events.
  *
  * Rules and price functions may only read; attempting an effect raises an error. In this section,
- * `ask` is always the stack index of an ask table. */
+ * `ask` is always the stack index of the table that describes the request to the rules. */
 
 /* Stores references to the functions of engine/rule_runner.lua, whose table is on top. [-0, +0] */
 void rules_open(lua_State *L);
@@ -51,7 +51,7 @@ static inline void rules_reset_costs(struct policy *p)
     p->rule_state.costs.running = (struct rule_cost){ .instructions = 0 };
 }
 /* Returns the rule that has used the most instructions in this run, or NULL if no rule has used at
- * least a quarter of them. */
+ * least a quarter of the run's instructions. */
 const struct rule_cost *rules_costliest(struct policy *p);
 
 /* Sets `*judge` to whether any of the places' events has rules for requests of the kind `verb`.
@@ -86,7 +86,8 @@ void rules_call_nested(lua_State *L, int args, int results, int *depth);
 
 /* ---- Fees, taxes and discounts (party_charges.c) --------------------------------------------- */
 
-/* Appends to `out` the Lua list at `index`, which engine/charges.lua has normalized. [-0, +0] */
+/* Appends to `out` the charges in the Lua list at `index`. engine/charges.lua must have normalized
+ * the list. [-0, +0] */
 void charges_read(lua_State *L, int index, uint32_t event, struct charges *out);
 
 /* Pushes the charges as a Lua list in the form that charges_read() accepts. [-0, +1] */
@@ -98,8 +99,8 @@ int charges_order_total(lua_State *L);
 
 /* Returns whether any of the places belongs to an event with charges. */
 bool charges_apply(lua_State *L, const struct places *seats);
-/* Finds the charges for a request whose seats are already priced. If all of its events use the same
- * ruleset, and the same price list if they have one, the charges apply to the whole order.
+/* Finds the charges for a request whose seats are already priced. The charges apply to the whole
+ * order if all of the request's events use the same ruleset and the same price list (if any).
  * Otherwise each event is charged like a separate order, so that a seat at one event cannot earn a
  * discount at another. A `charges` function may raise a rejection. [-0, +0] */
 void charges_find(lua_State *L, const struct ask *ask, struct charges *out);
@@ -109,15 +110,18 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
 /* ---- Hooks that run after an order changes (order_hooks.c) ----------------------------------- */
 
 /* Runs `hook` for each ruleset that applies to the order at stack index `order`, and then for each
- * plugin. HOOK_BOOKED follows if a take or a confirm has booked the order. Errors propagate.
+ * plugin. If the order has just been booked, directly or by confirming a hold, HOOK_BOOKED runs
+ * next. Errors propagate.
  *
- * `removed` lists the places that the order lost. NULL means none, or all of them if the order has
- * ended. `other` is the stack index of an extra argument for the hook (the new order of a split, or
- * the previous customer of a transferred order), or 0. For the release and cancel hooks, this
- * function ignores `other` and passes the order that has the remaining places. [-0, +0] */
+ * `removed` lists the places that were removed from the order. NULL means all places if the order
+ * has ended, and no places otherwise. `other` is the stack index of an extra argument for the hook
+ * (the new order of a split, or the previous customer of a transferred order), or 0. For the
+ * release and cancel hooks, `other` is ignored, and the extra argument is the order that has the
+ * remaining places. [-0, +0] */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other);
-/* Like hooks_run(), but runs the hook of only one participant. A `turn` of 0 selects the policy,
- * and n selects the nth plugin that has the hook. [-0, +0] */
+/* Like hooks_run(), but runs only the policy's hook or only one plugin's hook. If `turn` is 0, the
+ * policy's hook runs. If it is n > 0, the hook of the nth plugin that defines this hook runs.
+ * [-0, +0] */
 void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn);
 /* Like hooks_run(), but a failing hook cannot reject the request: its effects are undone and its
  * error is ignored. `order` must be a positive stack index. */
@@ -132,22 +136,22 @@ static inline bool hooks_exist(const struct policy *p, enum hook hook)
 {
     return (p->active.hooks >> hook & 1) != 0;
 }
-/* Returns whether a plugin, or the ruleset of one of the order's events, has this order hook.
- * Orders without one skip all Lua code. Returns false if `o` is NULL. Does not raise. */
+/* Returns whether a plugin, or the ruleset of one of the order's events, has this order hook. If
+ * not, the caller can skip all Lua code. Returns false if `o` is NULL. Does not raise. */
 bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
                  const struct order *o);
-/* Frees the uses of limited discount and presale codes that an order no longer needs because it has
- * lost places (lua/engine/code_uses.lua). This normally happens inside the order's hook, and is
- * undone if that hook fails. If the order loses its places even when the hook fails, call this
+/* Makes the uses of limited discount and presale codes available again when an order has lost the
+ * places that they were used for (lua/engine/code_uses.lua). Normally the order's hook does this,
+ * so it is undone if the hook fails. If the places are removed even when the hook fails, call this
  * function before running the hook. [-0, +0] */
 void hooks_free_codes(lua_State *L, int order);
 /* Records that the order `to` was split off the order `from` without running the split hook. If the
  * same call then releases or cancels `to`, the release or cancel hook receives `from` as the order
  * that has the remaining places. Does not raise. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to);
-/* Calls `f`, the body of a `tx` method, and returns its number of results. The method may run
- * hooks, which apply further effects. If an error is raised, the effects of the method and of its
- * hooks are all undone, even if the script catches the error. */
+/* Calls `f`, the body of a `tx` method, and returns its number of results. The call is atomic: if
+ * it raises an error, the effects of the method and of any hooks that it ran are undone, even if
+ * the script catches the error. */
 int hooks_atomic(lua_State *L, lua_CFunction f);
 
 /* ---- Effects (do_effect.c) ------------------------------------------------------------------- */

@@ -10,8 +10,9 @@
 /* Returns whether the effect changes the places or the customer of a booked order that has ticket
  * codes. Does not raise. */
 bool tickets_affected_by(const struct store *s, const struct effect *f);
-/* Applies an effect for which tickets_affected_by() is true by calling `apply`, and updates the
- * order's tickets. If an error is raised, all of these changes are undone. [-0, +0] */
+/* Calls `apply` to apply the effect `f`, and updates the order's tickets to match. Use it for
+ * effects for which tickets_affected_by() is true. If an error is raised, all of these changes are
+ * undone. [-0, +0] */
 void tickets_apply_effect(lua_State *L, const struct effect *f,
                           void (*apply)(lua_State *L, const struct effect *f));
 

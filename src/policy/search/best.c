@@ -15,7 +15,8 @@
  *
  * A block never contains a seat that the `seat` rules reject, and it must pass all rules and price
  * functions. After BEST_CANDIDATES_MAX blocks, the search fails and names the rule that rejected
- * the most. With `order` or `leaves`, the rules evaluate a reseat of that order instead of a take.
+ * the most. With the option `order` or `leaves`, the rules evaluate the request as a move of an
+ * existing order to other seats, and not as a new order.
  *
  * If `score` is a built-in ranking (best_order.c), the blocks of each tier are tried in that order.
  * If it is a function, up to BEST_CANDIDATES_MAX blocks in total are scored, and each tier is tried
@@ -33,7 +34,8 @@
 #include "policy/search/search.h"
 #include "policy/vm/vm_values.h"
 
-/* The `tries` option also limits how many seats the `seat` rules check: this many for each try. */
+/* The option `tries`, multiplied by this number, is the maximum number of seats that are checked
+ * against the per-seat rules. */
 #define BEST_SEATS_PER_TRY 32
 
 /* Adds the event at `index` to the search. All events must have the same chart. */
@@ -180,8 +182,8 @@ static void read_types(struct search *s)
 
 /* Reads the argument table of tx:best, at stack index 2, into the search. Returns the option
  * `orphans` (whether single free seats may be left), or -1 if it is not set. A rule could modify
- * the table, so its values are copied to the stack: 3 events, 4 leaves, 5 score, 6 category, 7
- * also, 8 customer, 9 order and 10 types. */
+ * the table, so these options are copied to stack indexes 3 to 10: `events`, `leaves`, `score`,
+ * `category`, `also`, `customer`, `order` and `types`. */
 static int read_arguments(struct search *s)
 {
     static const char *const names[] = { "event", "customer", "count", "category", "leaves",
@@ -258,8 +260,9 @@ static const struct order *order_of_leaves(const struct search *s)
 }
 
 /* Determines whether the search is for a new order (VERB_TAKE) or moves an existing one
- * (VERB_RESEAT). For a move, it also finds the places that the order keeps, which the rules
- * evaluate together with each block. Stores the order at stack index 9 and its customer at 8. */
+ * (VERB_RESEAT). For a move, also finds the places that the order keeps, because the rules evaluate
+ * them together with each candidate block. Stores the order at stack index 9 and its customer at
+ * index 8. */
 static void read_order(struct search *s)
 {
     lua_State *L = s->L;
@@ -296,8 +299,9 @@ static lua_Integer push_most_frequent(lua_State *L, int table)
     return most;
 }
 
-/* Pushes the name of the rule that rejected the most blocks, and returns its count. If no block was
- * rejected, it uses the rule that rejected the most individual seats. [-0, +1] */
+/* Pushes the name of the rule that rejected the most blocks of seats, and returns how many it
+ * rejected. If no block was rejected, rejections of individual seats are counted instead.
+ * [-0, +1] */
 static lua_Integer push_strictest_rule(const struct search *s)
 {
     lua_Integer most = push_most_frequent(s->L, s->block_rejections);
@@ -309,8 +313,8 @@ static lua_Integer push_strictest_rule(const struct search *s)
 }
 
 /* Pushes the results of a failed search: nil, reason[, {rule=, refused=, tried=[, denial=]}]. The
- * table is present if rules caused the failure. `denial` is the first rejection, and is set only if
- * one rule rejected every block. */
+ * table is present if rules caused the failure. Its field `denial` holds the first rejection, and
+ * is set only if the same rule rejected every block of seats. */
 static int push_failure(const struct search *s, int orphans)
 {
     lua_State *L = s->L;
@@ -347,8 +351,8 @@ static int push_failure(const struct search *s, int orphans)
     return 3;
 }
 
-/* In the list of seats on top of the stack, replaces each seat that has a ticket type with a place
- * of that type. [-0, +0] */
+/* Applies the requested ticket types to the list of seats on top of the stack. Each seat for which
+ * a type was requested is replaced with a place object of that type. [-0, +0] */
 static void add_ticket_types(const struct search *s)
 {
     for (uint32_t n = 0; s->types != NULL && n < s->count * s->returned_events; n++) {

@@ -30,8 +30,8 @@ struct search {
     bool split;               /* The party may be split into groups. */
     bool single_seen;         /* Some block would have left an isolated free seat. */
     int ask; /* Stack index of the table that describes the request to the `seat` rules. */
-    /* Stack indexes of the score function and of the list of {score, block bytes}, or 0 if there is
-     * no function. */
+    /* Two stack indexes: `score` for the score function, and `scored` for the list of scored
+     * blocks, each {score, block bytes}. Both are 0 if there is no score function. */
     int score, scored;
     struct span customer;
     uint64_t until_ms; /* The hold's expiry time, or 0 for a booking. */
@@ -58,8 +58,8 @@ struct search {
     struct best_block *heap;
 };
 
-/* Returns the request description (struct ask) that the rules would receive if tx:take or tx:reseat
- * were called with these seats. */
+/* Returns the description of a request for these seats (struct ask), exactly as tx:take or
+ * tx:reseat would pass it to the rules. */
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains);
 /* Pushes the current candidate as a list of seats. [-0, +1] */
 void best_push_block(const struct search *s);
@@ -67,14 +67,14 @@ void best_push_block(const struct search *s);
  * computes the block's score and saves the block for later. Returns true if the search is over. */
 bool best_try(struct search *s);
 /* Finishes one tier (stage) of the search. If there is a score function, this evaluates the
- * collected candidates from the highest score down. `ended` means that the search is already over.
- * Returns true if `ended` is true or a block was found. */
+ * collected candidates from the highest score down. The caller sets `ended` if the search is
+ * already over. Returns true in that case, or if a block was found. */
 bool best_finish_tier(struct search *s, bool ended);
 /* Counts one rejected seat for the rule whose name is on top of the stack. [-0, +0] */
 void best_count_rejected_seat(const struct search *s);
 /* Runs the stages of the seat search in order (see best.c), and returns true if a block was found
- * or the limit on tries was reached. `orphans` is -1 to avoid leaving isolated free seats if
- * possible, 0 to forbid that, or 1 to allow it. */
+ * or the limit on tries was reached. `orphans` determines whether the block may leave isolated free
+ * seats: 1 allows them, 0 forbids them, and -1 avoids them if possible. */
 bool best_search(struct search *s, int orphans);
 
 #endif

@@ -189,7 +189,8 @@ static void score_block(struct search *s)
         lua_pushfstring(L,
                         "tx:best: a score must return a number, but the function at %s returned %s",
                         where, luaL_typename(L, -1));
-        /* Omit the location of the tx:best call, which is usually in a built-in command. */
+        /* Unlike luaL_error(), this does not prefix the message with the location of the tx:best
+         * call, which is usually in a built-in command. */
         lua_error(L);
     }
     lua_rawseti(L, -3, 1);

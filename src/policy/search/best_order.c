@@ -10,7 +10,7 @@
  * to the row's middle get a lower, better rank. */
 uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
 {
-    /* Twice the middle position, so that it is an integer. */
+    /* The position of the row's middle, doubled so that it is an integer. */
     int64_t middle = (int64_t)row->count - 1;
     uint64_t sum = 0, nearest = UINT64_MAX;
     uint32_t at = 0;
@@ -24,7 +24,8 @@ uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
         }
     }
     /* Pack three sort keys into one integer: the total distance from the middle, the position of
-     * the most central seat, and the inverted start position. */
+     * the most central seat, and the start position, which is inverted so that blocks further right
+     * sort first. */
     uint64_t right = 0xffff - ((start - row->first) & 0xffff);
     return (sum < 0xffffffff ? sum : 0xffffffff) << 32 | (uint64_t)(at & 0xffff) << 16 | right;
 }

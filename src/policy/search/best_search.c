@@ -89,8 +89,8 @@ static bool is_open(const void *arg, uint32_t seat)
 }
 
 /* Filters blocks of seats by whether, and where, taking them would leave an isolated free seat.
- * SINGLES_ANYWHERE selects the blocks that leave one in any position, and SINGLES_EITHER selects
- * every block. */
+ * SINGLES_ANYWHERE selects the blocks that leave such a seat, in whatever position. SINGLES_EITHER
+ * selects every block, whether or not it leaves one. */
 enum singles { SINGLES_NEVER, SINGLES_AT_ENDS, SINGLES_INSIDE, SINGLES_ANYWHERE, SINGLES_EITHER };
 
 /* Returns whether the block of seats [a, b) passes the filter `singles`. The filter specifies
@@ -111,9 +111,9 @@ static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t a
     }
 }
 
-/* Finds the row's next best block, which is the one with the lowest rank above `*after`. Sets
- * `*best` to the block's first seat and `*after` to its rank. Returns false if there are no more
- * blocks. */
+/* Finds the row's next best block of seats. A lower rank is better, so this is the block with the
+ * lowest rank that is greater than `*after`. Sets `*best` to the block's first seat and `*after` to
+ * its rank. Returns false if there are no more blocks. */
 static bool next_block(struct search *s, const struct chart_row *row, enum singles singles,
                        uint64_t *after, uint32_t *best)
 {
@@ -174,8 +174,8 @@ static bool try_ordered_blocks(struct search *s, enum singles singles)
     return false;
 }
 
-/* Tries blocks of adjacent seats in ranked order, and returns true if the search is over. `singles`
- * selects the blocks by the isolated free seats that they would leave. */
+/* Tries blocks of adjacent seats in ranked order, and returns true if the search is over. The
+ * parameter `singles` filters the blocks by whether they would leave an isolated free seat. */
 static bool try_blocks(struct search *s, enum singles singles)
 {
     uint32_t rows = chart_rows(s->chart);
@@ -201,17 +201,18 @@ static bool try_blocks(struct search *s, enum singles singles)
 
 /* ---- Tiers 3 and 4: a split party ------------------------------------------------------------ */
 
-/* Returns the first seat for a group of `n` people in the run of free seats [at, end). The group is
- * placed at the end of the run that is nearer to the row's middle, so that the remaining free seats
- * stay together. */
+/* Returns the first seat for a group of `n` people in the run of free seats [at, end). The group
+ * sits at one end of the run, so that the remaining free seats stay together. The end nearer to the
+ * row's middle is chosen. */
 static uint32_t part_start(const struct chart_row *row, uint32_t at, uint32_t end, uint32_t n)
 {
     return best_row_key(row, at, n) <= best_row_key(row, end - n, n) ? at : end - n;
 }
 
-/* Returns how many of the `left` people who still need a seat should sit in a run of `run_len` free
- * seats. The result may be 0, because no person may end up sitting alone. If `tidy` is true, the
- * run must not be left with exactly one free seat. */
+/* Returns how many people of a party to seat in a run of `run_len` adjacent free seats. The
+ * parameter `left` is the number of people who still need a seat. The result may be 0, because
+ * nobody may end up sitting alone. If `tidy` is true, the run must not be left with exactly one
+ * free seat. */
 static uint32_t part_size(uint32_t run_len, uint32_t left, bool tidy)
 {
     uint32_t n = run_len < left ? run_len : left;
@@ -253,7 +254,7 @@ static bool try_parts(struct search *s, bool sections, bool tidy)
             sandbox_charge(s->L, row.count / 8 + 1);
             seated = fill_row(s, &row, seated, tidy);
             if (r == first && seated == 0) {
-                break; /* This row seats nobody, so let the outer loop start at the next row. */
+                break; /* Nobody fits in the first row, so start over at the next row. */
             }
         }
         if (seated == s->count && best_try(s)) {
@@ -278,8 +279,8 @@ static bool try_all_parts(struct search *s, int orphans)
 }
 
 /* Tries the blocks that would leave an isolated free seat, and returns true if the search is over.
- * Blocks that leave it at an aisle or the end of a row come first, because the rules may allow only
- * those, and rejected blocks count toward the limit on tries. */
+ * Blocks whose isolated seat is at an aisle or row end are tried first. The rules may reject all
+ * other blocks, which would use up the limited number of tries. */
 static bool try_with_singles(struct search *s)
 {
     if (!s->verb_has_rules) {
@@ -289,8 +290,8 @@ static bool try_with_singles(struct search *s)
 }
 
 /* Runs the stages of the search for the best seats, and returns true if the search is over.
- * `orphans` is 1 to allow leaving isolated free seats, 0 to forbid that, or -1 to avoid it if
- * possible. */
+ * `orphans` determines whether the result may leave isolated free seats: 1 allows them, 0 forbids
+ * them, and -1 avoids them if possible. */
 bool best_search(struct search *s, int orphans)
 {
     bool done;

@@ -4,9 +4,9 @@
  * - tx:single(ask[, aisles]) finds a free seat that the request would isolate.
  * - tx:within(seat, distance[, same_row]) finds the taken seats closer than `distance`.
  *
- * Both read the current state. An ask's `gains` are the seats that the request takes, and its
- * `leaves` are those it releases. In a swap, the `leaves` go to the other order and do not become
- * free. */
+ * Both read the current state. The table `ask` describes a request: ask.gains lists the seats that
+ * the request takes, and ask.leaves the seats that it gives up. In a swap, the seats that are given
+ * up go to the other order and do not become free. */
 #include "policy/search/lone_seats.h"
 
 #include <float.h>
@@ -79,7 +79,8 @@ static bool is_isolated(const struct view *v, const struct chart_row *row, uint3
 
 /* Returns a free seat that the request would leave without a free neighbor, or -1. If `gained` is
  * true, the request takes `seat`, and its neighbors are checked. Otherwise the request releases
- * `seat`, and that seat itself is checked. `aisles` exempts seats at an aisle or row end. */
+ * `seat`, and that seat itself is checked. If `aisles` is true, seats at an aisle or row end are
+ * ignored. */
 static int64_t find_isolated_near(const struct view *v, uint32_t seat, bool gained, bool aisles)
 {
     const struct chart *c = v->ev->chart;
@@ -96,8 +97,8 @@ static int64_t find_isolated_near(const struct view *v, uint32_t seat, bool gain
 }
 
 /* Returns a free seat that would be left without a free neighbor because of the places in `list`,
- * or -1. `gained` is true if the request takes those places, and false if it releases them.
- * `aisles` exempts seats at an aisle or row end. */
+ * or -1. `gained` is true if the request takes those places, and false if it releases them. If
+ * `aisles` is true, seats at an aisle or row end are ignored. */
 static int64_t find_isolated(lua_State *L, struct view *v, const struct places *list, bool gained,
                              bool aisles)
 {

@@ -1,8 +1,8 @@
 /* Defines single (orphan) seats for the orphan rule, tx:near and tx:best.
  *
- * A free seat is single if both of its sides have an unavailable seat, an aisle or the end of the
- * row. A single seat between two other seats is worse than one at an end, which some venues
- * allow. */
+ * A free seat is single if it has no free neighbor: on each side there is an unavailable seat, an
+ * aisle or the end of the row. A single seat between two other seats is considered worse than one
+ * at an aisle or row end. Some venues allow only the second kind. */
 #ifndef USHER_POLICY_LONE_SEATS_H
 #define USHER_POLICY_LONE_SEATS_H
 
@@ -36,8 +36,9 @@ static inline enum single single_unless(bool has_company)
     return has_company ? SINGLE_NOT : SINGLE_INSIDE;
 }
 
-/* Returns whether taking the seats [a, b) would leave an isolated free seat on either side, and
- * where. An isolated seat between two others takes precedence over one at an aisle or row end. */
+/* Returns whether taking the seats [a, b) would leave an isolated free seat next to them, and of
+ * which kind. If there is such a seat on both sides, a seat in the middle of the row is reported in
+ * preference to a seat at an aisle or row end. */
 static inline enum single single_left_by_block(const struct chart *c, const struct chart_row *row,
                                                uint32_t a, uint32_t b, seat_is_open_cb open,
                                                const void *arg)

@@ -6,9 +6,10 @@
  * this search is written in C and creates objects only for its results. It starts in the seat's row
  * and moves outwards, giving up after NEAR_SEATS_MAX seats unless `far` is set.
  *
- * A block never crosses an aisle or the end of a row. It has the seat's category unless `any` is
- * set, and includes wheelchair or companion seats only if the original seat is one or `wheelchairs`
- * is set. Given an area, the search finds other areas, with the same limit. */
+ * A block never crosses an aisle or the end of a row. Its seats have the category of `seat`, unless
+ * the option `any` is set. It includes wheelchair or companion seats only if `seat` is such a seat
+ * or the option `wheelchairs` is set. If `seat` is a standing area, the search finds other areas,
+ * with the same limit. */
 #include <lauxlib.h>
 
 #include "policy/objects/places.h"
@@ -30,8 +31,11 @@ struct near {
         wheelchairs; /* The wheelchair spaces that a block must have, or 0 for any number. */
     lua_Integer results_max;
     bool any, far, one_section;
-    enum single worst;               /* Limits where a block may leave an isolated free seat. */
-    uint8_t special;                 /* The wheelchair and companion flags that a seat may have. */
+    /* The worst kind of isolated free seat that a block may leave next to it. */
+    enum single worst;
+    /* Which of the flags CHART_ACCESSIBLE and CHART_COMPANION are allowed on the seats that are
+     * found. */
+    uint8_t special;
     uint32_t first[NEAR_BLOCKS_MAX]; /* The first seat of each block found. */
     uint32_t found;
 };
@@ -127,8 +131,9 @@ static void search_nearby_rows(struct near *n, uint32_t seat)
     }
 }
 
-/* Parses the `singles` option on top of the stack. "never" forbids leaving a single seat next to
- * the block, and "ends" allows one only at an aisle or the end of a row. */
+/* Parses the option `singles`, which is on top of the stack. The value "never" forbids leaving an
+ * isolated free seat next to the block. The value "ends" allows such a seat only at an aisle or at
+ * the end of a row. */
 static enum single check_singles(lua_State *L)
 {
     struct span word = vm_check_span(L, -1, "singles");
@@ -155,7 +160,7 @@ static void read_options(lua_State *L, int index, struct near *n)
         return;
     }
     luaL_checktype(L, index, LUA_TTABLE);
-    lua_settop(L, index + 1); /* Reserve the slot index + 1 for `leaves`. */
+    lua_settop(L, index + 1); /* Reserve stack slot index + 1 for the option `leaves`. */
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, index, names, "tx:near")) >= 0; lua_pop(L, 1)) {
         switch (i) {
@@ -243,7 +248,8 @@ static int near_areas(lua_State *L, const struct object *area)
     return 1;
 }
 
-/* tx:near(seat, count[, options]) returns a list of blocks, each a list of seats. */
+/* tx:near(seat, count[, options]) returns a list of blocks of `count` adjacent free seats that are
+ * close to `seat`. Each block is a list of seats. */
 int tx_near(lua_State *L)
 {
     uint32_t event, seat;

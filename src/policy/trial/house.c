@@ -1,9 +1,9 @@
-/* Implements the test fixture library for policy specs. The host is an ordinary Lua state with all
- * standard libraries. The policy runs in its own sandboxed state on a real store, exactly as on a
- * node.
+/* Implements the test fixture library for policy specs. The specs run in an ordinary Lua state with
+ * all standard libraries. The policy runs in a separate, sandboxed state on a real store, exactly
+ * as on a node.
  *
- * Every C resource belongs to a userdata with __gc, so an error in the host cannot leak it. The
- * host is never called between store_group_begin() and store_group_commit(). */
+ * Every C resource belongs to a userdata with __gc, so an error in a spec cannot leak it. The
+ * specs' Lua state is never called between store_group_begin() and store_group_commit(). */
 #include "policy/trial/house.h"
 
 #include <lauxlib.h>
@@ -76,7 +76,7 @@ static void push_span(lua_State *L, struct span s)
     lua_pushlstring(L, s.data != NULL ? s.data : "", s.len);
 }
 
-/* Pushes nil, the error's message and its hint, and returns their number. */
+/* Pushes three values: nil, the error's message and its hint. Returns 3. */
 static int push_failure(lua_State *L, const struct error *e)
 {
     lua_pushnil(L);
@@ -398,8 +398,8 @@ static bool record_transaction(void *arg, const char *command, struct span effec
     return true;
 }
 
-/* Advances the store to the time in argument 3, expiring holds and running the tick with the VM in
- * argument 2. Returns the number of expired holds. */
+/* Implements store:expire(vm, now_ms), which advances the store's time. It expires the holds that
+ * are due and runs the once-a-minute work (policy_tick()). Returns the number of expired holds. */
 static int store_expire(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
@@ -450,8 +450,8 @@ static int store_record_policy(lua_State *L)
     return 1;
 }
 
-/* Returns the notifications that the last simulated log entry emitted, as a list of { name, json
- * }. */
+/* Implements store:emits(), which returns the notifications that the last simulated log entry
+ * emitted, as a list of {name=, json=}. */
 static int store_emits(lua_State *L)
 {
     struct store_box *b = store_check_box(L);

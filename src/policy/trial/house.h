@@ -44,8 +44,9 @@ struct span *house_check_words(lua_State *L, int index, size_t *count);
 /* Converts the user table at `index` to a struct, or returns an admin if the value is nil. The
  * strings stay valid as long as the table exists. [-0, +1] */
 struct policy_user *house_check_user(lua_State *L, int index);
-/* Pushes true, the JSON and two order IDs for a success. For a rejection, pushes false, the code,
- * message, hint and fields, and whether the command is unknown. Returns the number of values. */
+/* Pushes a command's outcome and returns the number of values. A success has four values: true, the
+ * JSON response and two order IDs. A rejection has six: false, the code, the message, the hint, the
+ * extra JSON fields, and whether the command is unknown. */
 int house_push_response(lua_State *L, const struct policy_response *a);
 /* Registers a metatable that has these methods and is its own __index. */
 void house_new_class(lua_State *L, const char *name, const luaL_Reg *methods);

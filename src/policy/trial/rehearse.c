@@ -1,8 +1,8 @@
 /* Replays recorded requests against a candidate policy.
  *
- * The candidate evaluates each request against the state that it originally saw (request_log.h).
- * Its effects are always undone. A rejection whose state cannot be rebuilt is counted as
- * `not_rebuilt`. */
+ * The candidate policy evaluates each request against the state in which the request originally ran
+ * (request_log.h). The effects are always undone. If that state cannot be rebuilt for a rejected
+ * request, the request is counted as `not_rebuilt`. */
 #include "policy/trial/rehearse.h"
 
 #include <string.h>
@@ -32,9 +32,9 @@ struct rehearsal {
 
 /* ---- Requests ------------------------------------------------------------------------ */
 
-/* Returns whether a recorded request is a write that should be replayed, and if
- * so parses it into h->call. If the candidate policy cannot parse it, this still returns true
- * and stores the error in h->parse_error. */
+/* Returns whether a recorded request is a write that should be replayed, and if so, parses it into
+ * h->call. If the candidate policy cannot parse the request, the result is still true, and the
+ * error is stored in h->parse_error. */
 static bool is_request(struct rehearsal *h, const struct recorded_request *r)
 {
     error_clear(&h->parse_error);

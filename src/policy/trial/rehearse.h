@@ -34,8 +34,8 @@ struct rehearse_options {
 };
 
 /* Runs a rehearsal and appends its report (see docs/guides/deploy-policy.md) to `json`. `entries`
- * is a sequence of varint index and length-prefixed bytes. `s` must be the state before the first
- * entry, and the entries are applied to it.
+ * holds log entries, each encoded as its index (a varint) followed by its length-prefixed bytes.
+ * `s` must be the state before the first entry, and the entries are applied to it.
  *
  * Returns ERR_BADARG, with file and line, if the candidate does not load, ERR_CORRUPT if the
  * entries do not match the state, and ERR_CANCELED if `stop` was set. */

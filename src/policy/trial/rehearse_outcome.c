@@ -29,8 +29,9 @@ static void hash_places(struct outcome *out, const struct effect *f)
     }
 }
 
-/* Returns an order's running number of seats and price. On first use for an order, they are
- * initialized from its state before the transaction. The pointer is valid until the next call. */
+/* Returns the running totals (number of seats and price) of an order. The first call for an order
+ * initializes the totals from the order's state before the transaction. The pointer is valid until
+ * the next call. */
 static struct order_totals *totals_of(struct outcome_reader *o, struct span id)
 {
     struct order_totals *totals = (void *)o->totals.data;
@@ -104,8 +105,8 @@ static void apply_release(struct outcome_reader *o, const struct effect *f)
     }
 }
 
-/* Adds the seats, money and hold expiry from a transaction's encoded effects to the summary
- * `out`. */
+/* Reads a transaction's encoded effects, and adds their seats, money and hold expiry time to the
+ * summary `out`. */
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out)
 {
     struct reader r;

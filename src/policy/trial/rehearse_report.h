@@ -25,8 +25,8 @@ struct outcome {
 struct order_totals {
     uint64_t order; /* A hash of the order's ID. */
     int64_t seats, price;
-    /* The order's whole price and all its seats have been added to the request's outcome, not only
-     * their increase. */
+    /* True if the request's outcome includes the order's whole price and all of its seats, and not
+     * only the amounts by which the request increased them. */
     bool counted;
 };
 

@@ -252,8 +252,8 @@ static int replay_run_new(lua_State *L)
     return house_push_response(L, &r->copy.response);
 }
 
-/* Implements replay:policy(), which returns the active policy's version and bundle, the plugins,
- * and any error from loading the policy. */
+/* Implements replay:policy(), which returns four values: the active policy's version, its bundle of
+ * files, the list of plugins, and the error from loading the policy or nil. */
 static int replay_policy(lua_State *L)
 {
     struct request_replay *r = check_state(L);
@@ -305,7 +305,7 @@ static int bundle_files(lua_State *L)
 /* ---- Traces ---- */
 
 /* Implements trace(owner, builtins [, stop, query]), which starts tracing the next request. `owner`
- * is a replay or a spec's VM. */
+ * is the object that will run the request: a replay, or the policy VM of a spec. */
 static int new_trace(lua_State *L)
 {
     bool of_replay = luaL_testudata(L, 1, REPLAY_TYPE) != NULL;

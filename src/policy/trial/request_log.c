@@ -1,8 +1,8 @@
 /* Merges the log's transactions with the recorded rejections, and applies the recorded effects.
  *
- * The state that a rejected request saw counts as rebuilt only if the store's digest equals the one
- * recorded with the rejection. Before each log entry, the digest must equal the one that the entry
- * expects. */
+ * The store's digest verifies the result. The state for a rejected request counts as rebuilt only
+ * if the digest equals the digest recorded with the rejection. Before each log entry, it must equal
+ * the digest that the entry expects. */
 #include "policy/trial/request_log.h"
 
 #include <stdlib.h>
@@ -48,7 +48,8 @@ size_t recorded_arguments(const struct recorded_request *r, struct span out[RECO
 
 /* ---- Rejections ---- */
 
-/* Orders rejections by their position in the log, then by time, and then as they were recorded. */
+/* Compares rejections for sorting: first by their position in the log, then by time, and then by
+ * the order in which they were recorded. */
 static int compare_rejections(const void *a, const void *b)
 {
     const struct rejection_record *x = a, *y = b;

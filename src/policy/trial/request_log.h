@@ -19,8 +19,8 @@ struct recorded_request {
     int code; /* 0 if the request was accepted. */
     /* `argv` is encoded as in struct entry_tx. It is empty for internal work such as an expiry. */
     struct span user, argv, effects;
-    /* The store is now in the state that the request saw, and has an open transaction group in
-     * which the request can be evaluated. */
+    /* True if the store is now in the state in which the request originally ran. The store then has
+     * an open transaction group in which the request can be evaluated. */
     bool rebuilt;
 };
 

@@ -82,14 +82,15 @@ static void put_change(void *arg, const struct change *change)
 
 /* ---- Running a command ---- */
 
-/* The callback of policy_expire(). A copy has no log and no time limit, so it always continues. */
+/* The callback for policy_expire(). A copy of the state has no log to write and no time limit, so
+ * this always returns true, which means "continue". */
 static bool keep_expiring(void *arg, const char *command, struct span effects)
 {
     (void)arg, (void)command, (void)effects;
     return true;
 }
 
-/* Expires all holds that are due at `now_ms`, in log entries of their own. */
+/* Expires all holds that are due at `now_ms`, in separate log entries that contain no commands. */
 static void expire_holds(struct state_copy *c, uint64_t now_ms)
 {
     size_t expired;

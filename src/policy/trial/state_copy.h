@@ -25,7 +25,8 @@ int state_copy_load_policy(struct state_copy *c, struct error *e);
 /* Expires the holds that are due, runs a transaction command, and stores its outcome in `c`. */
 void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
                     const struct policy_user *user, uint64_t now_ms);
-/* Frees everything that the copy owns. It may be zeroed or partly opened. */
+/* Frees everything that the copy of the state owns. `c` may also be all zero, or only partly
+ * opened. */
 void state_copy_close(struct state_copy *c);
 
 #endif

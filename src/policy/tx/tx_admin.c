@@ -26,8 +26,8 @@ enum event_field {
 static const char *const event_names[] = { "id",       "chart", "attributes", "ruleset",
                                            "currency", "open",  NULL };
 
-/* Reads the table {id=, chart=, ...} at `index` into the effect, and marks the given fields in
- * f->set. */
+/* Reads an event's description, the table {id=, chart=, ...} at `index`, into the effect `f`. The
+ * bits of f->set record which fields were present. */
 static void read_event(lua_State *L, int index, struct effect *f, const char *what)
 {
     luaL_checktype(L, index, LUA_TTABLE);
@@ -127,7 +127,8 @@ static int tx_order_drop(lua_State *L)
     return 0;
 }
 
-/* Counts an order in the integer that `arg` points to, and continues the listing. */
+/* Increments the counter that `arg` points to. Returns true, so that the iteration over the orders
+ * continues. */
 static bool count_one(void *arg, const struct order *o)
 {
     (void)o;
@@ -207,7 +208,9 @@ static int tx_forget_kept(lua_State *L)
 /* An API key is shown once, and only its hash is stored. Other nodes apply effects instead of
  * rerunning the command, so the key never enters the log. */
 
-#define SECRET_BYTES 24 /* 192 bits cannot be guessed, so a fast hash is sufficient. */
+/* The size of an API key's random secret. 192 bits cannot be guessed, so the key can be stored with
+ * a fast hash function. */
+#define SECRET_BYTES 24
 
 /* Implements tx:new_secret(), which returns a random API key and its SHA-256 hash. */
 static int tx_new_secret(lua_State *L)

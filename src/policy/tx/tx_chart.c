@@ -2,7 +2,7 @@
  * and applies the result as one effect.
  *
  * The builder is C memory that must not leak when an invalid field raises an error, so a userdata
- * with a finalizer owns it. The sandbox forbids __gc only to scripts. */
+ * with a finalizer owns it. (Scripts may not use __gc in the sandbox, but C code may.) */
 #include <lauxlib.h>
 #include <stdio.h>
 #include <string.h>
@@ -143,9 +143,10 @@ static void add_seat(lua_State *L, struct chart_box *box, int tables, uint32_t r
     (void)check_added(L, chart_add_seat(box->builder, &seat, &e), &e);
 }
 
-/* Adds `count` seats to a row that gives only a number of seats instead of a list. The row's Lua
- * table is on top of the stack. Each label is `name` followed by a number, starting at the row's
- * field `first`. The field aisles = {4, 9} puts aisles after the 4th and 9th seats. */
+/* Adds `count` seats to a row whose definition gives a number of seats instead of a list. The row's
+ * Lua table is on top of the stack. Each label is `name` followed by a number, and the numbers
+ * start at the row's field `first`. The field aisles = {4, 9} puts aisles after the 4th and 9th
+ * seats. */
 static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, struct span name,
                          lua_Integer count)
 {
@@ -246,8 +247,9 @@ static struct span decode_chart(lua_State *L, struct chart_box *box, struct span
     return buf_span(&box->encoded);
 }
 
-/* tx:chart_put(id, {rows={...}, areas={...}} or {encoded=}) creates a chart. The stack holds tx
- * (1), the ID (2), the layout (3), the builder (4), and the known sections (5) and tables (6). */
+/* tx:chart_put(id, {rows={...}, areas={...}} or {encoded=}) creates a chart. The stack holds: 1 =
+ * tx, 2 = the ID, 3 = the layout, 4 = the chart builder, 5 = the sections seen so far, 6 = the
+ * seating tables seen so far. */
 int tx_chart_put(lua_State *L)
 {
     object_check_tx(L);

@@ -93,7 +93,8 @@ struct owner_usage {
     uint64_t jobs, bytes;
 };
 
-/* Adds a queue's jobs and bytes to its owner's totals, and continues the listing. */
+/* Adds a queue's jobs and bytes to its owner's totals. Returns true, so that the iteration over the
+ * queues continues. */
 static bool add_usage(void *arg, const struct job_queue *q)
 {
     struct owner_usage *usage = arg;

@@ -186,7 +186,7 @@ static void push_collected(lua_State *L, const struct collect *c,
                            void (*push)(lua_State *L, struct span id))
 {
     struct reader r;
-    /* Return the buffer to the VM before anything can raise an error. */
+    /* Hand the borrowed scratch buffer back to the VM first, so that a Lua error cannot leak it. */
     vm_of(L)->scratch = c->ids;
     if (c->ids.failed) {
         vm_rejectf(L, ERR_NOMEM, "out of memory for a list");

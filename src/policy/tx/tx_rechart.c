@@ -66,8 +66,8 @@ static struct printed *push_printed(lua_State *L, const struct chart *c)
     return list;
 }
 
-/* Returns the seat whose section, row and number have the hash `key`, or -1 if no seat or several
- * seats do. */
+/* Returns the seat whose section, row and number have the hash `key`, or -1 unless there is exactly
+ * one such seat. */
 static int64_t find_printed(const struct printed *list, uint32_t n, uint64_t key)
 {
     const struct printed wanted = { key, 0 };
@@ -155,7 +155,8 @@ static void set_text(lua_State *L, const char *name, struct span text)
 }
 
 /* Appends a seat to the list `name` in the result table on top of the stack. The entry has the
- * seat's label, its new label `to` unless that is empty, and its order if it has one. */
+ * seat's label, the seat's new label (`to`, unless empty), and the order that occupies the seat (if
+ * any). */
 static void report_seat(lua_State *L, const char *name, const struct event *ev, uint32_t seat,
                         struct span to)
 {

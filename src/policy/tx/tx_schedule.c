@@ -38,7 +38,8 @@ static struct schedule_entry entry_of(const struct event *ev)
                                     .number = ev->number };
 }
 
-/* Orders entries by start time, and events that start together by their order of creation. */
+/* Compares events by start time, for sorting. Events with the same start time are sorted by when
+ * they were created. */
 static int compare_entries(const void *a, const void *b)
 {
     const struct schedule_entry *x = a, *y = b;

@@ -85,7 +85,8 @@ int diagnostics_on_error(lua_State *L)
 {
     struct diagnostics *d = &vm_of(L)->diagnostics;
     const char *message = lua_type(L, 1) == LUA_TSTRING ? lua_tostring(L, 1) : NULL;
-    /* The engine rethrows caught errors, sometimes with a prefix. Keep the first traceback. */
+    /* The engine rethrows caught errors, sometimes with a prefix added to the message. For such an
+     * error, keep the traceback of the original. */
     if (message == NULL || (d->error[0] != 0 && strstr(message, d->error) != NULL)) {
         return 1;
     }

@@ -1,5 +1,5 @@
-/* Counts instructions by line. Work in C and in the engine's own Lua files counts toward the line
- * of the policy, plugin or library that called it. */
+/* Counts Lua instructions per source line. Work that is done in C or in the engine's own Lua files
+ * is attributed to the calling line in the policy, plugin or library. */
 #include <string.h>
 
 #include "base/json.h"
@@ -20,7 +20,8 @@ struct line_profile {
     size_t used;
     /* The counter of the line that was running at the previous on_count(). */
     struct line_count *running;
-    /* The ID of the call, and the instructions it had used, at the previous on_count(). */
+    /* At the previous on_count(), `epoch` identified the running call, and `spent` was the number
+     * of instructions that this call had used. */
     uint64_t epoch, spent;
 };
 
@@ -47,8 +48,8 @@ static struct line_count *find_line(struct line_profile *profile, const lua_Debu
     return slot;
 }
 
-/* The sandbox's periodic hook for profiling. It attributes the instructions executed since its
- * previous call to the source line that was running at that call. */
+/* The sandbox calls this hook periodically during profiling. The instructions executed since the
+ * hook last ran are attributed to the source line that was running at that time. */
 static void on_count(lua_State *L, void *arg)
 {
     struct line_profile *profile = arg;

@@ -35,8 +35,10 @@ enum hook {
     HOOK_GIVE,
     HOOK_PAY,
     HOOK_REFUND,
-    HOOK_BOOKED, /* Follows HOOK_TAKE or HOOK_CONFIRM and the payment, if the order is booked. */
-    /* Runs once a minute. This and later hooks belong to the policy as a whole, not to an order. */
+    /* Runs when an order has been booked: after HOOK_TAKE or HOOK_CONFIRM, and after the
+     * payment. */
+    HOOK_BOOKED,
+    /* Runs once a minute. This hook and the ones below it are not about a particular order. */
     HOOK_TICK,
     HOOK_FORGET,
     HOOKS
@@ -64,12 +66,14 @@ struct ruleset {
     int price;               /* The price function. */
     int charges_function;    /* The function that computes an order's charges. */
     struct charges *charges; /* Alternatively, a fixed list of charges (owned), or NULL. */
-    /* `own_rules` describes only the ruleset's rules. The two members after it also cover the rules
-     * of plugins. */
+    /* `own_rules` describes only this ruleset's rules. `has_rules` and `seat_rules` also include
+     * the rules of plugins. */
     struct rule_flags own_rules;
     bool has_rules[VERBS]; /* For each verb, whether any rule applies to it. */
     bool seat_rules;       /* Some rule has a `seat` function. */
-    bool overbook; /* Some rule lets areas exceed their capacity, and enforces its own limit. */
+    /* True if some rule allows selling more places than an area's capacity. That rule enforces a
+     * limit of its own. */
+    bool overbook;
     uint64_t hold_ttl_ms; /* Default duration of a hold. */
     uint64_t hold_max_ms; /* Maximum total duration of a hold. */
 };
@@ -97,7 +101,7 @@ struct loaded_plugins {
     char broken[PLUGIN_NAME_BYTES_MAX + 1]; /* The first plugin that failed to load, or "". */
     struct error load_error;                /* Why it failed. */
     char failed[PLUGIN_NAME_BYTES_MAX + 1]; /* See policy_failed_plugin(). */
-    /* In the current run, the plugin in `failed` has exhausted the budget or the memory. */
+    /* True if the plugin named in `failed` ran out of instructions or memory in the current run. */
     bool exhausted;
 };
 

@@ -7,7 +7,7 @@
  *   across the call. Temporary memory is allocated as userdata on the Lua stack.
  * - It runs in the VM's coroutine, that is, inside policy_load(), policy_evaluate() or
  *   policy_expire().
- * - [-a, +b] means that it pops a values from the Lua stack and pushes b values. */
+ * - [-M, +N] in its comment means that it pops M values from the Lua stack and pushes N. */
 #ifndef USHER_POLICY_VM_H
 #define USHER_POLICY_VM_H
 
@@ -32,8 +32,8 @@ enum object_kind {
 /* Private state of src/policy/objects. */
 struct object_cache {
     int classes[OBJECT_KINDS]; /* Registry references to the metatable of each kind. */
-    /* Registry reference to the table that interns objects. Entries from earlier calls may
-     * remain. */
+    /* Registry reference to the table that caches objects, so that a call gets only one object for
+     * each event, row, seat or area. The table may still contain entries from earlier calls. */
     int table;
     size_t count;
     uint64_t epoch; /* Identifies the call that last used the cache. */
@@ -46,9 +46,9 @@ struct rule_costs {
     struct rule_cost {
         char name[64];
         uint64_t instructions;
-        /* `running` is the rule that is running now. Its member `instructions` is not the rule's
-         * cost. It is the Lua run's total instruction count when the rule's cost was last updated,
-         * or when the rule started if there has been no update yet. */
+        /* `running` describes the rule that is running now. In this member, `instructions` is not a
+         * cost but a reading of the Lua run's instruction counter. The reading is taken when the
+         * rule starts, and again whenever the rule's cost is updated. */
     } running, list[RULE_COSTS_MAX];
     size_t count;
 };
@@ -79,9 +79,9 @@ struct rule_state {
     struct rule_costs costs;
 };
 
-/* The events at which the current call has released seats, so that their waiting lists must be
- * served. If there are more events than this limit, the waiting list of each further event is
- * served the next time one of its seats is released. */
+/* The events at which the current call has released seats. These seats must be offered to the
+ * events' waiting lists. At most FREED_EVENTS_MAX events are recorded. The waiting list of any
+ * further event is served the next time a seat of that event is released. */
 #define FREED_EVENTS_MAX 64
 struct freed_events {
     uint32_t event[FREED_EVENTS_MAX];
@@ -104,15 +104,15 @@ struct pregenerated_ids {
 
 /* The counters with which tx:enqueue generates job IDs and limits the jobs per transaction. */
 struct job_counters {
-    /* `sequence` is the number for the next job ID in the log entry with the index `index`.
-     * `enqueued` is the number of jobs that the current call has added, and `epoch` identifies that
-     * call. */
+    /* `sequence` is the next sequence number for a job ID, and `index` is the log index to which it
+     * applies. `enqueued` is the number of jobs that the current call has added, and `epoch`
+     * identifies that call. */
     uint64_t index, epoch;
     uint32_t sequence, enqueued;
 };
 
-/* The most recent split of an order for which the `split` hook was skipped. Releasing only some
- * seats of a hold starts with a split that skips the hook. */
+/* The most recent split of an order for which the `split` hook was skipped. Such a split is the
+ * first step when only some seats of a hold are released. */
 struct unhooked_split {
     uint64_t epoch; /* Identifies the call that made the split. */
     char from[ID_BYTES_MAX], to[ID_BYTES_MAX];
@@ -128,8 +128,9 @@ enum hidden_codes {
     HIDE_REQUEST_CODES,
 };
 
-/* Tracks which of the request's codes had an effect (tx/orders/code_effects.c). The addresses of
- * `applied` and `hidden` are the registry keys of two tables {code = true}. */
+/* Tracks which of the request's codes had an effect (tx/orders/code_effects.c). The members
+ * `applied` and `hidden` hold no data. Their addresses serve as Lua registry keys for two tables of
+ * the form {code = true}. */
 struct code_effects {
     uint64_t epoch; /* Identifies the call that `applied` belongs to. */
     char applied, hidden;
@@ -152,7 +153,9 @@ struct policy {
     int event_start;           /* Registry reference to the getter of event.start. */
     const char *venue_zone;    /* See policy_options. */
     uint64_t keep_contacts_ms; /* See policy_options. */
-    char trace; /* Only the address is used, as the registry key of the dry-run trace. */
+    /* The address of this member is the Lua registry key of a dry run's trace. Its value is
+     * unused. */
+    char trace;
     struct object_cache objects;
     struct rule_state rule_state;
     struct pregenerated_ids pregenerated;

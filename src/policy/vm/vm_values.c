@@ -58,8 +58,8 @@ struct span vm_to_span(lua_State *L, int index)
     return span_make(s, len);
 }
 
-/* Returns the string at stack index `index`. For another type, it raises an error that calls the
- * value `what`. */
+/* Returns the string at stack index `index`. If the value has another type, raises an error, in
+ * which `what` is used as the value's name. */
 struct span vm_check_span(lua_State *L, int index, const char *what)
 {
     if (lua_type(L, index) != LUA_TSTRING) {
@@ -77,8 +77,8 @@ void vm_check_type(lua_State *L, int index, int type, const char *what)
     }
 }
 
-/* Returns the integer at stack index `index`. For anything else, it raises an error that calls the
- * value `what`. */
+/* Returns the integer at stack index `index`. If the value is not an integer, raises an error, in
+ * which `what` is used as the value's name. */
 lua_Integer vm_check_integer(lua_State *L, int index, const char *what)
 {
     int exact = 0;

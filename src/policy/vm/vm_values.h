@@ -38,14 +38,15 @@ int vm_fields_next(lua_State *L, int table, const char *const *names, const char
 /* Raises an error for a bug in a script. Unlike luaL_error(), it reports the location of the
  * innermost Lua function even if C functions lie in between. Never returns. */
 int vm_script_error(lua_State *L, const char *fmt, ...) __attribute__((cold, format(printf, 2, 3)));
-/* Writes where the function at `index` is defined, such as "policy.lua:5". [-0, +0] */
+/* Writes to `where` the location of the definition of the function at `index`, such as
+ * "policy.lua:5". [-0, +0] */
 void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES]);
 /* Pushes a function of a compiled-in module, and loads the module if necessary. [-0, +1] */
 void vm_push_builtin_function(lua_State *L, const char *module, const char *name);
 
 /* ---- Rejections ------------------------------------------------------------------------------ */
 
-/* Raises rejections, which end a request that is not granted.
+/* The functions below reject the current request by raising a Lua error.
  *
  * Every rejection, whether from a rule, a command or the store, is a Lua table with `code`,
  * `message`, `hint` and optional details (seat, rule, alternative). Scripts may catch it with

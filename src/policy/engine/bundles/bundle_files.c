@@ -222,7 +222,8 @@ static int add_required(struct files *f, struct span text, struct error *e)
         at = memmem(at, (size_t)(end - at), "require", 7);
         if (at != NULL) {
             at += 7;
-            /* This must be a separate statement, because it sets `name`. */
+            /* required_name() sets `name`, so it must run before the arguments of add_module() are
+             * evaluated. */
             size_t len = required_name(at, end, &name);
             code = add_module(f, name, len, e);
         }
@@ -325,8 +326,8 @@ int policy_files_read(const char *path, struct buf *bundle, struct error *e)
     return code;
 }
 
-/* Reads the modules that a script requires, directly or indirectly, from its folder into
- * `bundle`. */
+/* Reads into `bundle` the modules in a script's folder that the script loads with `require`,
+ * directly or indirectly. */
 int script_modules_read(const char *path, struct span text, struct buf *bundle, struct error *e)
 {
     const char *slash = strrchr(path, '/');

@@ -14,8 +14,9 @@ int policy_files_read(const char *path, struct buf *bundle, struct error *e);
 /* Reads the plugin in the folder `path`: its .lua files except *_spec.lua, and all files below
  * page/. Errors are as for policy_files_read(). */
 int plugin_files_read(const char *path, struct buf *bundle, struct error *e);
-/* Reads the neighboring modules that the script at `path` requires, given its `text`. `bundle`
- * stays empty if there are none. Errors are as for policy_files_read(). */
+/* Reads into `bundle` the modules that a script loads with `require` from its own folder. `path`
+ * and `text` are the script's path and source code. `bundle` stays empty if there are no such
+ * modules. Errors are as for policy_files_read(). */
 int script_modules_read(const char *path, struct span text, struct buf *bundle, struct error *e);
 
 #endif

@@ -10,8 +10,9 @@
 
 #define DIGITS_MAX 15
 
-/* The settings to check. A plain number counts units of `unit_ms` milliseconds. A duration outside
- * [min_ms, max_ms] was probably meant in another unit. */
+/* The duration settings to check. A setting that is given as a plain number is multiplied by
+ * `unit_ms` to get milliseconds. If the result is outside [min_ms, max_ms], the author probably
+ * meant another unit. */
 static const struct setting {
     const char *name, *unit;
     uint64_t unit_ms, min_ms, max_ms;

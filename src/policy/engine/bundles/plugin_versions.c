@@ -48,7 +48,7 @@ static int tx_plugin_inspect(lua_State *L)
         }
         vm_rejectf(L, ERR_BADARG, "the plugin does not load: %s", sandbox_tostring(L, -1, NULL));
     }
-    /* The plugin's definition is on the stack, so it survives this collection. */
+    /* The plugin's definition is on the Lua stack, so this garbage collection keeps it. */
     (void)lua_gc(L, LUA_GCCOLLECT);
     size_t kept = sb->memory_bytes > before ? sb->memory_bytes - before : 0;
     if (kept > PLUGIN_LOADED_BYTES_MAX) {
@@ -110,8 +110,8 @@ static int tx_plugin_changed(lua_State *L)
     const struct store *s = vm_store(L);
     check_feature_level(L);
     (void)plugin_record(s, name, &record);
-    /* The number has 52 bits, so that JSON parsers that use doubles read it exactly. It is never
-     * 0. */
+    /* The number is limited to 52 bits, so that a JSON parser can store it exactly in a double. It
+     * is never 0. */
     uint64_t generation = (hash64_seed(record.data, record.len, plugins_generation(s)) >> 12) + 1;
     char text[24];
     (void)snprintf(text, sizeof text, "%llu", (unsigned long long)generation);

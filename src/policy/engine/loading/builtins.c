@@ -36,8 +36,9 @@ static int define_command(lua_State *L)
 }
 
 /* Wraps policy{...}, rule{...} and deny{...}. It calls the Lua function in upvalue 1 and prefixes
- * any error message with the caller's line. This must be C: `return policy{...}` is a tail call, so
- * a Lua wrapper would no longer see that line. */
+ * any error message with the caller's line. The wrapper must be written in C, because `return
+ * policy{...}` is a tail call, after which a Lua function could no longer find the caller's
+ * line. */
 static int call_constructor(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));
@@ -53,7 +54,8 @@ static int call_constructor(lua_State *L)
     return lua_error(L);
 }
 
-/* Implements print(...). Outside specs and dry runs, it does not even format its arguments. */
+/* Implements print(...). Unless printed text is being collected, as in specs and dry runs, this
+ * returns at once without formatting the arguments. */
 static int print_line(lua_State *L)
 {
     if (!diagnostics_wanted(vm_of(L))) {
@@ -67,7 +69,8 @@ static int print_line(lua_State *L)
     return 0;
 }
 
-/* Implements where(f) in Lua, which returns where f is defined, such as "policy.lua:5". */
+/* Implements the Lua function where(f), which returns the location of the definition of the
+ * function f, such as "policy.lua:5". */
 int builtins_where(lua_State *L)
 {
     char where[SANDBOX_WHERE_BYTES];

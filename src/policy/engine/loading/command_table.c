@@ -86,7 +86,7 @@ static bool push_completion(lua_State *L, int list, const char *name)
     lua_pushnil(L);
     for (; lua_next(L, list); lua_pop(L, 1)) {
         if (lua_type(L, -1) != LUA_TTABLE) {
-            continue; /* The short form, such as note = "string", has no completion. */
+            continue; /* An argument declared as in note = "string" has no completion. */
         }
         bool named = lua_type(L, -2) == LUA_TSTRING;
         if (!named) {

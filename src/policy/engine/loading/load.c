@@ -1,6 +1,6 @@
-/* Loads a bundle. Its policy.lua returns the table built by policy{...}, which is copied into C
- * structs once so that requests do not have to search it. Loading runs under the normal budget, so
- * a bundle that loops forever is rejected. */
+/* Loads a policy's bundle of files. The file policy.lua returns the table that policy{...} builds.
+ * That table is copied into C structs once, so that requests do not have to search it. Loading runs
+ * under the normal instruction budget, so a policy that loops forever is rejected. */
 #include <lauxlib.h>
 #include <string.h>
 

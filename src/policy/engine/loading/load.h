@@ -34,15 +34,16 @@ void load_defs(lua_State *L, int commands, struct load_defs *out);
 /* Runs the compiled-in files, defines the globals that policies use, and stores the built-in
  * commands. [-0, +0] */
 void builtins_open(lua_State *L);
-/* Copies the `guest` declaration (what shop guests may do with a command) from a built-in command
+/* Copies the field `guest` (what the shop's guests may do with a command) from a built-in command
  * to a policy's copy of that command. `copy` is the stack index of the copy, and `originals` is the
  * stack index of a table of the built-in commands by name.
  *
- * Does nothing if the copy has its own declaration. Only commands that were first released without
- * a declaration are affected, because stored policies may contain copies from that release.
- * [-0, +0] */
+ * Does nothing if the copy already has the field. This applies only to the built-in commands that
+ * an older release shipped without the field, because stored policies may contain copies from that
+ * release. [-0, +0] */
 void builtins_inherit_guest(lua_State *L, int copy, int originals);
-/* The Lua function where(f), which returns where f is defined, such as "policy.lua:5". */
+/* Implements the Lua function where(f), which returns the location of the definition of the
+ * function f, such as "policy.lua:5". */
 int builtins_where(lua_State *L);
 
 /* ---- Plugins (plugin_load.c) ----------------------------------------------------------------- */

@@ -1,6 +1,6 @@
 /* Implements `require` for compiled-in modules and their overrides in lua_dir. The policy and the
- * built-in commands share one instance of each module, and every plugin has its own. The files of a
- * bundle are loaded by lua/engine/bundle.lua. */
+ * built-in commands share one instance of each module, and every plugin gets a separate instance.
+ * The files of a bundle are loaded by lua/engine/bundle.lua. */
 #include "policy/engine/loading/load.h"
 
 #include <lauxlib.h>
@@ -33,8 +33,9 @@ static bool read_file(const char *folder, const char *name, struct buf *out)
     return ok;
 }
 
-/* Appends the file in lua_dir that overrides the compiled-in file `name`, looking under its current
- * name and its name in earlier releases. Returns false if there is no override. */
+/* Appends to `out` the contents of the file in lua_dir that overrides the compiled-in file `name`.
+ * The file may have its current name or the name that it had in earlier releases. Returns false if
+ * there is no override. */
 static bool read_override(struct policy *p, const char *name, struct buf *out)
 {
     const char *folder = engine_of(p)->lua_dir, *former = embed_former_name(name);
@@ -84,7 +85,8 @@ static bool make_path(struct span name, char *out, size_t cap)
     return true;
 }
 
-/* Raises an error that suggests the closest name if the compiled-in module does not exist. */
+/* Checks that a compiled-in module exists. If not, raises an error that suggests the most similar
+ * name. */
 static void check_module(lua_State *L, const char *name, const char *path)
 {
     struct buf text = BUF_INIT;
@@ -109,9 +111,9 @@ static void check_module(lua_State *L, const char *name, const char *path)
     luaL_error(L, "module '%s' not found: there is no built-in module with this name", name);
 }
 
-/* The Lua function require(name). Upvalue 1 is the table of loaded modules, which also stores this
- * function under the key 1. A light userdata in that table marks a module that is still loading, so
- * that cycles are detected. */
+/* Implements require(name). Upvalue 1 is the table of loaded modules, whose element [1] is this
+ * function itself. While a module is loading, its entry in the table is a light userdata, so that a
+ * cyclic require is detected. */
 static int require(lua_State *L)
 {
     char path[ID_BYTES_MAX];
@@ -121,10 +123,10 @@ static int require(lua_State *L)
         return luaL_error(L, "require: invalid module name");
     }
     lua_pushvalue(L, lua_upvalueindex(1));
-    /* A module's former and current names share one instance. */
+    /* If a module was renamed, its old and new names must load the same instance. */
     lua_pushstring(L, embed_present_name(path));
-    /* The stack holds the name (1), the table of loaded modules (2) and the module's key in it
-     * (3). */
+    /* The stack now holds: 1 = the module's name, 2 = the table of loaded modules, 3 = the module's
+     * key in that table. */
     lua_pushvalue(L, 3);
     int found = lua_rawget(L, 2);
     if (found == LUA_TLIGHTUSERDATA) {

@@ -1,8 +1,9 @@
 /* Loads the installed plugins into the policy VM, with lua/engine/plugin_runner.lua.
  *
- * Each plugin loads in a separate run, so that one that fails, loops or fills the memory does not
- * affect the others. All of a plugin's functions are called through a guard, which passes the
- * plugin's own `tx` in place of the policy's and attributes errors to the plugin. */
+ * Each plugin is loaded in a separate Lua run, so that a plugin that fails, loops or fills the
+ * memory does not affect the other plugins. All of a plugin's functions are called through a guard,
+ * which passes the plugin's own `tx` in place of the policy's and attributes errors to the
+ * plugin. */
 #include <lauxlib.h>
 #include <stdio.h>
 #include <string.h>
@@ -25,7 +26,8 @@ static int raise_from_plugin(lua_State *L, int status)
     struct policy *p = vm_of(L);
     const struct object *tx = lua_touserdata(L, lua_upvalueindex(2));
     if (status == LUA_ERRRUN && !p->sb.over && lua_istable(L, -1)) {
-        /* This is a rejection. If a hook raised it without a `rule`, name the plugin and hook. */
+        /* The error is a rejection. If a hook raised it and did not set its field `rule`, set that
+         * field to the names of the plugin and the hook. */
         lua_pushliteral(L, "rule");
         if (lua_rawget(L, -2) == LUA_TNIL && lua_toboolean(L, lua_upvalueindex(4)) &&
             !sandbox_is_locked(L, -2)) {
@@ -149,8 +151,8 @@ static int native_describe(lua_State *L)
     return 4;
 }
 
-/* Returns whether plugins are forbidden to define a command with this name. That is the case for
- * built-in commands from before 0.3.0, which cannot be overridden by a plugin, and for those that
+/* Returns whether plugins are forbidden to define a command with this name. The reserved names are
+ * those of the built-in commands that existed before version 0.3.0, and those of the commands that
  * manage policies and plugins. */
 static bool is_reserved_command(const struct registry *registry, const char *name)
 {
@@ -285,7 +287,7 @@ static int finish_loading(lua_State *L)
 {
     struct loaded_plugins *plugins = &vm_of(L)->plugins;
     plugins_push_function(L, "finish");
-    /* The results are the hooks (1), the rules (2), the commands (3) and the price function (4). */
+    /* The call returns four values: the hooks, the rules, the commands and the price function. */
     lua_call(L, 0, 4);
     bool has_price = lua_isfunction(L, -1);
     plugins->price = luaL_ref(L, LUA_REGISTRYINDEX);
@@ -351,8 +353,8 @@ void plugins_load_defs(lua_State *L, struct load_defs *out)
     for (size_t i = first; i < out->count; i++) {
         lua_getfield(L, -1, out->def[i]->name);
         lua_getfield(L, -1, "run");
-        /* `run` is wrapped by call_guarded(), whose upvalue 2 is the plugin's `tx`. That object
-         * holds the plugin's name. */
+        /* The command's function `run` is a call_guarded() closure. Its upvalue 2 is the plugin's
+         * `tx` object, which holds the plugin's name. */
         (void)lua_getupvalue(L, -1, 2);
         const struct object *tx = lua_touserdata(L, -1);
         out->def[i]->plugin = mem_strndup(tx->id, tx->id_len);

@@ -28,8 +28,8 @@ static int64_t share_of(int64_t price, int64_t rate, int64_t whole)
     return rate < 0 ? -share : share;
 }
 
-/* Returns the sum of the rates of charge `i` and of the adjacent charges that, like charge `i`, are
- * included in the price. An example is several taxes on one net amount. */
+/* Returns the combined rate of charge `i` and of its neighbors in the list that are also included
+ * in the price, such as several taxes on one net amount. */
 static int64_t included_rate(const struct charges *c, uint32_t i)
 {
     uint32_t event = c->list[i].event;
@@ -140,8 +140,9 @@ static bool have_same_text(const struct charge *a, const struct charge *b)
     return span_eq(span_make(a->text, a->text_len), span_make(b->text, b->text_len));
 }
 
-/* Keeps an order that was split off from paying a fixed per-order fee again. Each `computed` charge
- * that is marked `split_off` among the order's `stored` charges gets that mark and a price of 0. */
+/* Prevents charging a fixed per-order fee again for an order that was split off another order. If a
+ * charge has the flag `split_off` in the list `stored`, the matching charge in the list `computed`
+ * gets the same flag and a price of 0. */
 void charges_keep_split_off(struct charges *computed, const struct charges *stored)
 {
     for (uint32_t i = 0; i < computed->count; i++) {

@@ -18,9 +18,9 @@ struct charge {
     bool kept;      /* The charge is not refundable. */
     bool same_base; /* The percentage applies to the same amount as the preceding charge. */
     bool skip_free; /* The charge does not count tickets that cost nothing. */
-    /* Set if this order was split from another order, and that order still pays this fixed
-     * per-order charge. The entry here has a price of 0, and only prevents the charge from being
-     * added a second time. */
+    /* True if this order was split off another order, and the other order still pays this fixed
+     * per-order charge. In this order the charge has a price of 0. It is stored only to prevent the
+     * charge from being added a second time. */
     bool split_off;
     uint8_t text_len;
     char text[CHARGE_TEXT_BYTES_MAX];
@@ -33,12 +33,13 @@ struct charges {
 
 /* Returns how many of the tickets in `places` the charge applies to. */
 uint32_t charge_tickets(const struct charge *c, const struct place *places, uint32_t count);
-/* Computes the amount of each charge for these priced places, and returns the sum that they add.
+/* Computes the amount of each charge (fee, discount or tax) for these priced places, and returns
+ * how much the charges add to the price.
  *
- * A percentage applies to the places plus the preceding charges. It is rounded to the nearest minor
- * unit, with halves away from zero. An included charge is a share of that base and adds nothing.
- * Adjacent included percentages are all contained in that base, so they share one net amount. A
- * discount is capped so that the total does not become negative. */
+ * The base of a percentage is the price of the places plus the preceding charges. The amount is
+ * rounded to the nearest minor unit, with halves away from zero. An included charge, such as VAT,
+ * is already part of its base and adds nothing. Consecutive included percentages are all computed
+ * from the same net amount. A discount is capped so that the total does not become negative. */
 int64_t charges_amounts(const struct charges *c, const struct place *places, uint32_t count,
                         int64_t out[ORDER_CHARGES_MAX]);
 
@@ -46,8 +47,8 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out);
 /* Appends the charges as a value of the field ORDER_CHARGES. */
 void charges_put(struct buf *out, const struct charges *c);
-/* Prevents an order that was split off from paying a per-order charge, such as a booking fee, a
- * second time. `computed` has the newly computed charges, and `stored` has the charges that are
+/* Prevents charging a per-order fee, such as a booking fee, again for an order that was split off
+ * another order. `computed` has the newly computed charges, and `stored` has the charges that are
  * stored in the order. If a stored charge is marked `split_off`, the fixed per-order charge with
  * the same text in `computed` is marked too, and its price is set to 0. */
 void charges_keep_split_off(struct charges *computed, const struct charges *stored);

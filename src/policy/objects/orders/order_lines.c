@@ -4,8 +4,8 @@
 #include "policy/objects/places.h"
 #include "store/order_fields.h"
 
-/* Returns the names that were saved for place `i` of an order when the place's event was
- * removed. */
+/* Returns the event and seat names of place `i` of an order, for a place whose event has been
+ * removed. The names were saved in the order at the time of the removal. */
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i)
 {
     /* `o` may be an old copy, which a webhook made when the order was cancelled. The event and seat

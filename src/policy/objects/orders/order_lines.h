@@ -24,9 +24,10 @@ struct order_lines {
     struct order_line line[ORDER_LINES_MAX];
 };
 /* Breaks an order's price down into lines, as on a receipt. Places are grouped by event, category,
- * ticket type and unit price, in order of appearance. Groups beyond PLACE_LINES_MAX are merged into
- * the last line, whose unit price `each` becomes 0. The charges follow. If tx:amend has changed the
- * price, a final line holds the difference, so the lines always add up to the price. */
+ * ticket type and unit price, in order of appearance. If there are more than PLACE_LINES_MAX
+ * groups, the rest are merged into the last line, and that line's unit price (the member `each`)
+ * becomes 0. The lines for the charges come next. If tx:amend has changed the price, a final line
+ * holds the difference, so the lines always add up to the price. */
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out);
 /* Returns the amount that the customer gets back if this booked order is cancelled. */
 int64_t order_refund(const struct store *s, const struct order *o);

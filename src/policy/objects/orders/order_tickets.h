@@ -1,12 +1,13 @@
-/* The tickets of an order, and the identities from which their codes are derived.
+/* The tickets of an order. Each ticket's code is derived from its identity, which consists of the
+ * ID of the order that issued it and a serial number.
  *
- * A booking writes nothing about its tickets. A ticket without a stored identity gets the order's
- * next unused serial number, counted in the order of its places. rules/ticket_changes.c stores the
- * identities just before the places of a booked order change, and the store then keeps each one
- * with its ticket. Serial numbers are never reused, so a code that is void stays void.
+ * A booking stores no identities. A ticket without a stored identity gets the order's next unused
+ * serial number, counted in the order of its places. rules/ticket_changes.c stores the identities
+ * just before the places of a booked order change, and the store then keeps each identity with its
+ * ticket. Serial numbers are never reused, so a code that is void stays void.
  *
- * A ticket that is split off keeps its identity, which names the order that issued it. A key that
- * starts with TICKET_HOLDER_PREFIX leads from that order to the one that holds the ticket. */
+ * A ticket that is split off into another order keeps its identity. A key that starts with
+ * TICKET_HOLDER_PREFIX leads from the issuing order to the order that now holds the ticket. */
 #ifndef USHER_POLICY_ORDER_TICKETS_H
 #define USHER_POLICY_ORDER_TICKETS_H
 
@@ -44,10 +45,10 @@ struct tickets *tickets_read(lua_State *L, const struct order *o);
 /* Pushes order.tickets, which is empty unless the order is booked. [-0, +1] */
 void tickets_push(lua_State *L, const struct order *o);
 
-/* Implements tx:ticket(code). For a valid ticket code, it returns the order that has the ticket,
- * and the ticket's position in that order. For an order ID, it returns just the order, unless the
- * order is booked and its ID is not valid for admission. In all other cases it returns nil and a
- * reason: "void", "order_id" or "unknown". */
+/* Implements tx:ticket(code). For a valid ticket code, returns the order that has the ticket, and
+ * the ticket's position in that order. If `code` is an order ID, returns just the order. A booked
+ * order whose ID is not valid for admission is the exception, and gives nil, "order_id". A voided
+ * code gives nil, "void", and anything else gives nil, "unknown". */
 int tx_ticket(lua_State *L);
 
 #endif

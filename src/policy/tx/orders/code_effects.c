@@ -215,9 +215,9 @@ static void quote_without_new_codes(lua_State *L, int order, struct places *seat
     }
 }
 
-/* Changes the price of the hold `id` by the difference that the request's discount codes make. If
- * the price changes, this runs the "reseat" hooks and, if `rules` is true, the "reseat" rules,
- * because policies check and count codes in them. [-0, +n] */
+/* Applies the request's discount codes to the price of the hold `id`. If the price changes, the
+ * "reseat" hooks run, because policies count code uses there. If `rules` is true, the "reseat"
+ * rules, in which policies check codes, run too. [-0, +n] */
 static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct places *seats,
                          bool rules)
 {
@@ -245,7 +245,7 @@ static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct p
     hooks_run(L, HOOK_RESEAT, ask->order, NULL, 0);
 }
 
-/* Reprices the hold `id` for the discount codes that the request to confirm it contains. */
+/* Applies the discount codes in a `confirm` request to the price of the hold `id`. */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules)
 {
     const struct policy *p = vm_of(L);

@@ -11,9 +11,9 @@
 void code_effects_find(lua_State *L, const struct ask *ask, bool rules);
 
 /* Applies the request's discount codes to the hold `id` before it is confirmed. The price changes
- * by the difference that the codes make. If there is a difference, the "reseat" hook runs as if the
- * order had moved to the same seats, and so do the "reseat" rules if `rules` is true. `metadata` is
- * the request's metadata, and may be empty. [-0, +0] */
+ * by the difference that the codes make. If the price changes, the "reseat" hook runs, although the
+ * seats stay the same. If `rules` is true, the "reseat" rules run too. `metadata` is the request's
+ * metadata, and may be empty. [-0, +0] */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules);
 
 /* Returns which discount and presale codes tx:codes must currently omit. A value left over from an
@@ -24,8 +24,8 @@ static inline enum hidden_codes code_effects_hiding(const struct policy *p)
     return p->code_effects.epoch == p->epoch ? p->code_effects.hiding : HIDE_NO_CODES;
 }
 
-/* Removes the codes that are being tested for their effect from the table {code = true} on top of
- * the stack, so that the policy does not see them. [-0, +0] */
+/* Hides from the policy the discount and presale codes whose effect is being tested, by removing
+ * them from the table {code = true} on top of the stack. [-0, +0] */
 void code_effects_hide(lua_State *L);
 
 /* tx:code_applied(code) reports one of the request's codes as having had an effect. */

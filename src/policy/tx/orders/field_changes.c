@@ -94,9 +94,9 @@ void notes_drop(lua_State *L, struct span id)
     }
 }
 
-/* Below feature level 3, an order's fields are stored as JSON under a separate key. If `key` is
- * such a key, and its order has since been converted to store the fields itself, this returns that
- * order. Otherwise it returns NULL. */
+/* Returns the order that `key` belongs to, if `key` is the legacy key for an order's fields and the
+ * order now stores those fields itself. Otherwise returns NULL. (Below feature level 3, the fields
+ * are stored as JSON under a separate key.) */
 static const struct order *typed_order_of_key(lua_State *L, struct span key)
 {
     size_t prefix = sizeof ORDER_NOTE_PREFIX - 1;
@@ -108,9 +108,9 @@ static const struct order *typed_order_of_key(lua_State *L, struct span key)
     return o != NULL && order_typed(o) ? o : NULL;
 }
 
-/* Emulates tx:get on the key under which an order's fields were stored below feature level 3.
- * Returns false, and pushes nothing, unless `key` belongs to an order that now stores them
- * itself. */
+/* Emulates tx:get for the legacy key of an order's fields. (Below feature level 3, the fields are
+ * stored as JSON under a separate key.) Returns false and pushes nothing, unless `key` is such a
+ * key and the order now stores its fields itself. */
 bool note_push_emulated(lua_State *L, struct span key)
 {
     const struct order *o = typed_order_of_key(L, key);
@@ -131,9 +131,10 @@ bool note_push_emulated(lua_State *L, struct span key)
     return true;
 }
 
-/* Handles a tx:set on the key under which an order's fields were stored as JSON below feature level
- * 3. If that order now stores its fields itself, this sets them from `json` and returns true.
- * Otherwise it does nothing and returns false. */
+/* Emulates tx:set for the legacy key of an order's fields. (Below feature level 3, the fields are
+ * stored as JSON under a separate key.) If `key` is such a key and the order now stores its fields
+ * itself, sets the fields from `json` and returns true. Otherwise does nothing and returns
+ * false. */
 bool note_set_emulated(lua_State *L, struct span key, struct span json)
 {
     const struct order *o = typed_order_of_key(L, key);
@@ -182,9 +183,9 @@ void charges_save(lua_State *L, struct span id, const struct charges *c)
 
 /* ---- Takes and reseats ---- */
 
-/* Finishes the field whose value begins at offset `start` of `patch`, a list of changes to an
- * order's fields. An empty value in a patch deletes the field. Unless `deletes` is true, an empty
- * value is therefore removed from the patch. */
+/* Finishes writing a field to `patch`, a list of changes to an order's fields. The field's value
+ * begins at offset `start`. An empty value means "delete this field". If the value is empty and
+ * `deletes` is false, the field is therefore left out of the patch. */
 static void end_field(struct buf *patch, size_t start, bool deletes)
 {
     if (patch->len == start && !deletes && !patch->failed) {
@@ -241,8 +242,8 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     if (typed && is_new && f->text.len > 0) {
         (void)order_put_guest_contact(patch, f->customer, f->text);
     }
-    /* If the order has too many tickets, omit their custom data. The store then rejects the order
-     * for its size, which is a clearer error than a malformed field. */
+    /* If the order has too many tickets, omit their custom data. The store then reports that the
+     * order is too large. With the data, it would report a malformed field, which is less clear. */
     if (typed && sale->places->data != NULL &&
         places_tickets(sale->places->place, sale->places->count) <= ORDER_SEATS_MAX) {
         put_ticket_data(patch, sale->places);
@@ -257,8 +258,8 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
     lua_settop(L, top);
 }
 
-/* When an order moves to other seats, its new places are matched with its old places in these
- * passes, from the closest match to the loosest. */
+/* The passes in which an order's new places are matched with its old places when the order moves to
+ * other seats. The strictest comparison comes first. */
 enum data_pass { OWN_DATA, SAME_PLACE_AND_TYPE, SAME_PLACE, ANY_PLACE, DATA_PASSES };
 
 /* Returns whether place i of `after` (the order after a move) may inherit the custom data of place
@@ -276,8 +277,8 @@ static bool continues(const struct places *after, uint32_t i, const struct place
     }
 }
 
-/* When an order moves to other seats, gives each new place (`after`) that has no custom data the
- * data of the matching old place (`before`). */
+/* Carries the tickets' custom data over when an order moves to other seats. Each new place (in
+ * `after`) that has no data gets the data of the matching old place (in `before`). */
 void places_inherit_data(lua_State *L, struct places *after, const struct places *before)
 {
     if (before->data == NULL) {
@@ -287,7 +288,8 @@ void places_inherit_data(lua_State *L, struct places *after, const struct places
     size_t counts = (size_t)after->count + before->count;
     struct span *data =
         lua_newuserdatauv(L, after->count * sizeof *data + counts * sizeof(uint32_t), 0);
-    /* The number of tickets of each place that have not been matched yet. */
+    /* For each place, the number of its tickets that are still unmatched. `open` counts for the new
+     * places, and `left` for the old places. */
     uint32_t *open = (uint32_t *)(data + after->count), *left = open + after->count;
     for (uint32_t i = 0; i < after->count; i++) {
         data[i] = place_data(after, i);

@@ -38,19 +38,19 @@ struct refundable {
     struct ledger_account account;
 };
 struct refundable purchase_value(lua_State *L, const struct order *o);
-/* Appends a cancellation to the order's `refunds`. The refund is what has been paid beyond the new
- * price, minus two deductions: the non-refundable charges of the cancelled places (unless
- * `refund_fees` is true), and an extra fee of up to `keep`. `removed` lists the cancelled places,
- * or is NULL if all were cancelled. Returns the change in the amount that the venue keeps. [-0,
- * +0] */
+/* Appends a cancellation to the order's field `refunds`. The refund is what has been paid beyond
+ * the new price, minus two deductions: the non-refundable charges of the cancelled places (unless
+ * `refund_fees` is true), and an extra fee. The parameter `keep` is the maximum of that fee.
+ * `removed` lists the cancelled places, or is NULL if all were cancelled. Returns the change in the
+ * amount that the venue keeps. [-0, +0] */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
                              const struct places *removed, bool refund_fees, int64_t keep);
 
 /* ---- Partial releases and splits (order_parts.c) --------------------------------------------- */
 
 /* Reorders the order's list of places so that a partial release or split removes exactly the places
- * `want`, with the right ticket types. Returns the total price of those places. Raises NOTFOUND for
- * a ticket type that the order lacks. [-0, +0] */
+ * listed in `want`, with the right ticket types. Returns the total price of those places. Raises
+ * NOTFOUND for a ticket type that the order lacks. [-0, +0] */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want);
 /* Replaces the order's list of places with `all`, and sets its price. `all` must have the same
  * seats, but their sequence, ticket types and prices may differ. The change is applied as a reseat
@@ -61,14 +61,15 @@ void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64
 
 /* Sets the order's price. Records no effect if the price is unchanged. */
 void price_set(lua_State *L, struct span id, int64_t price);
-/* Returns the order's price minus the prices of its places, that is, its charges plus any manual
- * adjustment. */
+/* Returns the order's price minus the prices of its places. The result equals the order's charges
+ * plus any manual adjustment. */
 int64_t price_excluding_places(const struct order *o);
-/* Returns the manual adjustment (tx:amend): the part of the price that neither places nor charges
- * explain. */
+/* Returns the order's manual price adjustment (tx:amend), which is the total minus the prices of
+ * the places and charges. */
 int64_t price_adjustment(lua_State *L, const struct order *o);
-/* Returns the lowest total price that an order may have after a change. That is 0, unless an older
- * release left the order with a negative total `before`. */
+/* Returns the lowest total price that an order may have after a change. That is normally 0. If an
+ * older version of Usher left the order with a negative total (`before`), that total is the
+ * minimum. */
 static inline int64_t lowest_price(int64_t before) { return before < 0 ? before : 0; }
 
 /* The prices and charges that a set of places would have in a new sale. */
@@ -77,9 +78,9 @@ struct quote {
     struct places *places;
     struct charges charges;
 };
-/* Computes what the places `party` would cost as a new sale to the customer of the order at stack
- * index `order`, and stores that in `out`. Pushes the userdata that owns the priced places, and
- * then the policy's rejection or nil. [-0, +2] */
+/* Computes what the places in the list `party` would cost as a new sale to the customer of the
+ * order at stack index `order`, and stores that in `out`. Pushes the userdata that owns the priced
+ * places, and then the policy's rejection or nil. [-0, +2] */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *out);
 
 /* Adjusts the price of each place and charge of the order by the difference between `old_quote` and
@@ -99,7 +100,7 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
 
 /* Divides `total`, the price of an order before a split, between that order and the new order
  * `part`. Fixed charges for the whole order and the manual `adjustment` stay with the original. The
- * new order costs the rest, so the two prices add up exactly. [-0, +0] */
+ * new order's price is the remainder, so the two prices add up exactly. [-0, +0] */
 void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
                         int64_t adjustment);
 

@@ -67,8 +67,9 @@ void money_check_details(lua_State *L, const struct payment_details *d, bool hel
 
 static bool is_guest(const struct policy *p) { return p->user != NULL && p->user->guest; }
 
-/* Returns an effect that writes a ledger entry of this kind for the order `id`. It names the
- * current user, except for shop guests and customers on a waiting list. */
+/* Returns an effect that writes a ledger entry of this kind for the order `id`. The entry records
+ * the current user's name, unless the call is made for a guest of the shop or for a customer on a
+ * waiting list. */
 struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind)
 {
     const struct policy *p = vm_of(L);
@@ -181,8 +182,8 @@ static struct payment_share *share_of(struct payment_shares *shares, uint32_t pa
     return &shares->list[shares->count++].share;
 }
 
-/* Returns how much of each of an order's payments counts as paid, and how much is owed back.
- * `newest` is the serial number of the order's newest ledger entry. */
+/* Returns how much of each of an order's payments counts as paid, and how much must still be
+ * refunded. `newest` is the serial number of the order's newest ledger entry. */
 struct payment_shares *money_shares(lua_State *L, uint32_t newest)
 {
     const struct store *s = vm_store(L);
@@ -195,8 +196,8 @@ struct payment_shares *money_shares(lua_State *L, uint32_t newest)
     struct payment_shares *shares =
         lua_newuserdatauv(L, sizeof *shares + most * sizeof shares->list[0], 0);
     shares->count = 0;
-    /* Ledger entries store the order's running totals. The amount by which one entry changes a
-     * payment is therefore the entry's totals minus those of the preceding entry. */
+    /* Each ledger entry stores the order's running totals. To find the amount that one entry paid
+     * or refunded, subtract the totals of the preceding entry from those of that entry. */
     struct payment_share *later = NULL;
     for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
         ledger_read(s, serial, &entry);
@@ -317,7 +318,8 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
     money_refund_surplus(L, id, false);
 }
 
-/* Transfers what was paid for the order `id` beyond its price to the order `to`, up to `most`. */
+/* If the order `id` is overpaid, transfers the surplus to the order `to`. The parameter `most` is
+ * the maximum amount to transfer. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most)
 {
     struct store *s = vm_store(L);

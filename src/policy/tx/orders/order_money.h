@@ -1,8 +1,8 @@
 /* Keeps the ledger in step with the `tx` methods that change orders.
  *
  * A method changes the order, runs its hooks, and then calls money_settle(). A hook therefore sees
- * the difference as a positive or negative balance, and may pay or refund it itself. Below feature
- * level 3 there is no ledger, and nothing is recorded. */
+ * a price change as a positive or negative balance, and may record a payment or refund for that
+ * balance. Below feature level 3 there is no ledger, and nothing is recorded. */
 #ifndef USHER_POLICY_ORDER_MONEY_H
 #define USHER_POLICY_ORDER_MONEY_H
 
@@ -49,8 +49,8 @@ void money_pay_booking(lua_State *L, struct span id, const struct payment_detail
  * the venue retains from a cancellation as fees. A negative value waives fees that earlier
  * cancellations retained. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept);
-/* If more than its price has been paid for the order `id`, transfers the surplus to the order `to`.
- * It transfers no more than `most`. */
+/* If the order `id` is overpaid, transfers the surplus to the order `to`. The parameter `most` is
+ * the maximum amount to transfer. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
 /* Divides the payments between the order `id` and the order `part` that was split off it. The
  * original order keeps up to its own price, and `part` gets the surplus. */

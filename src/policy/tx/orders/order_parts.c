@@ -1,10 +1,11 @@
 /* Selects places of an order by ticket type, for a partial release or a split.
  *
- * Those effects specify an event, place and count, but no ticket type. The store removes an area's
- * places starting with the order's first entry (effect_split.c), and existing logs depend on that.
- * To remove another type, this file first reorders the entries: the selected ones in the order
- * requested, then the rest. That is a reseat which changes nothing else, so it needs no rules or
- * pricing, and every release can read it.
+ * The release and split effects specify an event, place and count, but no ticket type. The store
+ * removes a standing area's places starting with the order's first entry (effect_split.c), and
+ * existing logs depend on that. To remove another type, this file first reorders the entries: the
+ * selected entries come first, as requested, and the others follow. The reordering is a reseat
+ * effect that changes nothing else, so it needs no rules or pricing, and every version of Usher can
+ * read it.
  *
  * P1: A place without a ticket type selects the order's first matching entries, of any type.
  * P2: The removed places have the prices and types that the order recorded for them. */
@@ -16,16 +17,16 @@
 struct division {
     const struct order *o;
     const struct places *want;
-    /* The order's places, divided into those to remove and those to keep. The tickets of a standing
-     * area may be divided between the two lists. */
+    /* The order's places in two lists: `selected` has the places to remove, and `remaining` has the
+     * places to keep. The tickets of one standing area may be divided between the lists. */
     struct places *selected, *remaining;
     /* The selected places must be moved to the front of the order, because the store would
      * otherwise remove tickets of the wrong type. */
     bool needs_reorder;
 };
 
-/* Returns true if an order's place matches the requested ticket type. A numbered seat or an empty
- * type always matches. */
+/* Returns true if a place of an order has the requested ticket type. The result is always true if
+ * the place is a numbered seat, or if `type` is empty. */
 static bool type_fits(lua_State *L, const struct place *own, struct span type)
 {
     if (type.len == 0 || !(own->number & PLACE_AREA)) {
@@ -122,8 +123,8 @@ static void write_selected_first(lua_State *L, struct span id, struct division *
     parts_rewrite(L, id, all, o->price);
 }
 
-/* Moves the places `want` to the front of the order's list, so that a partial release or a split
- * removes the right ticket types. Returns the total price of those places. */
+/* Moves the places listed in `want` to the front of the order's list, so that a partial release or
+ * a split removes the right ticket types. Returns the total price of those places. */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want)
 {
     int top = lua_gettop(L);

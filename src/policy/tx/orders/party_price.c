@@ -1,5 +1,5 @@
-/* Reprices an order after its seats change. New prices are written as a reseat effect that changes
- * nothing else, because every version of Usher can read that effect. */
+/* Reprices an order after its seats change. The new prices are written as a reseat effect that
+ * keeps the same seats, because every version of Usher can read that effect. */
 #include "policy/tx/orders/order_changes.h"
 
 #include <string.h>
@@ -30,8 +30,8 @@ int64_t price_excluding_places(const struct order *o)
     return o->price - sum_prices(o->places, o->places_count);
 }
 
-/* Returns the part of an order's price that was set manually: what neither places nor charges
- * explain. */
+/* Returns the part of an order's price that was set manually, which is the total minus the prices
+ * of the places and charges. */
 int64_t price_adjustment(lua_State *L, const struct order *o)
 {
     struct charges charges;
@@ -66,8 +66,9 @@ static bool is_priced(lua_State *L, const struct places *party)
     return any;
 }
 
-/* Computes in `quote` what the places `party` would cost as a new sale to the customer of the order
- * at stack index `order`. Pushes the priced places, and then the policy's rejection or nil. */
+/* Computes in `quote` what the places in the list `party` would cost as a new sale to the customer
+ * of the order at stack index `order`. Pushes the priced places, and then the policy's rejection or
+ * nil. */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *quote)
 {
     struct places *out = places_new(L, party->count);
@@ -122,8 +123,8 @@ static int reject_negative_price(lua_State *L, struct span id, int64_t price)
         (int)id.len, id.data, (long long)price);
 }
 
-/* Copies the order's places to `*out`, adjusting each price by the difference between the quotes
- * `old_quote` and `new_quote`. Returns whether any price changed. [-0, +1] */
+/* Copies the order's places to `*out`, and adjusts each place's price by the difference between its
+ * prices in `new_quote` and in `old_quote`. Returns whether any price changed. [-0, +1] */
 static bool reprice_places(lua_State *L, const struct order *o, const struct places *old_quote,
                            const struct places *new_quote, struct places **out)
 {
@@ -145,7 +146,8 @@ static bool reprice_places(lua_State *L, const struct order *o, const struct pla
 }
 
 /* Updates the order's charges (fees, taxes and discounts) by the difference between those in
- * `old_quote` and `new_quote`. Returns the total of the charges for the places `all`. */
+ * `old_quote` and `new_quote`. Returns the sum of the updated charges, computed for the places in
+ * the list `all`. */
 static int64_t reprice_charges(lua_State *L, const struct order *o, const struct places *all,
                                const struct quote *old_quote, const struct quote *new_quote)
 {
@@ -160,8 +162,9 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
 }
 
 /* Adjusts an order's prices by the difference between `old_quote` and `new_quote`. `adjustment` is
- * the order's manual price adjustment. If `strict` is true, a total that is too low is rejected
- * instead of being clamped. */
+ * the order's manual price adjustment. The total must not fall below 0, or below the previous total
+ * if that was negative. If it does, the request is rejected when `strict` is true, and the total is
+ * clamped otherwise. */
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
                    const struct quote *new_quote, int64_t adjustment, bool strict)
 {

@@ -7,12 +7,14 @@
 #include "policy/vm/vm_values.h"
 
 /* These limits bound the size of an order's `refunds` field, because a cancellation must never
- * fail. Further seats are not listed, and further refunds are merged into the last one. */
+ * fail. Seats beyond the limit are not listed, and refunds beyond the limit are merged into the
+ * last refund. */
 #define SEATS_LISTED_MAX 100
 #define REFUNDS_MAX      200
 
-/* Stores a booked order's booking time before the order changes. This is needed only below feature
- * level 3, where the time of the last change otherwise serves as the booking time. */
+/* Saves a booked order's booking time explicitly, before the order changes. This is needed only
+ * below feature level 3. At those levels, an order without a saved booking time uses the time of
+ * its last change instead. */
 void purchase_save_booking_time(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -70,10 +72,10 @@ static uint32_t count_seats(struct span list)
     return count;
 }
 
-/* Appends the encoded `earlier` refunds and then the new `refund`, which covers `seats` places, to
- * `out`. Two limits bound the size. If the refunds would list more than SEATS_LISTED_MAX seats in
- * total, the new refund lists none. If there would be more than REFUNDS_MAX refunds, the new refund
- * is merged with the last one. */
+/* Appends an order's list of refunds to `out`: first the encoded refunds in `earlier`, and then the
+ * new `refund`, whose number of places is `seats`. Two limits bound the size. If the refunds would
+ * list more than SEATS_LISTED_MAX seats in total, the new refund lists no seats. If there would be
+ * more than REFUNDS_MAX refunds, the new refund is merged with the last one. */
 static void put_refunds(struct buf *out, struct span earlier, struct order_row *refund,
                         uint32_t seats)
 {
@@ -100,8 +102,8 @@ int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundab
                              const struct places *removed, bool refund_fees, int64_t keep)
 {
     const struct order *o = store_order(vm_store(L), id);
-    /* `waived` is the fees from earlier cancellations that are now refunded too. `surplus` is the
-     * most that can be refunded, and `kept` below is the part of it that the venue retains. */
+    /* `waived` is the amount of earlier cancellation fees that is now refunded too. `surplus` is
+     * the maximum refund. `kept`, below, is the part of the surplus that the venue retains. */
     int64_t waived = refund_fees ? before->account.kept : 0;
     int64_t surplus = waived - order_balance(o, &before->account);
     if (before->booked_ms == 0 || surplus <= 0) {

@@ -11,7 +11,8 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
-/* Only the address is used, as the registry key of the codes set by tx:with_codes(). */
+/* The address of this variable is the Lua registry key under which tx:with_codes() stores its
+ * codes. */
 static const char codes_key;
 
 /* Returns whether the request may have discount or presale codes, either from --code or from
@@ -129,10 +130,11 @@ static int tx_codes(lua_State *L)
     return 1;
 }
 
-/* tx:with_codes(list|nil[, since]) replaces the request's discount and presale codes until it is
- * called with nil. A command uses it while it serves another customer's waiting list entry. `since`
- * tells the rules when that customer started waiting. The command's user is hidden in the meantime,
- * so that waiting customers do not inherit a box office's exemptions. */
+/* tx:with_codes(list|nil[, since]) replaces the request's discount and presale codes with `list`,
+ * until it is called with nil. A command uses this method while it reserves seats for a customer on
+ * a waiting list. `since` tells the rules when that customer started waiting. Meanwhile tx.user is
+ * anonymous, so that the waiting customer does not get the privileges of the caller, such as a box
+ * office. */
 static int tx_with_codes(lua_State *L)
 {
     struct policy *p = vm_of(L);

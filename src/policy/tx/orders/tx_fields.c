@@ -228,7 +228,8 @@ static int tx_set_answers(lua_State *L)
     if (!lua_isnil(L, 3)) {
         vm_check_type(L, 3, LUA_TTABLE, "the order's answers");
     }
-    /* Encode both first, so that an error in the second changes nothing. */
+    /* Encode both lists of answers before storing either, so that an encoding error leaves the
+     * order unchanged. */
     struct span answers = push_encoded(L, 3, ORDER_ANSWERS);
     struct span ticket_answers = push_encoded(L, 4, ORDER_TICKET_ANSWERS);
     if (!lua_isnil(L, 3)) {

@@ -56,7 +56,7 @@ static int do_give(lua_State *L)
                    ID_BYTES_MAX);
     }
     const struct order *o = object_order(L, 2);
-    /* The argument may have been an ID, but rules need the object. */
+    /* The caller may have passed the order's ID, but rules need the order object. */
     object_push_order(L, order_id(o));
     lua_replace(L, 2);
     /* Copy the strings, because effects can move the order in memory. */
@@ -73,6 +73,6 @@ static int do_give(lua_State *L)
     return 1;
 }
 
-/* Implements tx:give, which transfers an order to another customer. An error undoes all its
- * effects. */
+/* Implements tx:give, which transfers an order to another customer. If an error is raised, all
+ * effects of the method are undone. */
 int tx_give(lua_State *L) { return hooks_atomic(L, do_give); }

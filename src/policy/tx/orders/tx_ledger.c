@@ -89,8 +89,8 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
 }
 
 /* Updates the change time of a held or booked order, so that clients that follow changes see the
- * new ledger entry. For an order from before feature level 3, this also records its original
- * payment. */
+ * new ledger entry. If the order was booked before the cluster reached feature level 3, this also
+ * adds the order's original payment to the ledger. */
 static void begin_change(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -119,9 +119,9 @@ static uint32_t find_reference(lua_State *L, const struct money_request *r, enum
     return 0;
 }
 
-/* Pushes the two results of tx:pay and tx:refund: the order, or nil if it was deleted, and the
- * ledger entry `serial`. If `already` is true, the entry is marked as recorded by an earlier
- * request. */
+/* Pushes the two results of tx:pay and tx:refund. The first is the order, or nil if it was deleted.
+ * The second is the ledger entry with the number `serial`. If an earlier request recorded that
+ * entry, `already` is true, and the entry gets the field `already`. */
 static int push_results(lua_State *L, struct span id, uint32_t serial, bool already)
 {
     if (store_order(vm_store(L), id) != NULL) {
@@ -190,10 +190,9 @@ static struct payment_share sum_shares(const struct payment_shares *shares, uint
     return sum;
 }
 
-/* Validates r->amount, the amount to refund, which defaults to the refunds that the customer is
- * still owed. Rejects the request if there is nothing to refund, or if the amount exceeds the
- * payments in `sum`. Returns the part of the amount that settles refunds which were already
- * owed. */
+/* Validates r->amount, the amount to refund. If it is 0, it is set to the amount that the customer
+ * is still owed. Rejects the request if there is nothing to refund, or if the amount exceeds the
+ * payments in `sum`. Returns how much of the amount goes toward refunds that were already owed. */
 static int64_t check_refund(lua_State *L, struct money_request *r, struct payment_share sum)
 {
     int64_t owed = r->owed ? 0 : sum.owed;
@@ -213,7 +212,8 @@ static int64_t check_refund(lua_State *L, struct money_request *r, struct paymen
     return r->amount < owed ? r->amount : owed;
 }
 
-/* Subtracts `available` from *left, but not below 0, and returns the amount that was subtracted. */
+/* Subtracts `available` from *left, stopping at 0. Returns the amount that was actually
+ * subtracted. */
 static int64_t take_amount(int64_t *left, int64_t available)
 {
     int64_t amount = *left < available ? *left : available;
@@ -415,8 +415,9 @@ static void notify_hook(lua_State *L, enum hook hook, struct span id)
 }
 
 /* Implements tx:reinstate(order, event, kept), which undoes a cancellation that `remove-event`
- * made. If the order is cancelled, it is booked again. The retained fees `kept` and any refunds
- * that are still owed then count as paid again. */
+ * made. If the order is cancelled, it is booked again. `kept` is the amount that the venue retained
+ * as cancellation fees. That amount, and any refund that is still owed, then counts toward the
+ * order's price again. */
 static int do_reinstate(lua_State *L)
 {
     object_check_tx(L);

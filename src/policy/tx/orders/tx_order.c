@@ -55,8 +55,8 @@ static void enforce_extend_rules(lua_State *L, struct span id, uint64_t until_ms
     rules_enforce(L, -1);
 }
 
-/* Rejects an extension beyond the maximum duration `max_ms`. `end_ms` is the latest expiry that is
- * allowed. */
+/* Rejects a request to extend a hold beyond the maximum total duration, `max_ms`. `end_ms` is the
+ * latest expiry time that is allowed. */
 static int reject_hold_too_long(lua_State *L, uint64_t max_ms, uint64_t end_ms)
 {
     struct error e = { 0 };
@@ -111,8 +111,8 @@ static int tx_extend(lua_State *L)
     return push_order(L, id);
 }
 
-/* Increases the order's price to 0 if removing places has made it negative. If the previous price
- * `before` was already negative, the price is increased only to `before`. */
+/* Corrects an order's price that has become negative after places were removed, by setting it to 0.
+ * If the previous price (`before`) was already negative, that price is the minimum instead of 0. */
 static void clamp_price(lua_State *L, struct span id, int64_t before)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -173,9 +173,9 @@ static struct finish_options read_finish_options(lua_State *L, int index)
     return options;
 }
 
-/* Reprices an order that has lost some of its places. `price` is the order's previous price. Below
- * feature level 3 there is no ledger to record an unpaid balance, so a booking's new price must not
- * exceed the price that was paid. */
+/* Reprices an order after some of its places were removed. `price` is the order's previous price.
+ * Below feature level 3, a booking's new price must not exceed the price that was paid, because
+ * there is no ledger in which to record an unpaid balance. */
 static void reprice_after_finish(lua_State *L, struct span id, struct places *before, int64_t price,
                                  int64_t adjustment)
 {
@@ -289,7 +289,7 @@ static void divide_order(lua_State *L, struct effect *f, const struct places *p,
 static int do_split(lua_State *L)
 {
     static const char *const names[] = { "rules", "hook", NULL };
-    /* The values of the options `rules` (0) and `hook` (1). */
+    /* enabled[0] is the option `rules`, and enabled[1] is the option `hook`. */
     bool enabled[] = { true, true };
     object_check_tx(L);
     lua_settop(L, 4);

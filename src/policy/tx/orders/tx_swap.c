@@ -23,8 +23,8 @@ struct side {
     size_t id_len;
     /* The seats that the order hands over, with their prices and ticket types. */
     struct places *seats;
-    /* The seats that the order receives. They get the ticket types of the seats that the order
-     * hands over. */
+    /* The seats that the order receives in the swap. Each new seat gets the ticket type of a seat
+     * that the order gives up. */
     struct places *gains;
     struct quote old_quote; /* The current price of the seats that the order had before the swap. */
     int64_t price;          /* The order's price before the swap. */

@@ -3,7 +3,8 @@
  * A request first collects its places. If they are all free, the rules of every event involved
  * evaluate it and the price function prices it. Then the effect is applied, which the store may
  * still reject (TAKEN, EXPIRED and so on), and finally the hook runs. The default policy has rules,
- * prices and hooks only for the events of productions, so no Lua code runs here for other events.
+ * prices and hooks only for events that belong to a production (a show with several dates), so no
+ * Lua code runs here for other events.
  *
  * A taken seat is reported before any rule runs, because "B4 is booked" is more helpful than "B5
  * would be left alone". */
@@ -117,9 +118,9 @@ static void hold_times(lua_State *L, const struct places *seats, uint64_t *ttl, 
     }
 }
 
-/* Returns the duration of a new hold in milliseconds. If `has_duration` is true, it validates and
- * returns `hold`, the duration that the caller requested. Otherwise it returns the events'
- * default. */
+/* Returns the duration of a new hold in milliseconds. If `has_duration` is true, the parameter
+ * `hold` is the duration that the caller requested, which is validated and returned. Otherwise the
+ * result is the events' default duration. */
 static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_duration,
                            uint64_t hold)
 {
@@ -152,8 +153,8 @@ static void reject_closed_events(lua_State *L, const struct places *seats)
 }
 
 /* Prepares the confirmation of a hold that has expired, which books its seats again under the same
- * order ID. If the hold is past its deadline but still active, it is expired first. Replaces the
- * seats argument at stack index 3 with the order's seats. */
+ * order ID. If the deadline has passed but the order still has the status "held", this function
+ * expires it first. Replaces the seats argument at stack index 3 with the order's seats. */
 static void read_late_order(lua_State *L, struct seat_request *t, int order)
 {
     const struct order *o = object_order(L, order);
@@ -315,7 +316,9 @@ static void complete_order(lua_State *L, const struct seat_request *t, enum hook
         lua_pop(L, 1);
     }
     if (!booked) {
-        return; /* If the hook confirmed the hold, tx:confirm has already recorded the payment. */
+        /* A hold has no payment. If a hook has confirmed the hold, tx:confirm recorded the
+         * payment. */
+        return;
     }
     money_pay_booking(L, t->f.id, &t->payment);
     const struct order *o =
@@ -390,8 +393,9 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
 /* ---- confirm and reseat ------------------------------------------------------------------ */
 
 /* Reads the optional last argument {rules=, metadata=, overbook=}, and for a confirmation also
- * {method=, reference=, unpaid=}. Pushes the metadata, the method and the reference, or nil for
- * each missing one. That keeps the strings alive even if a rule clears the table. [-0, +3] */
+ * {method=, reference=, unpaid=}. Pushes three values: the metadata, the method and the reference,
+ * each nil if missing. On the stack, these strings stay alive even if a rule clears the options
+ * table. [-0, +3] */
 static void read_options(lua_State *L, int index, struct seat_request *t, const char *what)
 {
     static const char *const reseat_names[] = { "rules", "metadata", "overbook", NULL };
@@ -488,7 +492,8 @@ static uint32_t count_at(const struct place *list, uint32_t n, uint32_t event)
 
 /* Rejects a move to other seats if it would increase the order's number of places at a closed
  * event. People who already have a place may still change seats, for example at check-in. The store
- * cannot enforce this, because older logs contain such moves and must still replay. */
+ * cannot do this check, because older logs contain moves that would fail it, and those logs must
+ * still replay. */
 static void reject_new_guests(lua_State *L, const struct places *after, const struct order *o)
 {
     for (uint32_t i = 0; i < after->count; i++) {
@@ -502,9 +507,9 @@ static void reject_new_guests(lua_State *L, const struct places *after, const st
 }
 
 /* Returns the manual price adjustment (tx:amend) that an order keeps when it moves to other seats.
- * The adjustment is the part of the total that the places and charges do not explain. If the policy
- * has prices but all of the order's places are stored with a price of 0, the whole total would look
- * like an adjustment, so this returns 0. */
+ * The adjustment is the order's total minus the prices of its places and charges. An order may
+ * store a total but no prices for its places, although the policy sets such prices. Its whole total
+ * would then look like an adjustment, so the result is 0 in that case. */
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
     int64_t adjustment = price_adjustment(L, o), sum = 0;
@@ -521,8 +526,8 @@ static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const str
     return sum == 0 ? adjustment : 0;
 }
 
-/* Adds the manual adjustment back after a reseat has repriced the order, unless a hook has set a
- * price of its own. */
+/* Adds the manual price adjustment (tx:amend) to an order again after a move to other seats has
+ * repriced the order. Does nothing if a hook has changed the price since the move. */
 static void restore_adjustment(lua_State *L, const struct seat_request *t, int64_t adjustment)
 {
     const struct order *o = store_order(vm_store(L), t->f.id);
@@ -613,7 +618,7 @@ static struct places *read_waiting(lua_State *L, struct ask *ask, const struct e
     return places_new(L, 0);
 }
 
-/* The parsed arguments of tx:judge. */
+/* The parsed arguments of tx:judge, which evaluates a hypothetical request. */
 struct judge_call {
     struct ask ask;
     bool rules, price, trace;
@@ -650,7 +655,7 @@ static void read_judge_arguments(lua_State *L, struct judge_call *j)
 }
 
 /* Fills in the three lists of places in `ask`, the description of a request, from the arguments of
- * tx:judge. `seats` is all seats of the order, `gains` is the added seats, and `leaves` is the
+ * tx:judge. ask->seats gets all seats of the order, ask->gains the added seats, and ask->leaves the
  * released seats. Returns ask->seats. [-0, +n] */
 static struct places *read_judge_places(lua_State *L, struct ask *ask)
 {
@@ -679,9 +684,11 @@ static struct places *read_judge_places(lua_State *L, struct ask *ask)
  * trace=, rules=} evaluates a hypothetical request without applying it. It returns true, or nil and
  * the rejection.
  *
- * A take is a booking unless `hold` is given. `price` also runs the price functions and returns the
- * total, the tickets' subtotal and the charges. `rules = false` skips the rules. The verb "wait"
- * takes a `count` instead of seats. `trace` includes the rules' results in a dry run's trace. */
+ * The verb "take" stands for a new order, which is a hold if the option `hold` is given and a
+ * booking otherwise. The verb "wait" (joining a waiting list) needs `count` instead of `seats`.
+ * With `price = true`, three more values are returned: the total, the tickets' subtotal and the
+ * charges. With `rules = false`, the rules are skipped. With `trace = true`, the rules' results
+ * appear in a dry run's trace. */
 static int tx_judge(lua_State *L)
 {
     struct judge_call j;
