@@ -51,7 +51,9 @@ struct config_source {
 static void over_budget(lua_State *L, lua_Debug *ar)
 {
     (void)ar;
-    lua_sethook(L, over_budget, LUA_MASKCOUNT, 1); /* Raise again at once if the error is caught. */
+    /* Run this hook after every instruction from now on, so that the error is raised again even if
+     * the file catches it. */
+    lua_sethook(L, over_budget, LUA_MASKCOUNT, 1);
     luaL_error(L, "runs for too long");
 }
 
@@ -197,8 +199,9 @@ static void resolve_profile(lua_State *L, struct config_source *source)
         lua_pushstring(L, source->part == CONFIG_SCRIPTS ? "scripts" : "settings");
         lua_setfield(L, -2, "part");
     }
-    /* The results are the profile, its JSON, and three strings to hash: the settings that must be
-     * equal on all nodes, the users, and the limits for shop guests. */
+    /* The call returns five values: the profile, its JSON, and three strings to hash. These strings
+     * describe (1) the settings that must be equal on all nodes, (2) the users, and (3) the limits
+     * for shop guests. */
     lua_call(L, 2, 5);
     source->out->limits_hash = pop_hash(L);
     source->out->users_hash = pop_hash(L);
@@ -209,8 +212,8 @@ static void resolve_profile(lua_State *L, struct config_source *source)
     config_fields_copy(L, source->out);
 }
 
-/* Returns true if the text is JSON, whatever the file is called. A Lua file cannot start with a
- * brace. */
+/* Returns true if a configuration file's text is JSON, regardless of the file's name. The test is
+ * for an opening brace, with which a Lua file cannot start. */
 static bool is_json(struct span text)
 {
     size_t at = 0;
@@ -224,7 +227,8 @@ static bool is_json(struct span text)
 static void push_json(lua_State *L, struct span text)
 {
     struct error e;
-    if (json_check(text, &e) != 0) { /* The errors of cjson have no line number. */
+    /* Check the syntax first, because cjson's error messages have no line number. */
+    if (json_check(text, &e) != 0) {
         (void)luaL_error(L, "%s", e.message);
     }
     luaL_requiref(L, "cjson", luaopen_cjson, 0);
@@ -428,8 +432,8 @@ void config_free(struct config *c)
     memset(c, 0, sizeof *c);
 }
 
-/* Returns true if the node must accept only local connections, because it has no secret or
- * users. */
+/* Returns true if the node must accept only local connections, because its profile has no secret or
+ * has no users. */
 bool config_loopback_only(const struct config *c)
 {
     return c->secrets[0] == NULL || c->users_count == 0;

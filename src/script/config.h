@@ -18,7 +18,7 @@
 
 struct config_user {
     char *name;
-    char **passwords; /* One password, or two during a rotation. */
+    char **passwords; /* One password, or two while the password is being replaced. */
     int access;       /* An enum access_level. */
     int staff_role;   /* An enum staff_role. If it is set, `access` does not apply. */
     char **roles;
@@ -124,7 +124,7 @@ struct config {
     char **nodes;
     size_t nodes_count; /* At least 1. */
     char *data, *policy, *lua;
-    char **secrets; /* None, one, or two during a rotation. */
+    char **secrets; /* The secret, if any. There are two while it is being replaced. */
     char **scripts;
     struct config_user *users; /* Sorted by name. */
     size_t users_count;
@@ -140,14 +140,15 @@ struct config {
      * snapshot. */
     uint64_t snapshot_bytes;
     uint64_t replay_window_ms, replay_bytes; /* `replay_bytes` is 0 for the default. */
-    uint64_t keep_ended_ms;    /* How long ended orders are kept, or 0 for the default. */
-    uint64_t keep_contacts_ms; /* How long after an event contact details are kept, or 0. */
+    uint64_t keep_ended_ms; /* How long ended orders are kept, or 0 for the default. */
+    /* How long orders keep their contact details after the event, or 0 for no limit. */
+    uint64_t keep_contacts_ms;
     uint64_t script_memory_bytes, script_instructions, script_file_bytes;
     struct buf json; /* The profile as JSON, with shorthand forms expanded and without secrets. */
     uint64_t alike_hash; /* A hash of the settings that must be the same on all nodes. */
-    /* Hashes of the profile's users and of its limits for shop guests. They are separate from
-     * `alike_hash`, which omits passwords and those limits because older versions must compute the
-     * same value for it. */
+    /* Hashes of the profile's users and of its limits for shop guests. Passwords and those limits
+     * cannot be included in `alike_hash`, because older versions must compute the same
+     * `alike_hash`. */
     uint64_t users_hash, limits_hash;
     struct config_changes changes;
     char *source; /* The validated profile as a Lua expression, for config_reload(). */
@@ -167,11 +168,11 @@ int config_load(const char *file, const char *profile, struct config *out, struc
 /* Like config_load(), but applies `changes` to the profile. */
 int config_load_changed(const char *file, const char *profile, struct config_changes changes,
                         struct config *out, struct error *e);
-/* The keys that config_reload() takes from the file. */
+/* Selects which keys config_reload() reads from the file again. */
 enum config_part { CONFIG_SETTINGS, CONFIG_SCRIPTS };
-/* Reads the file of `running` again. `out` becomes a copy of `running` with the new values of the
- * keys in `part`, so it describes the node after the reload. It blocks, and returns the errors of
- * config_load(). */
+/* Reads the configuration file again. `running` is the profile in use. `out` becomes a copy of it,
+ * in which the keys of the given `part` have their new values. This function blocks, and returns
+ * the same errors as config_load(). */
 int config_reload(const struct config *running, enum config_part part, struct config *out,
                   struct error *e);
 void config_free(struct config *c);

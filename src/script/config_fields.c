@@ -14,8 +14,9 @@ enum field_kind {
     FIELD_U64,     /* uint64_t, 0 if the key is absent. */
     FIELD_CHOICE,  /* An enum: the position of the value in `names`. */
     FIELD_PRESENT, /* bool: whether the key is set. */
-    FIELD_SWITCH,  /* An enum: 0 if the key is absent, 1 if it is on, 2 if it is false. */
-    FIELD_RECORDS, /* An array of structs that `fields` describes. */
+    /* An enum: 0 if the key is absent, 2 if its value is false, 1 for any other value. */
+    FIELD_SWITCH,
+    FIELD_RECORDS, /* An array of structs, whose layout is given by the member `fields`. */
 };
 
 struct config_field {

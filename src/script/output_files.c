@@ -240,8 +240,8 @@ void file_queue_replace(struct file_queue *q, const char *name, struct span text
     (void)put_op(q, name, true, text, NULL);
 }
 
-/* Returns true if `name` is a plain file name of up to 100 letters, digits, '.', '_' and '-' that
- * is not hidden. */
+/* Returns true if `name` is a plain file name: up to 100 letters, digits, '.', '_' and '-', not
+ * starting with a dot. */
 static bool name_allowed(struct span name)
 {
     if (name.len == 0 || name.len > 100 || name.data[0] == '.') {

@@ -67,7 +67,8 @@ const struct route_terms *route_call_terms(const struct route_call *c);
 void route_call_run(struct route_call *c, const struct route_request *r,
                     const struct route_output *output, void *arg);
 void route_call_resume(struct route_call *c);
-/* Counts a response that the server sent instead of running the route. */
+/* Counts, for the route's metrics, a response that the HTTP server sent without running the
+ * route. */
 void route_call_count(struct route_call *c, int status);
 /* Releases the server's reference to the call, after which no callback runs. A route that is
  * streaming is stopped, but any other route runs to completion. */

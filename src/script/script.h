@@ -84,9 +84,9 @@ void scripts_tap(struct scripts *s, const struct script_tap *tap);
 /* Fires the `start` hook and starts the timers. Call it when the node begins serving, before any
  * commit or role event. */
 void scripts_begin(struct scripts *s);
-/* Starts the scripts' timers without firing the `start` hook, so no cluster is needed. Timers do
- * not start when a script loads, because an active timer would keep a node that failed to start
- * from exiting. */
+/* Starts the scripts' timers. It does not fire the `start` hook, so it works without a cluster.
+ * Loading a script does not start its timers, because an active timer would prevent the process
+ * from exiting if the node fails to start. */
 void scripts_start_timers(struct scripts *s);
 /* Fires the `commit` hook. Call it from service_events.committed, where store_changes() is
  * valid. */
@@ -102,7 +102,8 @@ void scripts_resent(struct scripts *s);
 void scripts_kept_files(struct scripts *s, struct span list);
 /* Runs `reload` and then `scripts reload`, and logs the outcomes. */
 void scripts_reload(struct scripts *s);
-/* Fires any other hook, such as "member", with a JSON payload. */
+/* Fires a hook that has no function of its own in this header, such as "member", with a JSON
+ * payload. */
 void scripts_event(struct scripts *s, const char *hook, struct span json);
 /* Fires the `stop` hook and waits at most HOOK_STOP_MS for the handlers and for pending append()
  * writes. Then it calls `cb`, possibly before returning. */
@@ -112,9 +113,9 @@ void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg);
  * finished are delivered again after the next start. Background jobs may still complete. */
 void scripts_halt(struct scripts *s, void (*cb)(void *arg), void *arg);
 
-/* Callbacks that receive a task's output. `kind` is "out" for printed text, "progress", or "value"
- * for the JSON of an echoed or returned value, in which case `columns` is a JSON list or empty.
- * `done` is called last, exactly once. */
+/* Callbacks that receive a task's output. `kind` is "out" (printed text), "progress" (a progress
+ * report) or "value" (the JSON of an echoed or returned value). For "value", `columns` is a JSON
+ * list or empty. `done` is called last, exactly once. */
 struct task_events {
     void (*output)(void *arg, const char *kind, struct span text, struct span columns);
     /* `status` is 0 on success, n after exit(n), or 1 after an error. For an error, `e` has the
@@ -134,15 +135,15 @@ uint64_t *scripts_session_seen(struct session *x);
 void scripts_session_free(struct session *x);
 
 /* Runs one console line. The line is a command if it starts with a command name that is not
- * followed by one of `= ( . [ : ,`. Otherwise it is Lua, and a leading `=` forces that. An
- * incomplete Lua statement finishes with status 2 and e->code 0, which asks the client for more
+ * followed by one of `= ( . [ : ,`. Any other line is Lua. A leading `=` always makes the line Lua.
+ * An incomplete Lua statement finishes with status 2 and e->code 0, which asks the client for more
  * lines. */
 struct task *scripts_line(struct session *x, struct span line, const struct task_events *on,
                           void *arg);
 /* Like scripts_line(), but if the line is a command without a request ID, the command gets the ID
  * `request`. `again` is true if the client sent the line before and lost its connection. In that
- * case the line runs only if it is a command with a request ID. Anything else fails with
- * UNKNOWN. */
+ * case the line runs only if it is a command with a request ID. Any other line fails with the error
+ * UNKNOWN, because it may already have run. */
 struct task *scripts_statement(struct session *x, struct span line, struct span request, bool again,
                                const struct task_events *on, void *arg);
 /* Computes completions for a console line up to the cursor. The task outputs one value

@@ -46,7 +46,8 @@ struct scripts {
     size_t script_tasks;          /* Number of tasks that do not belong to a plugin. */
     uint64_t next_id;             /* The most recently assigned task ID. */
     struct env_timer *turn;       /* Runs the tasks in the run queue. */
-    struct env_defer skip_pause;  /* Makes `turn` fire in the next event loop iteration. */
+    /* Makes the timer `turn` fire in the next event loop iteration. */
+    struct env_defer skip_pause;
     bool computing;    /* A task was still ready to run after the last pass over the run queue. */
     uint64_t activity; /* The result of sink.activity() after the last pass over the run queue. */
     uint64_t busy_until_ms;    /* Until this monotonic time, the node does not count as idle. */
@@ -72,7 +73,8 @@ struct scripts {
     unsigned reload_signals;  /* The number of SIGHUPs whose reload has not finished. */
     uint64_t saved_backup_ms; /* last_backup.c */
 
-    /* Callbacks into submodules that tasks/ may not include. scripts.c sets them. */
+    /* Callbacks through which the code in tasks/ reaches submodules whose headers it must not
+     * include. scripts.c sets them. */
     lua_CFunction push_host;              /* [-0, +1] Pushes the `host` table for a new VM. */
     void (*free_handlers)(struct vm *vm); /* Called when a VM is closed. */
     void (*free_plugin)(struct plugin_instance *p); /* Called when a plugin's VM is closed. */

@@ -114,7 +114,7 @@ static void call_group_finish(struct call_group *p)
     await_ready(a);
 }
 
-/* Keeps the value that a called function returns, and ignores its other output. */
+/* Stores the return value of the called script function, and ignores any other output. */
 static void on_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     struct script_call *q = arg;
@@ -146,8 +146,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
 
 static const struct task_events events = { on_output, on_done };
 
-/* Kills the `doctor` checks or the completion function that are still running when the time limit
- * expires. */
+/* Runs when the time limit expires. Kills any `doctor` check or completion function that is still
+ * running. */
 static void on_timeout(void *arg)
 {
     struct call_group *p = arg;
@@ -185,9 +185,10 @@ static struct call_group *call_group_new(lua_State *L, size_t count, bool checks
     return p;
 }
 
-/* Starts a task that runs the script's function `fn` (a registry reference) with the argument
- * `text`. `function` names the wrapper in the script runtime that calls `fn`, and `what` is the
- * task's name. The new task runs to completion even if the calling task is killed. */
+/* Starts a task that runs a script's function with the argument `text`. `fn` is the registry
+ * reference of that function. The parameter `function` is the name of the wrapper in the script
+ * runtime that calls it, and `what` is the task's name. The new task runs to completion even if the
+ * calling task is killed. */
 static void start_call(struct call_group *p, struct vm *vm, const char *what, const char *function,
                        int fn, struct span text)
 {

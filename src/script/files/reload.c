@@ -1,5 +1,5 @@
-/* Implements `reload` and `scripts reload`. Each takes its own keys from the profile's file, on a
- * background thread, and replaces the running profile with one that has the new values.
+/* Implements `reload` and `scripts reload`. Both read the configuration file on a background
+ * thread. Each command updates a different set of keys in the running profile.
  *
  * `scripts reload` reads the list of scripts from the profile again, reads the scripts on a
  * background thread, and loads them in time slices while the old ones keep running. The new scripts
@@ -164,8 +164,9 @@ static int push_outcome(lua_State *L, int code, const struct error *e)
     return 3;
 }
 
-/* Resumes the reloading task after the files were read. On success, returns true to Lua, followed
- * by a message if the profile could not be read. On failure, returns nil, message, code. */
+/* Resumes the reloading task after the files were read. On success, Lua receives true. If the
+ * scripts were read but the profile was not, an error message follows as a second value. On
+ * failure, Lua receives nil, message, code. */
 static int read_done(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -252,8 +253,8 @@ static struct script_file *copy_script_list(const struct scripts *s, size_t *cou
     return files;
 }
 
-/* Starts reading the files in the background, and suspends the task `t` until that is done. The Lua
- * caller gets false if it must wait for another reload and call again. */
+/* Starts reading the files in the background, and suspends the task `t` until that is done. If
+ * another reload is in progress, the Lua caller gets false and must call again later. */
 static int reload_begin(lua_State *L, struct scripts *s, struct task *t, enum config_part part)
 {
     if (s->reload != NULL && (s->reload->busy || task_exists(s, s->reload->owner))) {
@@ -405,7 +406,7 @@ static void on_scripts_reloaded(void *arg, int status, const struct error *e, st
     }
 }
 
-/* Runs a command for SIGHUP as the node's own user. */
+/* Runs a command as the node's own user, as part of the reload that SIGHUP triggers. */
 static void run_own(struct scripts *s, const char *line, const struct task_events *events)
 {
     struct error e;
@@ -419,7 +420,8 @@ static void run_own(struct scripts *s, const char *line, const struct task_event
     }
 }
 
-/* Logs a failure of the `reload` that SIGHUP requested, and continues with the scripts. */
+/* Runs when the `reload` command that SIGHUP started has finished. Logs any failure, and then
+ * reloads the scripts. */
 static void on_settings_reloaded(void *arg, int status, const struct error *e,
                                  struct span traceback)
 {
@@ -448,8 +450,8 @@ void scripts_reload(struct scripts *s)
     }
 }
 
-/* Implements node.reload(step). The command `reload` passes "settings" as the step. The command
- * `scripts reload` passes "read", "step" and "swap" in turn. */
+/* Implements node.reload(step). The command `reload` calls it with "settings". The command `scripts
+ * reload` calls it with "read", then "step", and finally "swap". */
 int node_reload(lua_State *L)
 {
     static const char *const steps[] = { "read", "step", "swap", "settings", NULL };

@@ -46,9 +46,9 @@ struct hook_state *hook_state_new(void) { return mem_zalloc(sizeof(struct hook_s
 /* Selects the handlers that receive an event. */
 enum audience {
     EVERY_HANDLER,
-    ALL_BUT_LEADER_ONLY, /* This node is not the leader, or did not propose the entry. */
-    /* Used for a commit that is applied again after a restart. The handlers that are not
-     * leader-only already received it before the restart. */
+    ALL_BUT_LEADER_ONLY, /* Used if this node is not the leader, or did not propose the entry. */
+    /* Used for a commit that is applied again after a restart. All other handlers have already
+     * received that commit before the restart. */
     LEADER_ONLY_HANDLERS
 };
 
@@ -311,7 +311,7 @@ void scripts_begin(struct scripts *s)
     cluster_status(s->cluster, &st);
     s->hooks->snapshot_seen = st.snapshot_index;
     if (!file_queue_read_number(s->out, CURSOR_FILE, &s->hooks->cursor)) {
-        /* On the first run, skip the commits that predate the scripts. */
+        /* On the first run, skip the commits that were made before the scripts were loaded. */
         s->hooks->cursor = st.last;
     }
     s->hooks->jobs = job_handlers_start(s);
@@ -328,7 +328,8 @@ void scripts_begin(struct scripts *s)
     deliver_json(s, "start", &json);
     const struct store *store = cluster_store(s->cluster);
     if (s->hooks->cursor < store_index(store) && has_subscriber(s, "commit", ALL_BUT_LEADER_ONLY)) {
-        /* The snapshot contains commits that the handlers never received. */
+        /* The state was loaded from a snapshot that contains commits which the handlers never
+         * received, so fire the `restore` hook. */
         scripts_restored(s, store);
     }
 }

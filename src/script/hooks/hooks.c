@@ -422,9 +422,9 @@ static int64_t next_daily_ms(const struct handler *h, int64_t after_ms)
     }
 }
 
-/* Starts the timer for the handler's next run. `ran` is true if the timer has just fired. A daily
- * handler then waits at least half a period, so that it does not run twice if its timer fired
- * slightly early. */
+/* Starts the timer for the next run of a periodic handler. `ran` is true if the timer has just
+ * fired. In that case, a handler that runs at a fixed time of day waits at least half a period, so
+ * that it does not run twice if the timer fired slightly early. */
 static void start_period(struct handler *h, bool ran)
 {
     struct env *env = h->vm->scripts->env;
@@ -495,8 +495,9 @@ void hooks_free_vm(struct vm *vm)
     }
 }
 
-/* Returns the handler in `new_vm` that replaces the old handler `of` after a reload, or NULL.
- * Handlers of the same hook are matched by their order of registration. */
+/* Returns the handler in `new_vm` that replaces a handler of the old VM after a reload, or NULL.
+ * The parameter `of` is the old handler. Handlers of the same hook are matched by their order of
+ * registration. */
 static struct handler *find_successor(const struct vm *old, const struct handler *of,
                                       struct vm *new_vm)
 {

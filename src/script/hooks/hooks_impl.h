@@ -31,8 +31,8 @@ struct handler {
     char where[160];                  /* The FILE:LINE that registered the handler. */
     int fn;                           /* Registry reference to the Lua function. */
     bool leader_only;
-    /* `failing` is true if the last call failed, and `failed_now` if the current call has
-     * failed. */
+    /* `failing` is true if the handler's previous call failed. `failed_now` is true if its current
+     * call has failed. */
     bool failing, failed_now;
     uint64_t period_ms; /* The timer's period, or 0 for a hook. */
     int64_t at_ms;      /* Time of day of a daily timer, or -1 for an interval timer. */

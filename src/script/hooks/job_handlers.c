@@ -64,8 +64,8 @@ int host_on_job(lua_State *L)
     luaL_checktype(L, 2, LUA_TFUNCTION);
     handler_require_loading(L, "on_job()");
     for (const struct vm *vm = own->scripts->vms; vm != NULL; vm = vm->next) {
-        /* A job name may have only one handler in this VM and, for a node script, in the other node
-         * scripts. During a reload, only the newly loaded scripts count. */
+        /* A job name may have only one handler per VM, and only one among all node scripts. During
+         * a reload, the old versions of the scripts are ignored. */
         bool rival = vm == own || (own->kind == VM_SCRIPT && vm->kind == VM_SCRIPT &&
                                    !vm->retired && vm->loading == (own->scripts->reload != NULL));
         const struct handler *other = rival ? handler_in(vm, name) : NULL;

@@ -3,7 +3,7 @@
  * The store holds the whole schedule. The runner remembers only the attempts whose outcome has not
  * committed, so a new leader needs no recovery: it starts whatever is due. Each pass looks at the
  * head of every queue, and starts one job per queue in turn until a concurrency limit is reached.
- * Passes are at least a millisecond apart, which leaves the event loop to the bookings.
+ * Passes are at least a millisecond apart, so that the event loop has time for bookings.
  *
  * Outcomes are sent in batches with the command `finish-jobs`, one request at a time. That command
  * ignores an outcome that it has already recorded, so a failed request is simply sent again. */
@@ -273,8 +273,8 @@ static void find_next(struct job_pass *p, struct due_queue *q, enum job_state st
     q->has_next[state] = found && job_id_index(job->id) <= p->committed;
 }
 
-/* Adds a queue to the runner's list of due queues if one of its jobs can start. Always returns
- * true, which continues the listing. */
+/* Adds a queue to the runner's list of due queues if one of its jobs can start. Returns true, so
+ * that the iteration over the queues continues. */
 static bool collect_queue(void *arg, const struct job_queue *queue)
 {
     struct job_pass *p = arg;
@@ -385,8 +385,8 @@ static void run_pass(void *arg)
     struct job_runner *r = arg;
     struct cluster_status status;
     cluster_status(r->o.cluster, &status);
-    /* Start no jobs unless the leader is ready. A leader whose clock is ahead, for example, would
-     * start them too early. */
+    /* Start jobs only if this node is a ready leader. For example, a leader whose clock is ahead is
+     * not ready, because it would start jobs too early. */
     bool ready = cluster_is_ready_leader(r->o.cluster);
     struct job_pass p = { .runner = r,
                           .store = cluster_store(r->o.cluster),
@@ -436,8 +436,8 @@ struct job_metrics {
     struct buf *out;
 };
 
-/* Appends a queue's Prometheus samples for its number of jobs in each state, and continues the
- * listing. */
+/* Appends the Prometheus samples for the number of a queue's jobs in each state. Returns true, so
+ * that the iteration over the queues continues. */
 static bool put_counts(void *arg, const struct job_queue *q)
 {
     const struct job_metrics *m = arg;
@@ -449,8 +449,8 @@ static bool put_counts(void *arg, const struct job_queue *q)
     return true;
 }
 
-/* Appends a queue's Prometheus sample for how overdue its first job is, and continues the
- * listing. */
+/* Appends the Prometheus sample for how overdue a queue's first job is. Returns true, so that the
+ * iteration over the queues continues. */
 static bool put_lateness(void *arg, const struct job_queue *q)
 {
     const struct job_metrics *m = arg;

@@ -81,8 +81,7 @@ struct task *scripts_run_client(struct session *x, const struct client_script *s
                                 const struct task_events *on, void *arg)
 {
     struct error e;
-    /* A dry run replaces functions in its VM, so it gets a VM of its own instead of the
-     * session's. */
+    /* A dry run replaces some Lua functions, so it runs in a new VM and not in the session's VM. */
     struct session place = *x;
     if (script->dry_run && (place.vm = vm_new(x->vm->scripts, VM_SESSION, "dry run", &e)) == NULL) {
         return NULL;

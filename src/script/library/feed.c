@@ -56,7 +56,8 @@ static void on_item(void *arg, uint64_t index, struct span json)
     } else if (f->items.len - f->at + json.len > FEED_BYTES_MAX) {
         lose_feed(f, "the reader is too slow, so the buffer overflowed");
     } else {
-        /* Drop the items that were read, once that frees at least as much as it copies. */
+        /* Remove the items that were already read from the front of the buffer. To limit copying,
+         * wait until they take at least as much space as the unread items. */
         size_t unread = f->items.len - f->at;
         if (f->at > 0 && f->at >= unread) {
             memmove(f->items.data, f->items.data + f->at, unread);
@@ -204,7 +205,8 @@ static int feed_new(lua_State *L)
         return luaL_error(L, "out of memory");
     }
     f->watch = watch;
-    if (f->lost) { /* The feed lost items while catching up, before `watch` was set. */
+    /* Items may have been lost during sink->feed() above, before f->watch was set. */
+    if (f->lost) {
         close_feed(f);
     }
     f->next = t->feeds;

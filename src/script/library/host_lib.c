@@ -71,9 +71,10 @@ static int retry_call(lua_State *L, int status, lua_KContext context)
     return await_yield(L, t->await, call_done);
 }
 
-/* Returns whether to retry a failed command. After UNKNOWN (for example, because the leader died),
- * the command is retried with the same request ID until the outcome is known or the deadline
- * passes. A command that certainly had no effect is left for the script to retry. */
+/* Returns whether to retry a failed command. The error UNKNOWN means that the command may or may
+ * not have run, for example because the leader died. The command is then retried with the same
+ * request ID until the outcome is known or the deadline passes. If it certainly had no effect, the
+ * script gets the error and may retry it. */
 static bool should_retry(struct task *t, struct await *a)
 {
     bool open = a->code == ERR_UNKNOWN;

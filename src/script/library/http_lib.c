@@ -51,8 +51,8 @@ static int http_done(lua_State *L, int status, lua_KContext context)
     }
     lua_pushinteger(L, http_status);
     struct span head = reader_bytes(&r);
-    /* Pushing a string may raise an error. The await `a` is still attached to the task here, so it
-     * cannot leak. */
+    /* Pushing a string may raise an error. That does not leak `a`, because the task still owns it
+     * at this point. */
     lua_pushlstring(L, head.data, head.len);
     secret_redact(L); /* Some servers repeat a rejected key in their response. */
     lua_pushlstring(L, (const char *)r.p, reader_left(&r));

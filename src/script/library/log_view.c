@@ -99,7 +99,8 @@ static void push_effect(lua_State *L, const struct effect *f)
         f->id.len >= strlen(CODE_KEYS) && memcmp(f->id.data, CODE_KEYS, strlen(CODE_KEYS)) == 0;
     struct span id = text_beginning(f->id, names_code ? strlen(CODE_KEYS) : 140);
     struct span rest = f->id, address = text_next_address(&rest);
-    if (address.len > 0) { /* A customer ID or a plugin's key may be an email address. */
+    /* Cut off the ID at an email address, which a customer ID or a plugin's key may contain. */
+    if (address.len > 0) {
         id = text_beginning(id, (size_t)(address.data - id.data));
     }
     (void)snprintf(text + n, sizeof text - n, "%s%.*s%s", f->id.len > 0 ? " " : "", (int)id.len,

@@ -82,8 +82,9 @@ static int finish_backup(lua_State *L, int status, lua_KContext context)
     return await_json(L, await_end(L), "null");
 }
 
-/* Implements node.backup(name, local, keep): writes a backup to backups/NAME in this node's data
- * directory. */
+/* Implements node.backup(name, local, keep), which writes a backup to backups/NAME in this node's
+ * data directory. If `keep` is not 0, older backups with similar names are deleted until that many
+ * remain. */
 int node_backup(lua_State *L)
 {
     struct cluster *c = script_cluster(L);

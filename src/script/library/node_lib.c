@@ -141,7 +141,8 @@ static int node_config(lua_State *L)
     return 1;
 }
 
-/* Implements node.kept_files(): returns the paths that this node's last purge left in place. */
+/* Implements node.kept_files(), which returns the paths of the files that this node did not delete
+ * during its last purge of erased personal data. */
 static int node_kept_files(lua_State *L)
 {
     const char *list = script_vm(L)->scripts->kept_files;

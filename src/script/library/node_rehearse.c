@@ -26,8 +26,8 @@
 #define PROBE_EVERY_MS  20
 #define PROBE_BEFORE_MS 1000
 #define PROBES_MAX      8192
-/* The number of log bytes to copy per millisecond. It is small because copying into newly allocated
- * memory is slow. */
+/* The number of bytes of the log that a rehearsal copies per millisecond. The number is small
+ * because copying into newly allocated memory is slow. */
 #define SLICE_BYTES     (64 * 1024)
 #define ATTEMPTS_MAX    3
 #define USERS_MAX       256

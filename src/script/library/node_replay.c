@@ -78,7 +78,7 @@ static int replay_log(lua_State *L)
     return await_yield(L, a, return_bytes);
 }
 
-/* Resumes the waiting task with the rejections that the nodes have recorded. */
+/* Resumes the waiting task and passes it the rejected requests that the nodes have recorded. */
 static void on_rejections(void *arg, struct span records, unsigned missing)
 {
     struct await *a = arg;
@@ -131,8 +131,8 @@ static int close_reader(lua_State *L)
 }
 
 /* Implements replay.snapshot(index), which returns a callable reader for a snapshot. `index` must
- * be the `start` that replay.window() has just returned. Each call of the reader returns the next
- * part of the snapshot, "" at the end, or an error. */
+ * be the field `start` of the table that replay.window() has just returned. Each call of the reader
+ * returns the next part of the snapshot, "" at the end, or an error. */
 static int replay_snapshot(lua_State *L)
 {
     static const luaL_Reg methods[] = { { "__call", read_part },

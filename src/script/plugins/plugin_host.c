@@ -1,4 +1,4 @@
-/* Keeps one VM for each enabled plugin in step with the committed store.
+/* Runs one VM for each plugin that is enabled in the committed store.
  *
  * When a plugin's record changes, a new VM is loaded and takes all new work. The old VM finishes
  * the work that it has begun and is then closed. When a plugin is disabled or removed, its tasks
@@ -24,9 +24,9 @@
 
 /* The shortest time between two restarts of a plugin that keeps running out of memory. */
 #define RESTART_PAUSE_MS 2000
-/* Limits the CPU time for loading a plugin, because loading does not yield to the event loop. A
- * valid plugin stays below this limit, because the policy VM has already loaded the same file under
- * a stricter one. */
+/* Limits the CPU time for loading a plugin, because loading blocks the event loop. A valid plugin
+ * does not reach this limit, since the policy VM has already loaded the same file under a stricter
+ * limit. */
 #define LOAD_CPU_MS_MAX  1000
 
 /* ---- Loading one plugin ---------------------------------------------------------------------- */

@@ -33,7 +33,9 @@ struct plugin_instance {
     size_t routes_count;
     struct route_call *calls; /* The calls whose task is running. */
     size_t calls_count;
-    uint64_t seen_index; /* Lets a request read the writes of earlier ones (see request.h). */
+    /* The newest log index that the plugin's requests have seen. It lets a request read the writes
+     * of earlier requests (see request.h). */
+    uint64_t seen_index;
     /* The comma-separated names of secrets that the profile lacks, or "". */
     char missing_secrets[ERROR_HINT_BYTES];
     bool stopped; /* The plugin was disabled or removed, so none of its code may run. */

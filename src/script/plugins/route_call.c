@@ -134,9 +134,9 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     if (c->plugin->seen_index < c->task->seen_index) {
         c->plugin->seen_index = c->task->seen_index;
     }
-    /* Check whether the HTTP server is still waiting for output. `released` alone does not tell,
-     * because the server keeps a call while its complete response is queued behind an earlier
-     * one. */
+    /* Check whether the HTTP server is still waiting for output. Testing `released` is not enough,
+     * because the server does not release a finished call while its response is queued behind an
+     * earlier response. */
     bool open = !c->released && (c->status == 0 || c->streams);
     c->streams = false;
     if (open && status == 0) {
@@ -144,7 +144,7 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     } else if (open) {
         c->output->fail(c->arg, failure);
     }
-    /* Clear c->task last, because the callbacks above cannot free `c` while it is set. */
+    /* Clear c->task only now. While it is set, the callbacks above cannot cause `c` to be freed. */
     c->task = NULL;
     free_if_unused(c);
 }
@@ -160,8 +160,8 @@ static const struct task_events call_events = { ignore_output, on_done };
 void route_calls_expire(struct plugin_instance *p, uint64_t now_ms)
 {
     for (struct route_call *c = p->calls; c != NULL; c = c->next) {
-        /* The server disconnects a client that stops reading, so a paused stream has no deadline.
-         */
+        /* A paused stream has no deadline here, because the HTTP server itself disconnects a client
+         * that stops reading. */
         if (now_ms >= c->deadline_ms && !c->task->paused && !c->task->ending) {
             char why[sizeof c->task->kill_reason];
             (void)snprintf(why, sizeof why, "the route exceeded its timeout of %llu ms",

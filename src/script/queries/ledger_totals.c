@@ -1,8 +1,9 @@
 /* Computes reports from the ledger. See ledger_totals.h.
  *
- * An entry is turned into rows: one for the money that moved, one for each sale line and one for
- * the charges. A block's summary adds up those rows with all their fields. A report adds up rows
- * from either source, with only the fields that it groups by.
+ * Each ledger entry is turned into rows: one for a payment or refund, one for each sale line and
+ * one for the charges. For each block of consecutive entries, a precomputed summary adds up those
+ * rows, grouped by all fields. A report adds up rows from summaries or from single entries, grouped
+ * only by the requested fields.
  *
  * The summaries stay valid when a snapshot replaces the store, because the new ledger starts with
  * the same committed entries. */
@@ -28,8 +29,9 @@ struct block_summary {
     uint64_t earliest_ms, latest_ms;
     bool has_totals;
     struct row_table totals;
-    /* Each entry's time in minutes. Imported entries are not sorted by time, and this lets a report
-     * skip those outside its period without decoding them. */
+    /* Each entry's time in minutes. A report uses it to skip the entries outside its period without
+     * decoding them. It cannot rely on their order, because imported entries are not sorted by
+     * time. */
     uint32_t minutes[BLOCK_ENTRIES];
 };
 
@@ -39,7 +41,8 @@ struct stored_row {
     int64_t sums[REPORT_SUMS];
     uint32_t key_at, key_len;
     uint32_t hash;
-    uint32_t next; /* The next row in the same bucket, counted from 1, or 0. */
+    /* The position of the next row in the same hash bucket, counted from 1, or 0 for none. */
+    uint32_t next;
 };
 
 static struct stored_row *stored_row_at(const struct row_table *t, uint32_t at)

@@ -1,4 +1,5 @@
-/* Sums up the ledger's entries over a period, grouped by any of their fields, in slices.
+/* Sums up the ledger's entries over a period, grouped by any of their fields. The work is divided
+ * into time slices.
  *
  * Entries never change, so each node keeps summaries of blocks of committed entries. A report adds
  * a block's totals instead of its entries if the whole block falls into one of its intervals. The
@@ -72,8 +73,8 @@ bool ledger_summaries_update(struct ledger_summaries *all, struct store *s,
  * store_replay(). */
 uint32_t ledger_committed_count(struct store *s);
 
-/* A report in progress. Zero it, set the members up to `entries`, and call report_close() at the
- * end. */
+/* The state of a report that is being computed. The caller zeroes the struct, sets the members from
+ * `bounds` to `entries`, and finally calls report_close(). */
 struct report_run {
     /* Ascending times in ms since 1970, at least two. Interval i includes bounds[i] and excludes
      * bounds[i + 1]. */
@@ -89,8 +90,8 @@ struct report_run {
 
     uint32_t entries_read;
     struct row_table result;
-    /* A cache that maps each event ID to the length of its prefix that is the ID of a production (a
-     * show with several dates). */
+    /* Caches the production (a show with several dates) of each event. A production's ID is a
+     * prefix of the event's ID, so only the length of that prefix is stored. */
     struct row_table productions;
 };
 /* Frees a report's memory. It may be called more than once. */

@@ -1,9 +1,10 @@
 /* Runs searches and reports on the event loop. See queries.h.
  *
- * A booking only marks its order as changed. A timer updates the derived data in short slices,
- * which follow each other closely while the node is idle, and take about 1% of the time while it is
- * writing. During a burst of bookings the slices could not keep up anyway, so they are postponed.
- * Results never depend on how far that work has got. */
+ * A booking only marks its order as changed. A timer then updates the search index and the ledger's
+ * summaries in short time slices. The slices follow each other closely while the node is idle, and
+ * take about 1% of the time while the node is writing. During a burst of bookings they could not
+ * keep up anyway, so they are postponed. Results are the same whether or not these updates are
+ * complete. */
 #include "script/queries/queries.h"
 
 #include <string.h>
@@ -130,7 +131,7 @@ void queries_free(struct queries *q)
 
 /* ---- Helpers for the Lua functions ---- */
 
-/* Pushes nil, the error's message and its code, and returns their number. */
+/* Pushes three values: nil, the error's message and its code. Returns 3. */
 static int push_failure(lua_State *L, const struct error *e)
 {
     lua_pushnil(L);
@@ -154,9 +155,8 @@ static void *push_owned(lua_State *L, size_t bytes, lua_CFunction close)
 
 /* ---- node.search ---- */
 
-/* Pushes a list of the IDs of the matching orders that still exist, and a boolean that is true if
- * there are more results. The search collects one hit beyond the limit to find out whether there
- * are more. */
+/* Pushes two values: a list of the IDs of the matching orders that still exist, and whether there
+ * are more results. The search collects one hit beyond the limit to find that out. */
 static int push_hits(lua_State *L, const struct store *store, const struct search_run *run)
 {
     bool more = run->hits_count == run->limit;

@@ -15,12 +15,13 @@ void queries_tick(struct queries *q);
  * MAY_RAISE */
 
 /* Implements node.search(text, limit, event, after), where `event` and `after` are IDs or nil.
- * Returns the IDs of the newest matching orders that are older than `after`, followed by whether
- * there are more. */
+ * Returns two values: a list of the IDs of the newest matching orders that are older than the order
+ * `after`, and whether there are more. */
 int node_search(lua_State *L);
-/* Implements node.totals{ sales =, bounds =, by = { FIELD = true }, only = { FIELD = value } },
- * which describes a struct report_run. Returns its rows in no particular order. A row has
- * `interval`, counted from 1, its fields that are not empty, and all sums. */
+/* Implements node.totals{ sales =, bounds =, by = { FIELD = true }, only = { FIELD = value } }. The
+ * options correspond to the members of struct report_run. Returns the report's rows in no
+ * particular order. Each row has `interval` (counted from 1), the non-empty fields that it is
+ * grouped by, and all sums. */
 int node_totals(lua_State *L);
 
 #endif

@@ -136,8 +136,8 @@ static void put_ascii(struct word_writer *w, int c)
     }
 }
 
-/* Returns the ASCII spelling of a lower-case letter that Unicode does not decompose, "" for a
- * character that is used as an apostrophe, and NULL for any other. */
+/* Returns the ASCII spelling of a lower-case letter that Unicode does not decompose. Returns "" for
+ * a character that is used as an apostrophe, and NULL for any other character. */
 static const char *ascii_spelling(int32_t c)
 {
     switch (c) {

@@ -13,16 +13,19 @@
 #include "script/queries/search_fold.h"
 #include "store/order_fields.h"
 
-#define FIELD_BYTES_MAX   512 /* Only this much of a name or an address is searched. */
-#define INFIX_BYTES_MIN   4   /* A shorter term must be at the start of a word. */
-#define ID_PREFIX_BYTES   6   /* Shorter prefixes of random IDs would match names by chance. */
+/* Only this many bytes of each field, such as the name or email address, are searched. */
+#define FIELD_BYTES_MAX   512
+#define INFIX_BYTES_MIN   4 /* A shorter term must be at the start of a word. */
+/* The shortest search term that can match the start of an order ID. IDs are random, so a shorter
+ * term, such as a name, would often match one by chance. */
+#define ID_PREFIX_BYTES   6
 #define PHONE_DIGITS_MIN  4
 /* Two phone numbers count as equal if this many of their last digits are the same. That way it does
  * not matter if only one of them has a country code or a trunk prefix. */
 #define SUBSCRIBER_DIGITS 7
-/* The number of Bloom filter bits that each kind of item sets. A search term requires at least four
- * bits, so only about 1% of the orders that do not match pass the filter. A label (a seat label or
- * a promotion code) sets more bits, because every search term is also looked up as a label. */
+/* The number of Bloom filter bits that are set for each kind of item. A search term requires at
+ * least four bits, which keeps the false positive rate at about 1%. A label (a seat label or a
+ * promotion code) sets more bits, because every search term is also looked up as a label. */
 #define BITS_PER_SEQUENCE 2
 #define BITS_PER_INITIAL  4
 #define BITS_PER_LABEL    7
@@ -260,15 +263,16 @@ void search_document_free(struct search_document *d)
 /* ---- Queries ---- */
 
 /* Returns the substring to find in an order's name, email address and customer ID. For a short
- * term, it includes the leading space, so that the term matches only at the start of a word. */
+ * search term, the substring starts with a space, so that it matches only at the start of a
+ * word. */
 static struct span wanted_words(const struct search_term *t)
 {
     struct span folded = buf_span(&t->folded);
     return folded.len > INFIX_BYTES_MIN ? span_make(folded.data + 1, folded.len - 1) : folded;
 }
 
-/* Returns a phone number without its leading zeros, which are a trunk or international prefix.
- * Digits that are too few to be a complete phone number keep their zeros. */
+/* Returns a phone number without its leading zeros, which are a trunk or international prefix. If
+ * there are too few digits for a complete phone number, the zeros are kept. */
 static struct span significant_digits(struct span digits)
 {
     while (digits.len > SUBSCRIBER_DIGITS && digits.data[0] == '0') {
@@ -411,8 +415,8 @@ static bool has_label(const struct search_document *d, struct span label)
     return false;
 }
 
-/* Returns true if one of an order's phone numbers contains `digits`, or if `digits` is one of those
- * phone numbers with a country code in front. */
+/* Returns true if one of an order's phone numbers contains `digits`, or if `digits` consists of a
+ * prefix, such as a country code, followed by one of the order's phone numbers. */
 static bool has_phone(const struct search_document *d, struct span digits)
 {
     for (struct span lines = buf_span(&d->phones); lines.len > 0;) {

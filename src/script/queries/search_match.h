@@ -41,8 +41,9 @@ struct search_document {
 
 enum search_way { MATCH_WORDS, MATCH_LABEL, MATCH_ID, MATCH_PHONE, MATCH_WAYS };
 
-/* One word or phone number of a query. For each way to match, `possible` says whether the term can
- * match that way, and `required` has the bits that an order's signature then needs. */
+/* One word or phone number of a query. Both arrays have one element for each kind of match.
+ * possible[k] is true if the term can have a match of kind k. required[k] has the bits that an
+ * order's signature (a Bloom filter) needs for such a match. */
 struct search_term {
     struct buf folded, digits;
     bool possible[MATCH_WAYS];

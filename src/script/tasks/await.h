@@ -26,8 +26,9 @@ struct await {
     /* `retryable` allows retrying the command. `may_have_run` means that an earlier attempt may
      * have taken effect. */
     bool retryable, may_have_run;
-    struct error first; /* The UNKNOWN error of the attempt that may have taken effect. */
-    char id[40];        /* The generated request ID. */
+    /* If `may_have_run` is set, the error (code UNKNOWN) of that earlier attempt. */
+    struct error first;
+    char id[40]; /* The generated request ID. */
     /* Called when the task is freed, to cancel the operation so that its callback never runs. May
      * be NULL. */
     void (*cancel)(struct scripts *s, struct await *a);
@@ -54,8 +55,9 @@ void await_ready(struct await *a);
 struct await *await_end(lua_State *L);
 int await_error(lua_State *L, struct await *a); /* Pushes nil, message, code[, hint]. */
 int await_true(lua_State *L, struct await *a);  /* Pushes true, or the error. */
-/* Pushes the JSON text and then its decoded value, and returns 1. If the text is empty, `none` is
- * used instead. On failure, it acts like await_error(). */
+/* Pushes the JSON text and then its decoded value. Returns 1, so that Lua receives only the decoded
+ * value. If the text is empty, the string `none` is used instead. If the operation failed, this
+ * acts like await_error(). */
 int await_json(lua_State *L, struct await *a, const char *none);
 
 #endif

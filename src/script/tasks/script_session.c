@@ -192,9 +192,10 @@ static size_t copy_plain_argument(struct span line, size_t i, struct buf *out)
     return quote == 0 ? i : 0;
 }
 
-/* Splits a command line as a shell would: whitespace separates, '...' and "..." quote, and \
- * escapes. An argument that starts with { or [ is JSON and extends to the matching bracket. Appends
- * the NUL-terminated arguments to `out` and returns their number, or -1 with `e` set. */
+/* Splits a command line as a shell would: arguments are separated by whitespace, may be quoted with
+ * '...' or "...", and may contain backslash escapes. An argument that starts with { or [ is JSON
+ * and extends to the matching bracket. Appends the NUL-terminated arguments to `out` and returns
+ * their number, or -1 with `e` set. */
 static int split_arguments(struct span line, struct buf *out, struct error *e)
 {
     int count = 0;
@@ -245,8 +246,9 @@ struct build {
 };
 
 /* Implements remember(value), which stores the value in the session's `_`. Upvalue 1 is the
- * session's table of globals. The last three results are also kept in `_1` to `_3`. These are
- * globals of the VM, so the user's own variables with those names hide them. */
+ * session's table of globals. The last three results are also kept in `_1` to `_3`. These three are
+ * stored in the VM's globals and not in the session's, so a user's variable with the same name
+ * takes precedence. */
 static int remember_value(lua_State *L)
 {
     lua_settop(L, 1);
@@ -285,8 +287,8 @@ static bool is_incomplete_syntax(lua_State *L)
 static int compile_text(lua_State *L, const char *prefix, struct span text, const char *name)
 {
     lua_pushstring(L, name);
-    /* A to-be-closed variable keeps `return f()` from being a tail call, so that an error in f can
-     * report this line. */
+    /* A to-be-closed variable prevents Lua from compiling `return f()` as a tail call. The
+     * statement's stack frame is then kept, so an error in f can report the statement's line. */
     lua_pushliteral(L, "local _KEEP_FRAME <close> = nil; ");
     lua_pushstring(L, prefix);
     lua_pushlstring(L, text.data, text.len);
@@ -458,8 +460,8 @@ static void suggest_command(const struct build *b, struct error *e)
     }
 }
 
-/* Compiles a statement and starts its task. If it is invalid or incomplete, the returned task
- * reports that instead. */
+/* Compiles a statement and starts its task. If the statement is invalid or incomplete, the returned
+ * task only reports that problem. */
 static struct task *start_statement(struct build *b)
 {
     lua_State *L = b->t->vm->sandbox.L;
@@ -557,7 +559,8 @@ struct task *scripts_run(struct session *x, struct span name, struct span text,
     char chunk[4096];
     char title[sizeof((struct task *)NULL)->name];
     (void)snprintf(title, sizeof title, "%.*s", (int)name.len, name.data);
-    /* With the "@" prefix, Lua shortens a long path at the front in error messages. */
+    /* The "@" prefix makes Lua treat the name as a file name, so error messages keep the end of a
+     * long path instead of its beginning. */
     (void)snprintf(chunk, sizeof chunk, "@%.*s", (int)(name.len < 4000 ? name.len : 4000),
                    name.data);
     struct task *t = task_new(x->vm, x, title, &x->user.user);

@@ -242,7 +242,8 @@ void vm_sweep(struct scripts *s, bool all)
 /* Overwrites each occurrence of one of the plugin's secrets in `text` with asterisks. */
 void vm_redact(const struct vm *vm, char *text, size_t len)
 {
-    const size_t shortest = 8; /* A shorter value would also match ordinary text. */
+    /* Shorter secrets are not masked, because they could match ordinary text. */
+    const size_t shortest = 8;
     for (size_t i = 0; vm->profile != NULL && i < vm->profile->secrets_count && len > 0; i++) {
         const char *secret = vm->profile->secrets[i].value;
         size_t n = strlen(secret);

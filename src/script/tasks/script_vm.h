@@ -29,7 +29,8 @@ struct vm {
     bool retired; /* The VM will be closed as soon as it has no tasks. */
     /* The VM is inactive, because its file is still loading or a reload has replaced it. */
     bool loading;
-    uint64_t errors, loaded_ms; /* The error count, and the wall time at which it was loaded. */
+    /* The number of errors, and the wall time when the VM was loaded. */
+    uint64_t errors, loaded_ms;
     char last_error[ERROR_MESSAGE_BYTES];
     /* A buffer for C functions that may raise. The VM owns it, so it cannot leak. */
     struct buf scratch;
@@ -37,14 +38,15 @@ struct vm {
      * plugin:NAME. */
     const struct policy_user *user;
 
-    /* The remaining members are zero unless the kind is VM_PLUGIN. `name` is the plugin's name. */
+    /* The members below are zero unless this is a plugin's VM (VM_PLUGIN). In such a VM, the member
+     * `name` above holds the plugin's name. */
     struct plugin_instance *plugin;      /* Owned by the VM (plugins/plugin_host.h). */
     const struct config_plugin *profile; /* The plugin's entry in the profile, or NULL. */
     const char *const *outgoing; /* The URLs that the plugin may request, NULL-terminated. */
     size_t pins; /* The number of HTTP requests that keep the VM open, even if they have no task. */
-    /* Limits the plugin's CPU use. Each time slice advances this monotonic time by its CPU time
-     * multiplied by PLUGIN_CPU_DIVISOR. The plugin's tasks wait while it is too far in the
-     * future. */
+    /* A point in monotonic time that limits the plugin's CPU use. After each time slice, it moves
+     * forward by the slice's CPU time multiplied by PLUGIN_CPU_DIVISOR. While it lies too far in
+     * the future, the plugin's tasks must wait. */
     uint64_t cpu_paid_ns;
     bool exhausted; /* A task has reached the memory limit. */
 };

@@ -1,9 +1,9 @@
 /* Schedules tasks, which are coroutines that run in time slices. task.h lists their states.
  *
  * A timer serves the run queue. Each ready task gets at most one slice per event loop iteration, so
- * the node's other work runs between a task's slices. A request needs several iterations, so the
- * timer also pauses for a millisecond after each turn. On an idle node, the scripts of clients
- * continue without that pause.
+ * the node's other work runs between a task's slices. Serving a client request takes several
+ * iterations, so the timer also pauses for a millisecond after each pass over the queue. On an idle
+ * node, scripts that clients have sent continue without that pause.
  *
  * The tasks of a plugin also share an allowance of CPU time. When it is used up, they wait in the
  * throttled queue, so any number of looping tasks delays other work no more than one does. */
@@ -176,8 +176,8 @@ static void finish_task(struct task *t, int status, const struct error *e, struc
     task_drop(t);
 }
 
-/* Sends an "exit" output to the session's client, which must distinguish exit(0) from a normal end,
- * and exit(2) from an incomplete statement. */
+/* Tells the session's client that the script called exit(), and with which status. The status alone
+ * is not enough: 0 also means a normal end, and 2 also means an incomplete statement. */
 static void report_exit(struct task *t)
 {
     char status[16];
@@ -215,8 +215,9 @@ static int describe_error(lua_State *L)
     return 1;
 }
 
-/* Adds a hint if the script called a command as a global function, such as `hold(1)`. `raised` is
- * the Lua interpreter's own error text, which is the only place where it reports the name. */
+/* Adds a hint if the script called a command as a global function, such as `hold(1)`. The
+ * function's name is parsed from `raised`, the Lua interpreter's error text, because Lua reports
+ * the name nowhere else. */
 static void hint_at_command(const struct scripts *s, const char *raised, struct error *e)
 {
     static const char before[] = "attempt to call a nil value (global '";
@@ -237,8 +238,9 @@ static void hint_at_command(const struct scripts *s, const char *raised, struct 
 
 #define RUNTIME_FILE "node/script_runtime.lua"
 
-/* Replaces a location in the script runtime with the user's own line. Lua starts the error of a C
- * function with the "FILE:LINE: " of its caller, which is often the runtime. */
+/* Replaces an error's location with the line in the user's script, if the location is inside the
+ * script runtime. This is common, because Lua prefixes an error from a C function with the
+ * "FILE:LINE: " of its caller, which is often the runtime. */
 static void use_script_location(lua_State *co, const char *raised, struct error *e)
 {
     const char *rest = strstr(raised, ": ");
@@ -307,8 +309,8 @@ static void trim_traceback(const char *text, struct buf *out)
         }
         len = at - 1;
     }
-    /* The runtime calls the user's script through its local `chunk`. Show that frame as the main
-     * chunk. */
+    /* The runtime calls the user's script through a local variable named `chunk`. Show that frame
+     * in the traceback as "in main chunk". */
     size_t tail = sizeof chunk - 1;
     bool main = len >= tail && memcmp(text + len - tail, chunk, tail) == 0;
     buf_put(out, text, main ? len - tail : len);
@@ -394,8 +396,8 @@ static void finish_slice(struct task *t, int rc, int results)
  * fixed overhead and the number of instructions. */
 #define SLICE_OVERHEAD_NS 5000
 #define INSTRUCTION_NS    2
-/* This much CPU time of a task's first time slice is not charged to its plugin. An ordinary request
- * that involves no plugin costs the node about the same. */
+/* The amount of CPU time in a task's first time slice that is not charged to its plugin. It is
+ * about what the node spends on an ordinary request that involves no plugin. */
 #define FREE_START_NS     50000
 
 /* Charges the CPU time of the task's latest time slice to its plugin's CPU allowance. */
@@ -407,8 +409,8 @@ static void charge_slice(const struct task *t)
     uint64_t counted = sb->spent * INSTRUCTION_NS;
     uint64_t cost = SLICE_OVERHEAD_NS + (measured > counted ? measured : counted);
     if (sb->no_memory) {
-        /* Hitting the memory limit caused a full garbage collection. Charge for it at about 2 bytes
-         * per ns. */
+        /* Hitting the memory limit caused a full garbage collection. Add its estimated CPU time,
+         * assuming that it scans 2 bytes per nanosecond. */
         cost += sb->memory_bytes / 2;
         vm->exhausted = true;
     }
@@ -553,8 +555,8 @@ static void schedule_next_turn(struct scripts *s)
     }
 }
 
-/* Runs one slice of each task that was ready at the start, until the iteration's time budget is
- * used up. */
+/* Runs one time slice of each task that is in the run queue when this function starts. Stops early
+ * if the time budget of this event loop iteration is used up. */
 static void run_ready_tasks(void *arg)
 {
     struct scripts *s = arg;
@@ -562,8 +564,8 @@ static void run_ready_tasks(void *arg)
     for (const struct task *t = s->run_queue.first; t != NULL; t = t->queue_next) {
         ready++;
     }
-    /* Detect whether the node is busy with other work. Activity while all tasks were waiting does
-     * not count, because it may come from the tasks' own writes. */
+    /* Detect whether the node is busy with other work. If all tasks were waiting, any activity is
+     * ignored, because the tasks' own writes may have caused it. */
     if (s->computing && node_activity(s) != s->activity) {
         s->busy_until_ms = s->env->ops->mono_ms(s->env) + IDLE_AFTER_MS;
     }

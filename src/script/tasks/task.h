@@ -47,7 +47,8 @@ struct task {
      * queue. */
     bool resumed, throttled;
     int exit_status;
-    struct error early; /* If `failed_early` is set, the error that kept the task from starting. */
+    /* The error that kept the task from starting. It is valid only if `failed_early` is set. */
+    struct error early;
     char kill_reason[80];
     const struct task_events *on;
     void *arg;
@@ -87,7 +88,7 @@ struct task *task_call(struct vm *vm, const char *task_name, const char *name, i
 
 /* ---- A copy of a user, for objects that outlive the user's request or connection ------------- */
 
-/* A user that owns its name and roles. */
+/* A copy of a user, with its own storage for the name and the roles. */
 struct user_copy {
     struct policy_user user; /* Points into `name` and `roles`. */
     char *name, **roles;
