@@ -81,14 +81,41 @@ local function address_of(order, metadata)
     return type(address) == "string" and address:lower() or nil
 end
 
---- Returns whether any order of this customer ID has an email address that is not being erased. Several buyers then
---- share the ID, as the clients of an agency do.
+--- Returns the buyer's name in lower case and the digits of their phone number. Either may be absent.
+local function details_of(order)
+    local contact, metadata = order.contact or {}, order.metadata and json.decode(order.metadata)
+    metadata = type(metadata) == "table" and metadata or {}
+    local name, phone = contact.name or metadata.name, contact.phone or metadata.phone
+    return { name = type(name) == "string" and name:lower() or nil,
+        phone = type(phone) == "string" and phone:gsub("%D", "") or nil }
+end
+
+--- Returns whether several buyers share this customer ID, as the clients of an agency do. That is the case if an order
+--- has an email address that is not being erased, or has no address and a different name or phone number than another.
 local function is_shared(scan, customer)
+    local first, differs, without_address = {}, {}, {}
     for order in scan.tx:each_order { customer = customer } do
         local address = address_of(order, metadata_of(order))
         if address and not scan.is_erased(address) then return true end
+        for field, value in pairs(details_of(order)) do
+            first[field] = first[field] or value
+            differs[field] = differs[field] or value ~= first[field]
+            without_address[field] = without_address[field] or not address
+            if differs[field] and without_address[field] then return true end
+        end
     end
     return false
+end
+
+--- Anonymizes the orders of a shared customer ID that have an erased email address. It handles all of them at once,
+--- because the ID may no longer appear to be shared after the first has lost its name.
+local function forget_orders_by_address(scan, customer)
+    local ids = {}
+    for order in scan.tx:each_order { customer = customer } do
+        local address = address_of(order, metadata_of(order))
+        if address and is_wanted(scan, "email", address, order.first_held_at) then ids[#ids + 1] = order.id end
+    end
+    for _, id in ipairs(ids) do forget_order(scan, scan.tx:order(id)) end
 end
 
 --- Removes the erased email addresses from another buyer's order, for example from the answers for a friend's ticket.
@@ -109,7 +136,7 @@ local function visit_order(scan, order)
     local address = address_of(order, metadata)
     if is_wanted_customer(scan, order.customer, since) then return forget_customer(scan, order.customer) end
     if address and is_wanted(scan, "email", address, since) then
-        if is_shared(scan, order.customer) then return forget_order(scan, order) end
+        if is_shared(scan, order.customer) then return forget_orders_by_address(scan, order.customer) end
         return forget_customer(scan, order.customer)
     end
     if is_wanted(scan, "order", order.id) then return forget_order(scan, order) end

@@ -59,6 +59,17 @@ describe("an erasure by address", function()
         assert.same({ email = "cy@example.org", note = "sits with <[erased]>." }, order(friends).metadata)
     end)
 
+    it("spares the people in a shared customer ID who gave only a name or a phone number", function()
+        local anns = { book("desk", "A1", { name = "Ann", email = ANN }), book("desk", "A2", { email = ANN }),
+            book("phone", "A3", { phone = "555 01", email = ANN }),
+            book("own", "A4", { name = "Ann", phone = "555 01", email = ANN }),
+            book("own", "A5", { name = "ANN", phone = "55-501" }) }
+        local others = { book("desk", "A6", { name = "Bob" }), book("phone", "A7", { phone = "555 02" }) }
+        erase()
+        for _, id in ipairs(others) do assert.falsy(is_erased(id), id) end
+        for _, id in ipairs(anns) do assert.truthy(is_erased(id), id) end
+    end)
+
     it("removes the person's part of the stored data", function()
         book("bob", "A1", { name = "Bob" })
         house:grants(("wait 1 %s 508"):format(GUEST))
