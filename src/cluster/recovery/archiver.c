@@ -409,7 +409,9 @@ static void on_base(void *arg, int status, const struct error *e, const struct b
     struct archiver *a = arg;
     a->busy = false;
     a->scanned = false;
-    if (status != 0) {
+    if (is_stopping(a->c)) {
+        archiver_stop(a->c); /* Stopping cancels the backup, but the queue must still be written. */
+    } else if (status != 0) {
         /* Postpone the next full backup, so that log entries are archived in the meantime. A disk
          * that is too full for a backup may still have room for the entries. */
         a->base_retry_ms = now_ms(a->c) + BASE_RETRY_MS;
@@ -497,12 +499,18 @@ void archiver_run(struct cluster *c)
     }
 }
 
-/* Starts a last write of the queued entries when the node stops, unless the archiver is busy. */
+/* Starts the next step of writing the queued entries when the node stops. If the archiver is busy,
+ * the running activity calls this function again when it ends. */
 void archiver_stop(struct cluster *c)
 {
     struct archiver *a = c->archiver;
-    if (a != NULL && !a->busy && a->scanned && a->queue.count > 0) {
+    if (a == NULL || a->busy || a->queue.count == 0) {
+        return;
+    }
+    if (a->scanned) {
         start_write(a);
+    } else {
+        start_job(a, run_scan, on_scanned);
     }
 }
 
