@@ -122,6 +122,26 @@ static void test_reports_all_files(void **state)
     assert_untouched(w);
 }
 
+/* Only a file that Usher does not write is reported as foreign. */
+static void test_reports_foreign_files(void **state)
+{
+    static const char *const paths[] = { DIR "/hooks", DIR "/last-backup", DIR "/purged",
+                                         DIR "/refused", DIR "/notes" };
+    struct world *w = *state;
+    struct journal_inspection in;
+    struct error e = { 0 };
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        struct env_file *f;
+        assert_int_equal(w->env->ops->file_open(w->env, paths[i], ENV_WRITE | ENV_CREATE, &f, &e),
+                         0);
+        w->env->ops->file_close(f);
+    }
+    assert_int_equal(journal_inspect(w->env, DIR, &in, &e), 0);
+    assert_int_equal(in.others.len, sizeof "notes");
+    assert_string_equal((const char *)in.others.data, "notes");
+    journal_inspection_free(&in);
+}
+
 /* Damage to one kind of file does not hide damage to another. */
 static void test_reports_all_damage(void **state)
 {
@@ -208,6 +228,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_reports_all_files, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_reports_foreign_files, setup, teardown),
         cmocka_unit_test_setup_teardown(test_reports_all_damage, setup, teardown),
         cmocka_unit_test_setup_teardown(test_any_allocation_fails, setup, teardown),
         cmocka_unit_test_setup_teardown(test_any_open_fails, setup, teardown),

@@ -61,9 +61,9 @@ void inspect_add_other(struct opening *o, const char *name)
 {
     /* The names in docs/internals/storage-formats.md that are not segments, snapshots or .part
      * files. */
-    static const char *const ours[] = { "identity", "vote-0",    "vote-1",   "mark",
-                                        "lock",     "backups",   "files",    "hooks",
-                                        "refused",  "refused.1", "webhooks", "purged" };
+    static const char *const ours[] = { "identity", "vote-0", "vote-1",     "mark",    "lock",
+                                        "backups",  "files",  "hooks",      "refused", "refused.1",
+                                        "webhooks", "purged", "last-backup" };
     for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++) {
         if (strcmp(name, ours[i]) == 0) {
             return;
