@@ -214,6 +214,16 @@ describe("clients that retry automatically", function()
         for n = 2, #orders do assert.not_equal(orders[n - 1], orders[n]) end
     end)
 
+    it("cause one effect if a value after `--` looks like a request ID", function()
+        local function best()
+            local client = login(1, "desk")
+            local order = assert(client:json("BEST", "1", "--", "--requested-by", "2")).order
+            client:close()
+            return order
+        end
+        assert.equal(best(), best())
+    end)
+
     it("are reported in the log if they send no request IDs", function()
         local leader
         for i = 1, 3 do

@@ -23,16 +23,36 @@
 #define LOST_MS             10000
 #define WARNING_INTERVAL_MS 60000
 
+/* Returns the position of `--` in req->argv, or req->argc if there is none. */
+static size_t options_end(const struct resp_request *req)
+{
+    size_t i = 1;
+    while (i < req->argc && !span_is(req->argv[i], "--")) {
+        i++;
+    }
+    return i;
+}
+
 static bool has_request_id(const struct resp_request *req)
 {
-    static const char option[] = "--request";
-    for (size_t i = 1; i < req->argc; i++) {
-        if (req->argv[i].len >= sizeof option - 1 &&
-            memcmp(req->argv[i].data, option, sizeof option - 1) == 0) {
+    for (size_t i = 1, end = options_end(req); i < end; i++) {
+        if (command_names_request(req->argv[i])) {
             return true;
         }
     }
     return false;
+}
+
+/* Adds the option `--request ID`. It goes before any `--`, after which it would be a value. */
+static void add_request_id(struct resp_request *req, const char *id)
+{
+    size_t at = options_end(req), values = req->argc - at;
+    if (request_add_arg(req, span_of("--request")) && request_add_arg(req, span_of(id))) {
+        request_resolve_args(req);
+        struct span option[2] = { req->argv[at + values], req->argv[at + values + 1] };
+        memmove(req->argv + at + 2, req->argv + at, values * sizeof *req->argv);
+        memcpy(req->argv + at, option, sizeof option);
+    }
 }
 
 /* Returns true if the request runs a command that changes the replicated state. `skip` is the
@@ -112,9 +132,7 @@ void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t ski
                          .name = hash64(c->name.data, c->name.len),
                          .unique = c->server->unique++ };
     resend_id(&id, id_text);
-    if (request_add_arg(req, span_of("--request")) && request_add_arg(req, span_of(id_text))) {
-        request_resolve_args(req);
-    }
+    add_request_id(req, id_text);
 }
 
 /* Remembers the writes without a request ID that were pending when the client disconnected, so that
