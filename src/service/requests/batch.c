@@ -157,7 +157,8 @@ static void start_round(struct service *s, struct response_group *g)
     cluster_read(s->cluster, on_round_confirmed, g);
 }
 
-/* Rejects all requests of a group with ERR_NOMEM, and frees the group. */
+/* Rejects all requests of a group with ERR_NOMEM, and frees the group. A write whose earlier
+ * attempt may still commit gets UNKNOWN instead. */
 static void reject_out_of_memory(struct service *s, struct response_group *g)
 {
     struct error e;
@@ -166,6 +167,9 @@ static void reject_out_of_memory(struct service *s, struct response_group *g)
     struct response_group *refused = response_group_new(s, GROUP_ROUND);
     while ((p = pending_pop(&g->requests)) != NULL) {
         p->wrote = false;
+        if (p->may_be_in_log) {
+            pending_respond_unknown(p, "the leader is out of memory");
+        }
         response_group_reject(refused, p, &e);
     }
     response_group_free(g);

@@ -186,6 +186,18 @@ static bool needs_newer_leader(const struct pending *p)
            store_feature_level(cluster_store(p->service->cluster)) < LEVEL_ORDERS_AND_PLUGINS;
 }
 
+/* Fails and frees a request that cannot be forwarded. A write whose earlier attempt may still
+ * commit gets UNKNOWN instead of `e`. */
+static void fail_unsent(struct pending *p, const struct error *e)
+{
+    if (p->may_be_in_log) {
+        pending_respond_unknown(p, "the request could not be sent to the new leader");
+    } else {
+        pending_reject(p, e);
+    }
+    pending_free(p);
+}
+
 /* Adds a request to the next frame for the leader, and keeps the request until the leader responds.
  * If the request cannot be forwarded, the request is rejected and freed. */
 void forward_send(struct pending *p)
@@ -196,8 +208,7 @@ void forward_send(struct pending *p)
         (void)error_set(&e, ERR_NOTREADY,
                         "staff roles cannot be used until every node runs 0.3.0 or later");
         error_hint(&e, "upgrade all nodes, or log in as a user with an access level");
-        pending_reject(p, &e);
-        pending_free(p);
+        fail_unsent(p, &e);
         return;
     }
     if (!p->is_read) {
@@ -209,8 +220,7 @@ void forward_send(struct pending *p)
     if (!acquire_slot(s->forwarding, p)) {
         (void)error_set(&e, ERR_BUSY,
                         "too many requests are waiting for the leader; nothing was done");
-        pending_reject(p, &e);
-        pending_free(p);
+        fail_unsent(p, &e);
         return;
     }
     s->counters.forwarded++;
