@@ -74,6 +74,7 @@ static void test_connection_setup_verbs(void **state)
     buf_free(&hello);
     struct buf docs = world_exchange(w, SIZED("COMMAND DOCS tell nothing\r\nINFO\r\nCOMMAND\r\n"));
     assert_begins(&docs, SIZED("*2\r\n$4\r\ntell\r\n*8\r\n$7\r\nsummary\r\n"));
+    assert_non_null(strstr((char *)docs.data, "since\r\n$0\r\n")); /* `tell` declares none. */
     assert_non_null(strstr((char *)docs.data, "server:usher\r\n"));
     buf_free(&docs);
 }

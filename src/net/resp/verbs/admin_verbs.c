@@ -168,7 +168,7 @@ static void put_doc(struct resp_conn *c, struct buf *b, const struct command_def
     put_text(b, "summary");
     put_text(b, def->summary != NULL ? def->summary : "");
     put_text(b, "since");
-    put_text(b, USHER_VERSION);
+    put_text(b, def->since != NULL ? def->since : "");
     put_text(b, "group");
     put_text(b, def->group);
     put_text(b, "usage");
