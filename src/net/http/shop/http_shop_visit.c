@@ -221,7 +221,10 @@ void shop_read_order(struct http_exchange *x, struct span order, exchange_result
  * error. */
 bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed)
 {
-    struct span query = paging_has_cursor(x) ? SPAN_EMPTY : x->in.query;
+    /* A pagination cursor replaces the query, but only in the list of events, which has no
+     * customer. */
+    struct span query =
+        allowed->customer == NULL && paging_has_cursor(x) ? SPAN_EMPTY : x->in.query;
     while (query.len > 0) {
         const char *end = memchr(query.data, '&', query.len);
         size_t n = end != NULL ? (size_t)(end - query.data) : query.len;
@@ -249,17 +252,8 @@ bool shop_args_from_query(struct http_exchange *x)
     if (!shop_check_query(x, guest)) {
         return false;
     }
-    if (guest->customer == NULL || paging_has_cursor(x)) {
-        if (!args_from_query(x, visit->command_name, &id, id.len > 0)) {
-            return false;
-        }
-        if (guest->customer != NULL) {
-            /* The request has a pagination cursor, which replaces the query. Restrict the list to
-             * the guest's own customer ID. */
-            arg_list_add(&x->args, span_of("--customer"));
-            arg_list_add(&x->args, span_of(x->user.guest));
-        }
-        return true;
+    if (guest->customer == NULL) {
+        return args_from_query(x, visit->command_name, &id, id.len > 0);
     }
     struct buf full_query = BUF_INIT;
     struct error e = { 0 };
