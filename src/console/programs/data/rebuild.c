@@ -19,6 +19,7 @@
  *     is harmless. */
 #include "console/programs/data/data_programs.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <pthread.h>
 #include <spawn.h>
@@ -31,7 +32,6 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "base/log.h"
 #include "base/mem.h"
 #include "console/programs/program.h"
 #include "raftio/env_uv/env_uv.h"
@@ -123,16 +123,59 @@ struct join {
     char *address, *others, *user, *program, *file, *profile;
 };
 
+#define WORDS_MAX 14
+
+/* Fills `argv` with the NULL-terminated `replace-node` command for this node's address. */
+static void build_command(const struct join *j, char *argv[WORDS_MAX])
+{
+    size_t n = 0;
+    argv[n++] = j->program;
+    argv[n++] = (char *)(uintptr_t) "replace-node";
+    argv[n++] = j->address;
+    argv[n++] = j->address;
+    argv[n++] = (char *)(uintptr_t) "--yes";
+    n = options_append(argv, n, "--at", j->others);
+    n = options_append(argv, n, "--user", j->user);
+    n = options_append(argv, n, "--file", j->file);
+    argv[options_append(argv, n, "--config", j->profile)] = NULL;
+}
+
+/* Appends a word of a shell command, in quotes if the shell would otherwise interpret it. */
+static void put_shell_word(struct buf *out, const char *word)
+{
+    bool quote = false;
+    for (const char *c = word; *c != 0; c++) {
+        quote = quote || (!isalnum((unsigned char)*c) && strchr("-_.,:/", *c) == NULL);
+    }
+    buf_put(out, "'", quote);
+    for (const char *c = word; *c != 0; c++) {
+        buf_put_u8(out, (uint8_t)*c);
+        buf_put_str(out, *c == '\'' ? "\\''" : "");
+    }
+    buf_put(out, "'", quote);
+}
+
+/* Prints the `replace-node` command after the text `why`, for the operator to run manually. */
+static void print_command(const struct join *j, const char *why)
+{
+    char *argv[WORDS_MAX];
+    struct buf line = BUF_INIT;
+    build_command(j, argv);
+    for (size_t i = 1; argv[i] != NULL; i++) {
+        buf_put_u8(&line, ' ');
+        put_shell_word(&line, argv[i]);
+    }
+    struct span words = buf_span(&line);
+    (void)fprintf(stderr, "%s run: usher%.*s\n", why, SPAN_ARG(words));
+    buf_free(&line);
+}
+
 /* Runs `usher replace-node` for this node's address as a child process. Returns its exit status, or
  * -1. */
 static int run_replace_node(const struct join *j)
 {
-    char *argv[14] = { j->program, (char *)(uintptr_t) "replace-node", j->address, j->address,
-                       (char *)(uintptr_t) "--yes" };
-    size_t n = options_append(argv, 5, "--at", j->others);
-    n = options_append(argv, n, "--user", j->user);
-    n = options_append(argv, n, "--file", j->file);
-    (void)options_append(argv, n, "--config", j->profile);
+    char *argv[WORDS_MAX];
+    build_command(j, argv);
     posix_spawn_file_actions_t files;
     pid_t pid;
     int status = 0;
@@ -166,11 +209,8 @@ static void *join_main(void *arg)
         }
     }
     if (status != 0) {
-        (void)fprintf(
-            stderr,
-            "this node could not rejoin the cluster; once a majority of the nodes is running, run: "
-            "usher replace-node %s %s --at %s\n",
-            j->address, j->address, j->others);
+        print_command(
+            j, "this node could not rejoin the cluster; once a majority of the nodes is running,");
     }
     mem_free(j->address);
     mem_free(j->others);
@@ -210,7 +250,6 @@ void rebuild_join(const struct rebuild_options *o)
     if (pthread_create(&thread, NULL, join_main, j) == 0) {
         (void)pthread_detach(thread);
     } else {
-        log_warn("cannot start a thread to rejoin the cluster; run: usher replace-node %s %s",
-                 o->address, o->address);
+        print_command(j, "cannot start a thread to rejoin the cluster;");
     }
 }
