@@ -43,13 +43,12 @@ int profile_access(const struct config *config, const struct access *running, st
     return 0;
 }
 
-/* Returns a copy of the address's host, which the caller frees, and sets *port. Returns NULL if
- * memory runs out. */
+/* Returns a copy of the address's host, which the caller frees, and sets *port. */
 static char *host_of(const char *address, unsigned *port)
 {
     char host[ADDRESS_BYTES_MAX + 1], digits[ADDRESS_PORT_BYTES];
     *port = address_split(address, host, sizeof host, digits);
-    return mem_strndup(host, *port != 0 ? strlen(host) : 0);
+    return mem_must_strndup(host, *port != 0 ? strlen(host) : 0);
 }
 
 /* Returns the number of nodes that have the same host as `address` and are listed before it in the
@@ -58,12 +57,12 @@ static unsigned earlier_nodes_on_host(const struct config *config, const char *a
 {
     unsigned port, count = 0;
     char *host = host_of(address, &port);
-    for (char **node = config->nodes; host != NULL && *node != NULL; node++) {
+    for (char **node = config->nodes; *node != NULL; node++) {
         if (strcmp(*node, address) == 0) {
             break;
         }
         char *other = host_of(*node, &port);
-        count += other != NULL && strcmp(host, other) == 0;
+        count += strcmp(host, other) == 0;
         mem_free(other);
     }
     mem_free(host);
@@ -88,10 +87,10 @@ static char **peer_http_addresses(const struct config *config, const char *addre
     char text[ADDRESS_BYTES_MAX + 8];
     char **all = mem_zalloc((config->nodes_count + 1) * sizeof *all);
     for (char **node = config->nodes; all != NULL && *node != NULL; node++) {
-        char *host = strcmp(*node, address) != 0 ? host_of(*node, &ignored) : NULL;
-        if (host != NULL) {
+        if (strcmp(*node, address) != 0) {
+            char *host = host_of(*node, &ignored);
             put_address(text, host, first_port + earlier_nodes_on_host(config, *node));
-            all[count++] = mem_strndup(text, strlen(text));
+            all[count++] = mem_must_strndup(text, strlen(text));
             mem_free(host);
         }
     }
@@ -114,7 +113,7 @@ int profile_web(const struct config *config, const char *address, struct profile
     }
     char *host = host_of(config->web.listen, &port);
     out->names = mem_zalloc((given + config->nodes_count + 2) * sizeof *out->names);
-    if (host == NULL || out->names == NULL) {
+    if (out->names == NULL) {
         mem_free(host);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
@@ -126,7 +125,7 @@ int profile_web(const struct config *config, const char *address, struct profile
         out->names[count++] = host_of(*node, &ignored);
     }
     for (size_t i = 0; i < given; i++) {
-        out->names[count++] = mem_strndup(config->web.names[i], strlen(config->web.names[i]));
+        out->names[count++] = mem_must_strndup(config->web.names[i], strlen(config->web.names[i]));
     }
     return port <= 65535 ? 0
                          : error_set(e, ERR_BADARG, "%s: %s.web.listen: port %u is out of range",
@@ -166,7 +165,7 @@ static char **tls_names(const struct config *config)
         names[count++] = host_of(config->nodes[i], &ignored);
     }
     for (size_t i = 0; i < given; i++) {
-        names[count++] = mem_strndup(config->web.names[i], strlen(config->web.names[i]));
+        names[count++] = mem_must_strndup(config->web.names[i], strlen(config->web.names[i]));
     }
     if (config->web.listen != NULL) {
         names[count++] = host_of(config->web.listen, &ignored);

@@ -219,7 +219,7 @@ static char *concatenate(const char *a, const char *b)
 static struct restore *restore_new(struct env *env, const char *dir)
 {
     struct restore *restore = mem_must_alloc(sizeof *restore);
-    *restore = (struct restore){ .env = env, .dir = mem_strndup(dir, strlen(dir)) };
+    *restore = (struct restore){ .env = env, .dir = mem_must_strndup(dir, strlen(dir)) };
     for (size_t n = strlen(restore->dir); n > 1 && restore->dir[n - 1] == '/'; n--) {
         restore->dir[n - 1] = '\0';
     }

@@ -53,7 +53,7 @@ char **client_addresses(const char *text)
     while (true) {
         size_t len = strcspn(text, ",");
         if (len > 0) {
-            list[i++] = mem_strndup(text, len);
+            list[i++] = mem_must_strndup(text, len);
         }
         if (text[len] == 0) {
             break;
@@ -369,11 +369,11 @@ int client_open(const struct client_options *o, struct client **out, struct erro
     ASSERT(c->count > 0);
     c->addresses = mem_must_alloc((c->count + 1) * sizeof *c->addresses);
     for (size_t i = 0; i < c->count; i++) {
-        c->addresses[i] = mem_strndup(o->addresses[i], strlen(o->addresses[i]));
+        c->addresses[i] = mem_must_strndup(o->addresses[i], strlen(o->addresses[i]));
     }
     c->addresses[c->count] = NULL;
-    c->user = o->user != NULL ? mem_strndup(o->user, strlen(o->user)) : NULL;
-    c->password = o->password != NULL ? mem_strndup(o->password, strlen(o->password)) : NULL;
+    c->user = o->user != NULL ? mem_must_strndup(o->user, strlen(o->user)) : NULL;
+    c->password = o->password != NULL ? mem_must_strndup(o->password, strlen(o->password)) : NULL;
     c->timeout_ms = o->timeout_ms != 0 ? o->timeout_ms : CLIENT_TIMEOUT_MS;
     int code = client_connect_any(c, e);
     if (code != 0) {

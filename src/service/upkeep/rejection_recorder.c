@@ -193,7 +193,10 @@ static int append_records(struct recorder *r, const char *path)
     uint64_t size = 0;
     (void)snprintf(old, sizeof old, "%s.1", path);
     int rc = ops->file_open(r->env, path, ENV_WRITE | ENV_CREATE, &f, &r->error);
-    rc = rc != 0 ? rc : ops->file_size(f, &size, &r->error);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = ops->file_size(f, &size, &r->error);
     if (rc == 0 && size > r->file_bytes) {
         ops->file_close(f);
         size = 0;
@@ -208,8 +211,8 @@ static int append_records(struct recorder *r, const char *path)
         if (rc != 0) {
             (void)ops->file_truncate(f, size, NULL);
         }
-        ops->file_close(f);
     }
+    ops->file_close(f);
     return rc;
 }
 

@@ -440,8 +440,8 @@ int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error 
      * too many names collide in the decoder's hash table, which has a different size. */
     if (rc != 0) {
         out->len = start;
-        return error_set(e, rc == ERR_CORRUPT ? ERR_BADARG : rc,
-                         "the chart has too many colliding names");
+        return rc == ERR_NOMEM ? error_set(e, rc, "chart: out of memory")
+                               : error_set(e, ERR_BADARG, "the chart has too many colliding names");
     }
     chart_free(made);
     return 0;

@@ -504,6 +504,7 @@ static void test_out_of_memory(void **state)
         }
         rc = b == NULL ? ERR_NOMEM : ok ? chart_builder_encode(b, &out, &e) : e.code;
         mem_test_fail_at(0);
+        assert_null(strstr(e.message, "colliding"));
         chart_builder_free(b);
         buf_free(&out);
         assert_int_equal(mem_test_live(), live);

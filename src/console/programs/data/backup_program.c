@@ -118,7 +118,7 @@ static int write_bytes(struct backup_copy *t, const char *data, size_t len, stru
 /* Syncs the directory that contains `path`. */
 static int sync_parent(const char *path, struct error *e)
 {
-    char *dir = mem_strndup(path, strlen(path));
+    char *dir = mem_must_strndup(path, strlen(path));
     char *slash = strrchr(dir, '/');
     const char *name = ".";
     if (slash != NULL) {
@@ -315,7 +315,7 @@ static int parse_args(struct backup_copy *t, size_t argc, const struct span *arg
         } else if (*file != NULL || argv[i].len == 0 || argv[i].data[0] == '-') {
             return fail_usage(e);
         } else {
-            *file = mem_strndup(argv[i].data, argv[i].len);
+            *file = mem_must_strndup(argv[i].data, argv[i].len);
         }
     }
     return *file != NULL ? 0 : fail_usage(e);
