@@ -2,7 +2,7 @@
 --- `event-totals`. engine/scans.lua and engine/admissions.lua describe what they store.
 local helpers = require "engine.order_helpers"
 
--- These modules are loaded on use, because a copy of this file must load on older nodes that lack them.
+-- These modules are required late, so that a copy of this file still loads on older Usher versions, which lack them.
 local function admissions() return require "engine.admissions" end
 local function scans() return require "engine.scans" end
 
@@ -62,8 +62,8 @@ local function admitted_by_place(tx, order)
     return out
 end
 
---- Returns the order's tickets for one event and their check-in status. The ID in `order` is encoded as raw JSON. With
---- a plain ID there, the engine would answer a retry with the whole order instead.
+--- Returns the order's tickets for one event and their check-in status. The response's field `order` is passed as raw
+--- JSON. If it were a plain string, the engine would respond to a retry of this request with the whole order.
 local function admission_status(tx, order, event)
     local admitted = admitted_by_place(tx, order)
     local out = { order = tx:raw(json.encode(order.id)), event = event.id, customer = order.customer,
@@ -144,7 +144,7 @@ end
 
 local DOOR_BYTES_MAX = 64
 
--- Rejects the request unless the door's name is valid and the order is booked.
+-- Rejects the request if the entrance name in --door is invalid, or if the order is not booked.
 local function check_request(req, order)
     if req.door and (#req.door > DOOR_BYTES_MAX or req.door:find "%c") then
         deny { code = "BADARG", message = ("--door must be a name of at most %d bytes"):format(DOOR_BYTES_MAX) }
@@ -156,9 +156,9 @@ local function check_request(req, order)
     end
 end
 
---- Returns the order's admission status, and emits the data of the webhook `ticket.admitted` for these places
---- (src/net/webhooks/change_messages.c). It emits nothing below feature level 3, because older nodes would number their
---- webhook messages differently.
+--- Returns the order's admission status. It also emits the data for a `ticket.admitted` webhook message about `places`
+--- (src/net/webhooks/change_messages.c). Nothing is emitted below feature level 3, because older nodes would number
+--- their webhook messages differently.
 local function report(tx, req, order, event, places)
     local status = admission_status(tx, order, event)
     if tx.feature_level < LEVEL_WITH_TICKETS then return status end
@@ -322,7 +322,8 @@ local function paid_for(tx, order, event, is_only_event)
     return math.floor(price / order.price * math.max(paid, 0) + 0.5)
 end
 
---- Implements `event-totals`, which adds up the tickets, check-ins and payments of up to 1,000 bookings.
+--- Implements `event-totals`, which adds up the tickets, check-ins and payments of an event's bookings, up to 1,000
+--- bookings per call.
 local function event_totals(tx, req)
     local event = req.event
     local totals = { event = event.id, bookings = 0, tickets = 0, admitted = 0, paid = 0 }

@@ -14,14 +14,14 @@ local function next_command(req, cursor)
     return table.concat(words, " ") .. " --after " .. cursor
 end
 
---- If an audit entry is about a production or an event, returns a copy with its current title and, for an event, its
---- start time. Other entries are returned unchanged.
+--- If an audit entry is about a production or an event, returns a copy of the entry with the current title of that
+--- production or event. For an event, the start time is added too. Other entries are returned unchanged.
 local function with_title(tx, entry)
     if entry.kind ~= "production" and entry.kind ~= "date" then return entry end
     local copy, details = {}, entry.details or {}
     for name, value in pairs(entry) do copy[name] = value end
     local title
-    if entry.kind == "production" or details.count then -- An entry of `add-dates` has a production as its subject.
+    if entry.kind == "production" or details.count then -- An `add-dates` entry (with `count`) names a production.
         title = (productions.get(tx, entry.subject) or details).title
     else
         local event = tx:event(entry.subject)

@@ -3,8 +3,8 @@
 --- Nearly every request is a `hold` or `book` that succeeds, so these call tx:take directly. Only if that fails do they
 --- check whether the customer already has these seats, or whether other seats nearby are available.
 ---
---- For a few free seats, the engine runs a C version of the built-in `hold` and `book` instead
---- (src/policy/engine/direct_take.c). A policy's copy of these commands always runs as written.
+--- If a request names only a few seats and they are free, the engine runs a C version of the built-in `hold` and `book`
+--- instead (src/policy/engine/direct_take.c). A policy's copy of these commands always runs as written.
 local alternatives = require "engine.alternatives"
 local helpers = require "engine.order_helpers"
 local overrides = require "engine.overrides"
@@ -66,7 +66,7 @@ local function alternative_to(tx, req, hold)
     end
     local settings, plain = tx:settings(event), one and event == req.event
     local judged = not one or #settings.rules > 0 or settings.price ~= nil
-    local near = one and alternatives.near -- A policy's copy of this file may run on older nodes, which lack `near`.
+    local near = one and alternatives.near -- Nil if a copy of this file runs on an older Usher version.
     for _, seats in ipairs(near and near(tx, req.seats, { most = judged and 6 or 1 }) or {}) do
         if not judged or is_allowed(tx, req, hold, seats) then return seat_arguments(req, seats, plain) end
     end
@@ -98,8 +98,9 @@ local function check_repeated_payment(tx, order, req)
         hint = "record it with pay" }
 end
 
---- Handles a rejection by tx:take. Returns the customer's own order if it already has these seats. Otherwise raises the
---- rejection again with a better hint. `hold` is the hold's duration in milliseconds, or nil for a booking.
+--- Handles a rejection by tx:take. If the customer already has an order with exactly these seats, returns that order.
+--- Otherwise raises the rejection again with a better hint. `hold` is the hold's duration in milliseconds, or nil for a
+--- booking.
 local function handle_rejection(tx, req, hold, denial)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" then error(denial, 0) end
     local order = own_order(req)
@@ -117,7 +118,8 @@ local function handle_rejection(tx, req, hold, denial)
     error(denial, 0)
 end
 
--- Returns the module engine.answers. It is loaded on use, because a copy of this file must load on older nodes.
+-- Returns the module engine.answers. It is required late, so that a copy of this file still loads on older Usher
+-- versions, which lack the module.
 local function answers() return require "engine.answers" end
 
 --- Implements `hold`, which reserves seats for a limited time.
@@ -161,7 +163,7 @@ local function events_of(tx, text)
     return out
 end
 
--- Returns the default duration of a hold that spans these events, which is the shortest of their `hold_ttl`.
+-- Returns the default duration of a hold that spans these events, which is the shortest `hold_ttl` among the events.
 local function shortest_ttl(tx, events)
     local least = math.huge
     for _, event in ipairs(events) do least = math.min(least, tx:settings(event).hold_ttl) end
@@ -274,7 +276,8 @@ local function check_price(wanted, price, booked)
     end
 end
 
--- Returns the orders of a `confirm` request and their total price. Rejects repeated orders and mixed currencies.
+-- Returns the orders of a `confirm` request and their total price. Rejects the request if it names an order twice, or
+-- if the orders have different currencies.
 local function basket(req)
     local orders, sum, seen = json.list { req.order, table.unpack(req.others) }, 0, {}
     for _, order in ipairs(orders) do

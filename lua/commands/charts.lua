@@ -20,13 +20,13 @@ end
 
 --- Returns every seat of a chart, so that a client can show a preview before it adds an event.
 local function seats_of(tx, id)
-    return require("engine.plan.write").full(tx:chart_plan(id)) -- Loaded on use, because older nodes lack this module.
+    return require("engine.plan.write").full(tx:chart_plan(id)) -- Required late, as older versions lack this module.
 end
 
 --- Exports a chart in the requested format.
 local function chart(tx, req)
     local stored = tx:chart_plan(req.chart)
-    local write = require "engine.plan.write" -- Loaded on use, because older nodes lack this module.
+    local write = require "engine.plan.write" -- Required late, as older versions lack this module.
     if req.form == "csv" then return write.csv(stored) end
     if req.form == "ranges" then
         return write.ranges(stored) or deny { code = "CONFLICT", message = "this chart cannot be written as ranges",
@@ -35,7 +35,8 @@ local function chart(tx, req)
     return write.full(stored)
 end
 
---- Returns the key under which a chart's arrangement is stored. src/net/http/shop/http_shop_layout.c reads it too.
+--- Returns the key that stores how a chart's sections are arranged. src/net/http/shop/http_shop_layout.c reads this key
+--- too.
 local function arrangement_key(id) return "\1chart-levels:" .. id end
 
 --- Returns a chart's section names, whether its seats have coordinates, and its stored `levels`, if any. Each level
@@ -97,7 +98,7 @@ local function seat_names(_, req)
     for _, label in ipairs(req.labels) do
         local seat = req.event:seat(label)
         if seat then
-            list[#list + 1] = require("usher.tickets").describe(seat) -- Loaded on use, because older nodes lack it.
+            list[#list + 1] = require("usher.tickets").describe(seat) -- Required late: older versions lack it.
             list[#list].seat = label
         end
     end

@@ -2,13 +2,14 @@
 local audit = require "engine.audit"
 local helpers = require "engine.order_helpers"
 
--- Returns the module engine.code_data. It is loaded on use, because a copy of this file must load on older nodes that
--- lack it.
+-- Returns the module engine.code_data. It is required late, so that a copy of this file still loads on older Usher
+-- versions, which lack the module.
 local function code_data() return require "engine.code_data" end
 
 local LIST_MAX = 200
 
---- Returns a code as the audit trail shows it. Codes are secrets, so only the last quarter is kept.
+--- Masks a voucher or other code for the audit trail. Codes are secrets, so at most the last quarter of the characters
+--- is shown.
 local function masked(code)
     return "…" .. (#code >= 4 and code:sub(-(#code // 4)):match "[%w_-]*$" or "")
 end
@@ -36,8 +37,8 @@ local function remove_code(tx, req)
     return { code = code_data().normalize(req.code), removed = true }
 end
 
--- Returns the sorted names of the codes that come after `after`: all that the policy declares, and up to LIST_MAX + 1
--- stored ones, so that the caller can tell whether there is another page.
+-- Returns the sorted code names that follow the cursor `after`. The list has all such codes that the policy declares,
+-- and up to LIST_MAX + 1 stored codes. The extra code tells the caller that there is another page.
 local function names_after(tx, after)
     local names, declared = {}, code_data().declared(tx) or {}
     for name in pairs(declared) do

@@ -1,7 +1,8 @@
---- The command `complete-argument`. Completion functions of a policy's commands can only run inside the policy.
+--- The command `complete-argument`, which runs the tab completion function of a policy's command. It is needed because
+--- such a function can run only in the policy VM.
 local helpers = require "engine.order_helpers"
 
---- Returns the values that a command's own completion function suggests for an argument that starts with req.prefix.
+--- Calls the completion function of a command's argument, and returns the suggested values that start with req.prefix.
 local function complete(tx, req)
     local words, suggest = json.list {}, tx:completion(req.name, req.argument)
     for _, word in ipairs(suggest and suggest(tx, req.prefix) or {}) do

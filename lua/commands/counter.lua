@@ -2,11 +2,12 @@
 local helpers = require "engine.order_helpers"
 local overrides = require "engine.overrides"
 
--- Returns the module engine.counter. It is loaded on use, because a copy of this file must load on older nodes.
+-- Returns the module engine.counter. It is required late, so that a copy of this file still loads on older Usher
+-- versions, which lack the module.
 local function counter() return require "engine.counter" end
 
 --- Books the request's seats with the given contact details. An order with an email address is first held and then
---- confirmed, so that the address is already stored when hooks such as the mail plugin's see the booking.
+--- confirmed, so that the address is already stored when the booking hooks run. The mail plugin's hook needs it.
 local function book(tx, req, contact)
     local payment = { method = req.method, reference = req.reference, unpaid = req.unpaid or nil }
     local options = { customer = req.customer, seats = req.seats }

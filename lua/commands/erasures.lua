@@ -1,4 +1,5 @@
---- The command `erasures`, and `erase-step`, with which the commands in node/erase.lua change the state.
+--- The commands `erasures` and `erase-step`. The node commands in node/erase.lua call `erase-step` to change the
+--- replicated state.
 local helpers = require "engine.order_helpers"
 
 local LISTED_MAX, STEP_ERASURES_MAX = 10000, 1000
@@ -11,7 +12,7 @@ local function list(tx, req)
     return helpers.list(rows, more, more and ("erasures --after %s/%s"):format(rows[#rows].kind, rows[#rows].hash))
 end
 
---- Returns a true value if `value` is a well-formed record of erased data, as the command `erasures` lists them.
+--- Returns a true value if `value` is a well-formed entry of the list that the command `erasures` returns.
 local function is_erasure(value)
     return type(value) == "table" and KINDS[value.kind] and type(value.hash) == "string" and #value.hash == 32
         and not value.hash:find "[^0-9a-f]" and (value.time == nil or math.type(value.time) == "integer")
@@ -80,7 +81,8 @@ return {
             NOPERM = "A user without access `admin` passes anything but new erasures of email addresses.",
         },
         run = step,
-        -- A retried request cannot get its cursor back. `already` tells the caller to run this step again.
+        -- The response to a retried request has no cursor, because the original cursor is not stored. `already` tells
+        -- the caller to run this step again.
         again = function() return { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0, already = true } end,
     },
 }

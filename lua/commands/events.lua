@@ -6,13 +6,14 @@ local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
 
--- As seconds since 1970, this range covers the years 2001 to 5138. As milliseconds, it ends before 1974.
+-- A start time in this range was probably given in seconds instead of milliseconds. As seconds since 1970, the range
+-- covers the years 2001 to 5138. As milliseconds, it ends before 1974.
 local SECONDS_MIN, SECONDS_MAX = 1000000000, 100000000000
 local START_MIN_MS, START_MAX_MS = -62167219200000, 253402300799999 -- the years 0 to 9999
 local START_HINT = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00+03:00", or ms since 1970]]
 
---- Returns the time zone module. It is loaded on use, because a copy of this file must load on older nodes that lack
---- it.
+--- Returns the time zone module. It is required late, so that a copy of this file still loads on older Usher versions,
+--- which lack the module.
 local function zones() return require "engine.time_zone" end
 
 --- Returns the production that the event belongs to, or nil. Older nodes have no productions.
@@ -109,7 +110,7 @@ local function merged(event, merge)
     if not merge then return nil end
     local attributes = event.attributes_text ~= "" and json.decode(event.attributes_text) or {}
     local changes = json.decode(helpers.object_text(merge, "merge"))
-    local given = require("engine.cjson").decode(merge) -- Unlike json, cjson keeps nulls. Older nodes lack it.
+    local given = require("engine.cjson").decode(merge) -- cjson keeps nulls. Older versions lack the module.
     if next(given) == nil then
         deny { code = "BADARG", message = "--merge is empty", hint = "name the attributes to change" }
     end
@@ -191,14 +192,15 @@ local function add_event(tx, req)
     return response
 end
 
---- Summarizes which taken seats a change of chart keeps, moves, renames and loses.
+--- Summarizes the effect of a new seating chart on the occupied seats: how many are kept, and which are moved, renamed
+--- or lost.
 local function summary_of(changes)
     return { kept = changes.kept, moved = json.list(changes.moved), renamed = json.list(changes.renamed),
         lost = json.list(changes.lost) }
 end
 
---- Gives an event another chart and keeps its orders on their seats. Returns the changes, or nil if the chart stays the
---- same or the cluster's feature level cannot remap seats yet.
+--- Gives an event another chart and keeps its orders on their seats. Returns the seat changes. Returns nil if the chart
+--- stays the same, or if the cluster's feature level is too low for remapping seats.
 local function change_chart(tx, req)
     if not req.chart or req.chart == req.event.chart then return nil end
     local changes = tx:event_rechart(req.event, req.chart)
@@ -292,7 +294,7 @@ local function cancel_orders(tx, event)
     while true do
         local orders = tx:orders { event = event, status = "live" }
         if #orders > 0 and not removal and helpers.productions and tx.feature_level >= 3 then
-            removal = require("engine.removed_events").begin(tx, event) -- Older nodes lack this module.
+            removal = require("engine.removed_events").begin(tx, event) -- Required late: older versions lack it.
         end
         for _, order in ipairs(orders) do
             local here = {}

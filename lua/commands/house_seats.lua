@@ -1,20 +1,23 @@
 --- The commands keep-house-seats, release-house-seats and house-seats. House seats are withheld from sale until a set
 --- time before each performance.
 
--- Returns the module engine.house_seats. It is loaded on use, because a copy of this file must load on older nodes.
+-- Returns the module engine.house_seats. It is required late, so that a copy of this file still loads on older Usher
+-- versions, which lack the module.
 local function house_seats() return require "engine.house_seats" end
 
 local LEVEL_WITH_HOUSE_SEATS = 3
 
 --- Returns the events that a request applies to: all performances of the event's production, or only the event itself
---- if it has no production or `--one-date` is given. In the first case, it also returns the production.
+--- if it has no production or `--one-date` is given. If it returns all performances, the production is the second
+--- result.
 local function run_of(tx, req)
     local productions = require "engine.productions"
     local production = not req.one_date and productions.of_event(tx, req.event)
     return production and productions.events(tx, production.id) or { req.event }, production
 end
 
---- Returns the labels of the request's seats. Rejects standing places and seats of other events.
+--- Returns the labels of the request's seats. Rejects the request if it names a standing area, or a seat of another
+--- event.
 local function labels_of(req)
     local labels = {}
     for i, place in ipairs(req.seats) do
@@ -52,8 +55,8 @@ local function keep(tx, req)
     return response
 end
 
---- Implements `release-house-seats`, which puts seats that `keep-house-seats` has withheld on sale before their
---- scheduled release.
+--- Implements `release-house-seats`, which puts house seats on sale earlier than scheduled. House seats are seats that
+--- `keep-house-seats` has blocked until shortly before the start.
 local function release(tx, req)
     local labels, chosen, response = labels_of(req), {}, { dates = 0, count = 0, skipped = json.list() }
     for _, label in ipairs(labels) do chosen[label] = true end

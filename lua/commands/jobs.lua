@@ -2,7 +2,7 @@
 --- A queue is written as OWNER/NAME. A scope is a queue, an owner, or "" for all queues.
 local helpers = require "engine.order_helpers"
 
---- The most jobs that one `jobs drop` or `jobs retry` changes, which takes about 20 ms.
+--- The maximum number of jobs that one `jobs drop` or `jobs retry` changes. Changing that many takes about 20 ms.
 local CHANGED_MAX = 20000
 local STATES = { "waiting", "failing", "dead" }
 
@@ -72,8 +72,8 @@ local function list_jobs(tx, scope, state, after)
         scope ~= "" and scope .. " " or "", state, list[#list].queue, list[#list].id))
 end
 
---- Drops or retries the jobs that are in `states`, in the queues that `scope` selects. Returns the number of changed
---- jobs, and whether more are left because of CHANGED_MAX.
+--- Drops or retries the jobs whose state is listed in `states`. `scope` is a queue, an owner, or "" for all queues.
+--- Returns the number of changed jobs, and whether more are left because of CHANGED_MAX.
 local function change_scope(tx, action, scope, states)
     local changed, more = 0, false
     for _, queue in ipairs(queues_in(tx, scope)) do
@@ -119,7 +119,7 @@ function actions.show(tx, req)
     return find(tx, req.target)
 end
 
---- Implements `jobs retry`, which makes failing and dead jobs run again.
+--- Implements `jobs retry`, which reruns jobs in the state "failing" or "dead".
 function actions.retry(tx, req)
     if req.state == "waiting" then
         deny { code = "BADARG", message = "only failing and dead jobs can be retried" }

@@ -82,9 +82,8 @@ function actions.create(tx, req)
     return shown(record)
 end
 
---- Returns the response of `key revoke`. It lists the keys that were created with the revoked key, because whoever used
---- the revoked key has seen their secrets. Those keys stay valid, so that staff are not locked out during a
---- performance.
+--- Returns the response of `key revoke`. It lists the API keys that the revoked key's holder has created, because that
+--- person has seen their secrets. Those keys stay valid, so that staff are not locked out during a performance.
 local function revoked(tx, name)
     local created = json.list {}
     each(tx, function(_, record)

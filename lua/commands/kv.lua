@@ -34,8 +34,9 @@ local function get(tx, req)
     return { key = req.key, value = value }
 end
 
---- Usher keeps its waiting lists and webhook cursors in the same key space as the users' values. Each entry has a
---- pattern for such keys and, where a user could plausibly choose the same key, a test of the value.
+--- Usher keeps its waiting lists and webhook cursors in the same key space as the users' values. Each entry below has a
+--- pattern that matches such internal keys. If a user could plausibly choose the same key, the entry also has a
+--- function that tests the stored value.
 local INTERNAL = {
     { "^wait:.+:" .. ("%d"):rep(12) .. "$" }, { "^wait::." }, { "^waitc:.+:." },
     { "^wait$", function(value, tx) return value == tx:get "\1wait" end },
@@ -56,7 +57,8 @@ end
 --- The share of the transaction's budget, in percent, after which `keys` ends a page early.
 local USED_MAX = 50
 
---- Implements `keys`, which returns one page of keys. Usher's own keys are hidden unless the prefix selects them.
+--- Implements `keys`, which returns one page of keys. The keys of waiting lists and webhooks are listed only if the
+--- requested prefix is theirs, such as "wait:".
 local function keys(tx, req)
     local prefix, list, after = req.prefix, {}, req.after
     if prefix:find "^\1" then return helpers.list(list, false) end -- private data, such as the hashes of API keys

@@ -1,4 +1,5 @@
---- The command `set-order`. A shop often learns details such as the buyer's name only after the seats are held.
+--- The command `set-order`, which changes an existing order's metadata. It is needed because a shop often learns
+--- details such as the buyer's name only after the seats are held.
 local helpers = require "engine.order_helpers"
 
 return {

@@ -2,8 +2,8 @@
 local helpers = require "engine.order_helpers"
 local overrides = require "engine.overrides"
 
--- Returns the module that moves check-ins along with seats. It is loaded on use, because a copy of this file must load
--- on older nodes.
+-- Returns the module that moves check-ins along with seats. The module is loaded on first use, because a policy's copy
+-- of this file must also load on older Usher versions, which lack the module.
 local function admissions() return require "engine.admissions" end
 
 --- Reads the arguments FROM TO [FROM TO]... A new seat inherits the type and data of the seat that it replaces.
@@ -116,7 +116,7 @@ local function with_added(order, seats)
     return all
 end
 
---- Replaces the seats of a hold, which keeps its ID and its expiry.
+--- Implements `set-seats`, which replaces the seats of a hold. The hold keeps its ID and its expiry time.
 local function set_seats(tx, req)
     local order = req.order
     helpers.need_live(order)

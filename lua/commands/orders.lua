@@ -43,8 +43,8 @@ local function names_of(rules)
     return out
 end
 
--- Returns an event's current rules and time limits. Sets `missing` if the active policy lacks the event's ruleset,
--- which older versions allowed.
+-- Returns an event's current rules and time limits. The result has `missing = true` if the active policy lacks the
+-- event's ruleset. Older Usher versions allowed that to happen.
 local function rules_of(tx, event)
     local out = { event = event.id, ruleset = helpers.or_null(tx, event.ruleset) }
     if event.ruleset ~= "" and not tx:settings().rulesets[event.ruleset] then
@@ -96,14 +96,14 @@ end
 
 local DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 
---- Implements `forget`, which replaces a customer's ID with a random one and removes them from waiting lists and
---- queues.
+--- Implements `forget`, which replaces a customer's ID with a random one and removes the customer from waiting lists
+--- and queues.
 local function forget(tx, req)
     if not req.customer or req.email then
         deny { code = "BADARG", hint = "forget CUSTOMER, or forget --email ADDRESS",
             message = req.email and "--email needs a running node" or "forget needs customer or --email" }
     end
-    local name = {} -- A policy's copy of this command also runs on older nodes, which lack erasures.anonymous_id.
+    local name = {} -- Repeats erasures.anonymous_id, since a copy of this file may run on a version without it.
     for i = 1, 20 do
         local at = tx:random(1, #DIGITS)
         name[i] = DIGITS:sub(at, at)

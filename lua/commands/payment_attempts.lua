@@ -6,7 +6,7 @@ local settlement = require "engine.settlement"
 
 local TTL_DEFAULT_MS, TTL_MAX_MS = 30 * 60000, 30 * 86400000
 local ORDERS_MAX = 50 -- The maximum number of orders in one payment attempt.
-local ATTEMPTS_MAX = 20 -- The most payment attempts per order. It bounds how long they can prolong a hold.
+local ATTEMPTS_MAX = 20 -- The limit of payment attempts per order. It exists because each attempt can extend a hold.
 local REFERENCE_BYTES_MAX, DATA_BYTES_MAX = 255, 4096
 local PAGE_ROWS = 200
 
@@ -182,7 +182,8 @@ local function payment_by_id_or_reference(tx, req)
         or reject("NOTFOUND", nil, "no payment attempt at %s has this reference", req.provider))
 end
 
---- Implements `payments`, which lists the attempts of an order, the open ones of a provider, or all.
+--- Implements `payments`, which lists all payment attempts. The request can limit the list to one order's attempts, to
+--- a provider's open attempts, or to the unmatched attempts.
 local function list_payments(tx, req)
     if req.order and req.open or req.unmatched and (req.order or req.open) then
         reject("BADARG", nil, "give only one of an order, --open and --unmatched")

@@ -14,8 +14,8 @@ local function pay(tx, req)
     local order, balance = req.order, req.order.balance
     local _, entry = tx:pay(order, { amount = req.amount, method = req.method, reference = req.reference })
     if entry.already then return helpers.with(tx, order, { already = true }) end
-    -- A retry with the same reference must succeed even though nothing is due any more, so the amount is checked only
-    -- after tx:pay has detected retries.
+    -- The amount is checked after tx:pay, which detects retries. A retried payment (same reference) must succeed even
+    -- though nothing is due any more.
     if entry.amount > balance and not req.overpay then
         deny { code = "CONFLICT", message = ("the balance is %d, not %d"):format(balance, entry.amount),
             hint = "if this amount was really received, add --overpay; the excess is then owed as a refund" }

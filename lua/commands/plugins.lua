@@ -1,5 +1,5 @@
---- The transactions that implement `plugin VERB` (lua/commands/node/plugin.lua). Of these, only the installation runs a
---- plugin's code, so a plugin that no longer loads can still be disabled, rolled back or removed.
+--- The transactions that implement `plugin VERB` (lua/commands/node/plugin.lua). Only the transaction that installs a
+--- plugin runs the plugin's code, so a plugin that no longer loads can still be disabled, rolled back or removed.
 local audit = require "engine.audit"
 local plugin = require "engine.plugin"
 local settings = require "engine.plugin_settings"
@@ -14,7 +14,7 @@ local FILES_MAX = 256
 local BUNDLE_BYTES_MAX = 1024 * 1024
 local REVISIONS_STORED = 8
 local PART_BYTES = 64000 -- A multiple of 4, so that each part of the base64 text can be decoded alone.
-local USED_MAX = 50 -- The share of the budget, in percent, after which a purge continues in another transaction.
+local USED_MAX = 50 -- Deleting a plugin's data stops at this percentage of the transaction's budget.
 
 local function reject(code, message, hint) deny { code = code, message = message, hint = hint } end
 
@@ -101,7 +101,7 @@ local function permissions_of(manifest)
     return out
 end
 
---- Returns the permissions of `manifest` that the installed `record` lacks.
+--- Returns the permissions that a plugin's new `manifest` requests and its installed version (`record`) does not have.
 local function added_permissions(manifest, record)
     local had, out = {}, json.list {}
     for _, text in ipairs(record and permissions_of(record.manifest) or {}) do had[text] = true end
@@ -146,8 +146,9 @@ local function check_command_names(tx, manifest)
     end
 end
 
---- Applies --set and --unset to a copy of a plugin's setting `values`. Returns the values to store, without those that
---- the manifest does not declare, and the effective settings, which include the defaults.
+--- Applies --set and --unset to a copy of a plugin's setting `values`. Returns two tables. The first has the values to
+--- store, and omits settings that the manifest does not declare. The second has the effective settings, including
+--- defaults.
 local function apply_settings(req, manifest, values)
     local kept = {}
     for _, field in ipairs(manifest.settings) do kept[field.name] = values[field.name] end
@@ -241,7 +242,7 @@ local function add_revision(tx, req, old, manifest, base64, sha256)
     tx:set(revision_key(name, revision.revision), revision)
     put_files(tx, name, revision.revision, base64)
     audit.record(tx, "plugin", "installed", name, { revision = revision.revision, version = manifest.version })
-    if #stored >= REVISIONS_STORED then -- Delete the oldest, but keep the replaced revision for a rollback.
+    if #stored >= REVISIONS_STORED then -- Delete the oldest revision, except the one that a rollback needs.
         drop_revision(tx, name, stored[stored[1].revision == revision.previous and 2 or 1].revision)
     end
     return record
@@ -409,7 +410,8 @@ local function details(tx, record)
     return out
 end
 
---- Implements `plugins`, which lists the plugins or describes one. With --only, it includes the text of that file.
+--- Implements `plugins`, which lists the plugins or describes one. With --only FILE, the response includes the text of
+--- that plugin file.
 local function read(tx, req)
     if not req.name then
         local list = json.list {}
@@ -427,7 +429,7 @@ local function read(tx, req)
     return out
 end
 
---- Returns the menu entries of the enabled plugins that the user may open.
+--- Returns the enabled plugins' menu entries, omitting entries that the user may not open.
 local function menu(tx)
     local list = json.list {}
     for _, record in ipairs(installed(tx)) do

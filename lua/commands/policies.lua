@@ -1,5 +1,5 @@
 --- The transactions that implement `policy deploy`, `rollback`, `list` and `show` (lua/commands/node/policy.lua). A
---- bundle cannot replace these commands, so a bad policy can always be rolled back.
+--- deployed policy cannot replace these commands, so a bad policy can always be rolled back.
 local audit = require "engine.audit"
 
 local VERSIONS_STORED = 16
@@ -77,8 +77,8 @@ end
 local function deploy(tx, req) return put(tx, req, files_of(req.source)) end
 
 --- If the policy version `version` was created by a rollback, returns the version that it restored. Otherwise returns
---- nil. Older releases did not record rollbacks, so for their versions it returns the newest earlier version with the
---- same files.
+--- nil. Older releases did not record rollbacks, so for a policy version that an older release stored, the function
+--- returns the newest earlier version with the same files.
 local function source_of(tx, version)
     local record = version > 0 and tx:policy_record(version)
     if not record then return nil end
@@ -89,9 +89,9 @@ local function source_of(tx, version)
     end
 end
 
---- Returns the version that a rollback without a version number restores, or nil if there is none. That is the version
---- that preceded the first deployment of the active files, so each further rollback goes one step back. Version 0 is
---- the default policy.
+--- Returns the policy version that `policy rollback` restores by default, or nil if there is none. If `version` was
+--- itself a rollback, the result is the version before the one that it restored. Repeated rollbacks therefore go
+--- further and further back. Version 0 is the default policy.
 local function previous(tx, version)
     local source = version
     while source do version, source = source, source_of(tx, source) end
@@ -145,7 +145,7 @@ local function version_with(tx, req, files)
     end
 end
 
---- Returns the response to a retried deployment, by finding the version that it created.
+--- Returns the response to a retried deployment, by finding the policy version that the original request created.
 local function repeated_response(tx, req, files, extra)
     local version = files and version_with(tx, req, files)
     if not version then return { already = true } end
@@ -160,7 +160,8 @@ local function rollback_again(tx, req)
     return repeated_response(tx, req, to and content(tx, to), { restored = to })
 end
 
--- Builds the response for a version, including the policy's name and the version that it restored.
+-- Builds the response that describes a policy version. It includes the policy's name and, for a rollback, the version
+-- that was restored.
 local function version_details(tx, version, extra)
     local record = tx:policy_record(version)
     extra.name = record.name
@@ -173,20 +174,20 @@ end
 local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{},", "\n +guest = %b{},",
     '%s+staff_role = "%a+",' }
 
--- Modules that releases before 0.3.0 lack and do not need. On an old node, a copied command replaces the module with
--- functions that only return their arguments.
+-- Modules that releases before 0.3.0 lack and do not need. When a copy of a command file runs on such a release, it
+-- uses a stub instead, whose functions return their arguments unchanged.
 local OPTIONAL_MODULES = { audit = true, erasures = true, overrides = true, plugin_runner = true, staff = true }
 local OPTIONAL_REQUIRE = 'pcall(require, "engine.%s") and require "engine.%s"\n'
     .. "    or setmetatable({}, { __index = function() return function(...) return ... end end }) -- For older nodes."
 
--- Returns the default policy and the built-in commands as files that a policy can copy. A copy must also load on a
--- node that has not been upgraded yet, so it requires our modules by the names that every release knows. A file
--- that was renamed is included under both names.
+-- Returns the default policy and the built-in commands as files that a policy can copy. A copy must also load on a node
+-- that has not been upgraded yet, so its `require` calls use the module names that every release knows. A file that was
+-- renamed is included under both names.
 local function default_files(tx)
     local former, files = {}, {}
     for old, new in pairs(require "engine.former_names") do former[new] = old end
     local sources = tx:policy_default()
-    for name, text in pairs(sources) do -- Omit files with only commands from 0.3.0 on: older nodes cannot load them.
+    for name, text in pairs(sources) do -- Omit files whose commands are all too new for version 0.2.0 to load.
         if text:find 'since = "' and not text:find 'since = "0%.[12]%.' then sources[name] = nil end
     end
     for name, text in pairs(sources) do

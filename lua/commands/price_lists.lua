@@ -2,7 +2,7 @@
 local audit = require "engine.audit"
 local helpers = require "engine.order_helpers"
 
--- These modules are loaded on use, because a copy of this file must load on older nodes that lack them.
+-- These modules are required late, so that a copy of this file still loads on older Usher versions, which lack them.
 local function lists() return require "engine.price_lists" end
 local function format() return require "engine.price_list_format" end
 local function code_data() return require "engine.code_data" end
@@ -29,7 +29,7 @@ local function codes_of(tx, id, list)
     return out
 end
 
---- Returns the sorted names of the categories that a list mentions, except for `default`.
+--- Returns the sorted names of the categories that a price list mentions, except for `default`.
 local function named_categories(list)
     local seen, out = { default = true }, {}
     for _, entry in ipairs { list, table.unpack(list.types) } do
@@ -41,8 +41,8 @@ local function named_categories(list)
     return out
 end
 
---- Returns warnings about a price list: one for each chart in `chart_ids` that has categories without a price, and one
---- that names the list's categories that are in none of those charts.
+--- Returns warnings about a price list. Each chart in `chart_ids` gets a warning if it has categories without a price.
+--- A further warning names the price list's categories that none of these charts has.
 local function warnings_for(tx, list, chart_ids)
     local out, exists, unknown, seen = json.list {}, {}, {}, {}
     for _, id in ipairs(chart_ids) do

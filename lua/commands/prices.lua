@@ -1,7 +1,7 @@
 --- The command `prices`, which returns what the tickets of an event cost.
 
--- Older nodes lack engine.event_prices. On them, a policy's copy of this file defines no command, so their built-in
--- `prices` stays in effect.
+-- Older Usher versions lack engine.event_prices. If a policy's copy of this file runs on such a version, the copy
+-- defines no command, and that version's built-in `prices` is used.
 local is_supported, event_prices = pcall(require, "engine.event_prices")
 if not is_supported then return {} end
 

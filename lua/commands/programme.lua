@@ -34,12 +34,13 @@ local function selected_days(req)
     return seconds // 86400, calendar.days(year, month + 1, 0)
 end
 
---- Returns whether the programme shows an event. The public sees a closed event only if it belongs to a production.
+--- Returns whether the `programme` command lists an event. A closed event is listed only if it belongs to a production
+--- or the user is box office staff.
 local function is_listed(tx, event)
     return event.status == "open" or sale_dates.is_box_office(tx.user) or productions.of_event(tx, event) ~= nil
 end
 
---- Iterates over all events in the order of their start. `filter` is as for tx:events_by_start.
+--- Iterates over all events in order of start time. `filter` has the same fields as the argument of tx:events_by_start.
 local function each_event(tx, filter)
     local page, at = {}, 0
     filter.limit = EVENTS_PER_READ
@@ -90,8 +91,9 @@ local function months_of(tx, iterate, ends_after, can_seek)
     return months
 end
 
---- Rejects the option --code in the two cases where it would make presale codes easy to guess. Without --event, it
---- would test a code at many events at once. For anonymous callers outside the shop, wrong guesses are not counted.
+--- Rejects the option --code where it would make presale codes easy to guess. The option needs --event, so that one
+--- request cannot test a code at many events. Anonymous callers outside the shop cannot use it, because their wrong
+--- guesses are not counted.
 local function check_code_option(tx, req)
     if not req.event then deny { code = "BADARG", message = "--code needs --event" } end
     if tx.user.access == "public" and not tx.user.guest then

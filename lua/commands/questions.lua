@@ -1,6 +1,7 @@
 --- The commands for questions and for the shop: questions, set-answers, guest-forms and shop-features.
 ---
---- The engine's modules are loaded on use, because a copy of this file must load on older nodes.
+--- The engine's modules are required late, so that a copy of this file still loads on older Usher versions, which lack
+--- them.
 
 --- Implements `questions`, which lists the questions that buyers answer for an event.
 local function questions(tx, req)

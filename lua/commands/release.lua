@@ -37,8 +37,8 @@ end
 
 local LEVELS = { public = 1, client = 2, operator = 3, admin = 4 }
 
---- Implements `cancel-seat`, which frees one seat and returns its order. A client may not see other customers' orders,
---- so it must name the seat's customer.
+--- Implements `cancel-seat`, which frees one seat and returns the order that had the seat. A user with the access level
+--- `client` may not see other customers' orders, and must therefore name the seat's customer.
 local function cancel_seat(tx, req)
     local seat, customer = req.seat.seat, req.customer
     if not seat then

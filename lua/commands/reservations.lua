@@ -25,7 +25,7 @@ end
 
 -- ---- Calling off an event ----
 
-local STEP_PERCENT = 30 -- A step ends once it has used this much of the transaction's budget.
+local STEP_PERCENT = 30 -- One `cancel-orders` call stops at this percentage of the transaction's budget.
 local STEP_ORDERS = 200 -- The most orders per transaction, which bounds how long other requests wait.
 
 --- Cancels an order's tickets for one event. Everything that was paid for them, including fees, is recorded as a refund

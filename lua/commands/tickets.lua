@@ -1,13 +1,14 @@
 --- The commands that show and replace ticket codes: tickets, ticket and reissue.
 
--- Returns the module engine.scans. It is loaded on use, because a copy of this file must load on older nodes that lack
--- it.
+-- Returns the module engine.scans. It is required late, so that a copy of this file still loads on older Usher
+-- versions, which lack the module.
 local function scans() return require "engine.scans" end
 
 local STAFF = { operator = true, admin = true }
 
--- Rejects the request unless it comes from staff or names the order's customer. An order's ID alone, which appears in
--- links and messages, must not be enough to get its codes. The engine has already checked that a guest owns the order.
+-- Rejects the request unless it comes from staff or names the order's customer. An order's ID appears in links and
+-- messages, so the ID alone must not be enough to get the ticket codes. The engine has already checked that a guest
+-- owns the order.
 local function check_owner(tx, req)
     if req.customer and req.customer ~= req.order.customer then
         deny { code = "NOPERM", message = "the order belongs to another customer" }
@@ -17,8 +18,9 @@ local function check_owner(tx, req)
     end
 end
 
--- Implements `tickets`, which lists an order's tickets and whether each was admitted. The ID in `order` is encoded as
--- raw JSON. With a plain ID there, the engine would answer a retry with the whole order instead.
+-- Implements `tickets`, which lists an order's tickets and whether each was admitted. The response's field `order` is
+-- passed as raw JSON. If it were a plain string, the engine would respond to a retry of this request with the whole
+-- order.
 local function list_tickets(tx, req)
     check_owner(tx, req)
     local order, tickets = req.order, req.order.tickets

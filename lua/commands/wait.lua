@@ -72,8 +72,8 @@ local function contact_of(tx, req)
     return require("engine.counter").contact_of(req)
 end
 
---- Implements `wait`, which adds the customer to the waiting list if the rules allow it. It returns a hold instead if
---- there are free seats that no customer ahead in line can use, or if the customer already has an unconfirmed offer
+--- Implements `wait`, which adds the customer to the waiting list if the rules allow it. In two cases it returns a hold
+--- instead: seats are free that no customer ahead in line can use, or the customer already has an unconfirmed offer
 --- from this list.
 local function wait(tx, req)
     check(req)

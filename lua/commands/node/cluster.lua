@@ -21,7 +21,7 @@ local function version_text(number)
     return ("%d.%d.%d"):format(number // 1000000, number // 1000 % 1000, number % 1000)
 end
 
---- Returns one row for each member, with the status that it last reported to this node.
+--- Returns one row for each member, with the status that the member last reported to this node.
 local function overview()
     local rows, newest = json.list(), 0
     local members = node.members()

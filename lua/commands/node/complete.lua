@@ -212,7 +212,8 @@ local function tasks(items)
     for _, task in ipairs(usher.ps() or {}) do items:add(task.id, ("%s %s"):format(task.name, task.state)) end
 end
 
--- Maps "command argument" to a source of candidates, for arguments whose type does not determine one.
+-- Maps "COMMAND ARGUMENT" to the function that adds the completion candidates. It lists the arguments whose type alone
+-- does not determine the candidates.
 local BY_ARGUMENT = {
     ["add-event chart"] = by_type.chart, ["add-showtime theater"] = by_type.chart,
     ["get key"] = keys, ["set key"] = keys, ["keys prefix"] = keys, ["kill id"] = tasks,

@@ -189,8 +189,8 @@ local function check_tzdata(members)
     return row("tzdata", "ok", ("version %s on %d of %d nodes"):format(first or "unknown", #versions, #members))
 end
 
---- Returns the members whose status has the flag `key` set. It also returns the location of the policy error and the
---- policy version that the first of those members reports.
+--- Returns three values. The first lists the members whose status has the flag `key` set. The others come from the
+--- first such member: the location of its policy error, and its policy version.
 local function members_reporting(members, key)
     local list = {}
     for _, member in ipairs(members) do
@@ -199,7 +199,8 @@ local function members_reporting(members, key)
     return list, list[1] and list[1].vitals.policy_place or "", list[1] and list[1].vitals.policy
 end
 
---- Returns the quoted command that displays a policy version, limited to the file if `place` is FILE:LINE.
+--- Returns the command line that displays a policy version, quoted for a message. If `place` has the form FILE:LINE,
+--- the command displays only that file.
 local function show(version, place)
     local file = place:match("^(.+):%d+$")
     return file and ("`policy show %d --only %s`"):format(version, file) or ("`policy show %d`"):format(version)
@@ -247,7 +248,7 @@ local function check_policy(members)
                 "a lagging node catches up automatically; `policy list` shows the active version")
         end
     end
-    -- Counts the members that report whether the policy has loaded. Older nodes do not report that.
+    -- `loaded` counts the members that report the state of their policy. Older Usher versions do not report it.
     local active, loaded = node.policy(), #members_reporting(reporting, "policy_told")
     return row("policy", "ok", ("%s, version %d, loaded on %s%d"):format(
         active.name ~= "" and active.name or "an unnamed policy", active.version,
@@ -296,7 +297,8 @@ local function check_files(members)
     return row("files", "ok", text)
 end
 
---- Returns two members that run different scripts, or nothing. Older nodes report no hash and are left out.
+--- Returns two cluster members that run different scripts, or nothing if all agree. Members on older Usher versions
+--- report no hash of their scripts and are ignored.
 local function members_with_different_scripts(members)
     local first
     for _, member in ipairs(fresh(members)) do
@@ -377,7 +379,7 @@ local function check_backup(status)
     return row("backup", "warn", ("none for %d days"):format(math.floor(days)), advice)
 end
 
---- Checks that this node's log archive keeps up. Returns nil if the profile has no archive.
+--- Checks that this node's log archive is not falling behind the log. Returns nil if the profile has no archive.
 local function check_archive(archive)
     if not archive then return nil end
     if not archive.error and archive.lag_ms < 60000 then

@@ -1,13 +1,13 @@
 --- The commands `forget-email`, `apply-erasures` and `purge` (docs/guides/privacy.md). They are node commands, so their
---- arguments never enter the replicated log. Error messages must not quote an address either.
+--- arguments never enter the replicated log. Error messages must not quote an email address either.
 local node = ...
 
 local ERASURES_PER_SCAN = 1000
 local COUNTS = { "orders", "waiting", "values", "jobs", "keys" }
 local POLL_SECONDS, PURGE_TIMEOUT_MS = 0.1, 60000
 
---- Runs `erase-step` and returns its response, or raises its error. It repeats the step if the response has `already`,
---- because the response to a retried request lacks the cursor.
+--- Runs `erase-step` and returns its response, or raises its error. A response with the field `already` belongs to a
+--- retried request and lacks the cursor, so the step is then run again.
 local function step(arguments)
     while true do
         local response, message, code, hint = usher.call("usher:erase-step", arguments)
@@ -16,8 +16,8 @@ local function step(arguments)
     end
 end
 
---- Removes the people, orders and API keys that `list` names by hash from all stored data. Returns the numbers of items
---- that were removed, by kind.
+--- Erases people, orders and API keys from all stored data. `list` identifies them by their hashes. Returns how many
+--- items of each kind were removed.
 local function erase(list)
     local totals = {}
     for first = 1, math.max(#list, 1), ERASURES_PER_SCAN do
@@ -45,7 +45,7 @@ local function spellings_of(address)
     return spellings
 end
 
---- Implements `forget-email` and `forget --email`, which erase the data of the person with an email address.
+--- Implements `forget-email` and `forget --email`, which erase the data of the person who has the given email address.
 local function forget_email(_, req)
     if not (req.email or ""):find "^[^%s@]+@[^%s@]+%.[^%s@]+$" then
         return nil, "--email must be an email address such as ann@example.org", "BADARG"
@@ -72,8 +72,8 @@ local function apply_erasures(_, req)
     return totals
 end
 
---- Reports how far each member is in purging erased data from its files, up to the log entry `index`. Returns a row for
---- each member, and whether any reachable member is still working.
+--- Reports each member's progress in removing erased data from its files, up to the log entry `index`. Returns two
+--- values: a list with one row per member, and whether any reachable member is still working.
 local function progress_of(index)
     local rows, waiting = json.list(), false
     for i, member in ipairs(node.members()) do

@@ -140,7 +140,8 @@ local function nearest(topic)
     return best
 end
 
---- Returns the error values for an unknown help topic, with a suggestion if there is a similar one.
+--- Returns nil and the details of the error for an unknown help topic. The error suggests a similar topic if there is
+--- one.
 local function unknown(topic)
     local near = nearest(topic:lower())
     return nil, ("there is no command or group `%s`"):format(topic), "NOTFOUND",

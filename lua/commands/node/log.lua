@@ -51,7 +51,8 @@ local function rows_of(entry, into)
     end
 end
 
---- Returns the rows for a range of entries, up to LIST_MAX, and the index of the last entry that is included.
+--- Reads the log entries from `first` to `last`, and stops early once it has LIST_MAX rows. Returns the rows, and the
+--- index of the last entry that is included.
 local function read(first, last)
     local rows = json.list()
     for index = first, last do

@@ -143,7 +143,7 @@ local function print_forecast(ctx, plus, minus, lost)
         describe_quorum(after.voters), worse.serves and "still accepts writes" or "stops accepting writes"))
 end
 
---- Returns how many reachable voters the cluster loses without the member at `address` (1 or 0), and that member.
+--- Returns two values: 1 if the member at `address` is a reachable voter and 0 if it is not, and the member itself.
 --- Returns nil if no member has this address.
 local function reachable_of(address)
     for _, member in ipairs(node.members()) do
@@ -152,7 +152,7 @@ local function reachable_of(address)
     return nil
 end
 
---- Returns the error values for an address that is not a member.
+--- Returns nil and the details of the error for an address that is not a cluster member.
 local function no_member(address)
     local names = {}
     for _, member in ipairs(node.members()) do names[#names + 1] = member.address end

@@ -1,6 +1,7 @@
---- The command `policy VERB`, which shows, compares, rehearses and deploys policies. The versions are stored in the
---- replicated state by lua/commands/policies.lua. A bundle arrives here as JSON: the `usher` binary reads the files and
---- runs their specs first (src/console/programs), while other clients send the JSON themselves.
+--- The command `policy VERB`, which shows, compares, rehearses and deploys policies. lua/commands/policies.lua stores
+--- the policy versions in the replicated state. A policy's files (a bundle) arrive here as JSON. The `usher` binary
+--- builds that JSON after it has run the policy's specs (src/console/programs). Other clients build the JSON
+--- themselves.
 local node = ...
 local replay_download = node.require "node.replay_download"
 
@@ -12,7 +13,7 @@ local function lines_of(text)
     return out
 end
 
-local CELLS_MAX = 1000000 -- Limits the table in compare(). A larger change is shown as a replacement.
+local CELLS_MAX = 1000000 -- The largest table that compare() builds. A larger change is shown as one replaced block.
 local CONTEXT = 2
 
 -- Compares two lists of lines by their longest common subsequence. Returns a list of { "+", "-" or " ", line }.
@@ -124,8 +125,8 @@ local function version_of(word)
     return n and n >= 0 and n or nil
 end
 
--- Returns the files, the number and the record of a version, which defaults to the newest. On failure, returns nil,
--- message, code and hint.
+-- Returns three values for a policy version (by default the newest): its files, its number and its record. On failure,
+-- returns nil, message, code and hint.
 ---@return table<string, string>? files
 ---@return any version The version's number, or the error message.
 ---@return any record The version's record, or the error code.
@@ -141,7 +142,8 @@ local function stored(version)
     return record.files, version, record
 end
 
--- Like stored(), but leaves the built-in commands out of version 0, so that the files can be compared or rehearsed.
+-- Like stored(), but for version 0 (the default policy) it omits the files of the built-in commands. The result can be
+-- used by `policy diff` and `policy rehearse`.
 local function policy_of(version)
     local files, found, code, hint = stored(version)
     if files and found == 0 then files = { ["policy.lua"] = files["policy.lua"] } end
@@ -201,7 +203,8 @@ function verbs.check(req)
     return { right = true, already = answer.already or nil, warnings = answer.warnings }
 end
 
---- Implements `policy diff`, which compares two versions, or the current policy with a version or a bundle.
+--- Implements `policy diff`, which compares two policy versions. With one argument, it compares the current policy with
+--- that version or bundle of files.
 function verbs.diff(req)
     local ok, message, what = check_count(req, 2, "a bundle or one or two versions")
     if not ok then return nil, message, what end
@@ -255,7 +258,8 @@ function verbs.rollback(req)
     return done(usher.rollback_policy { version, expect = req.expect, author = req.author, request = req.request })
 end
 
--- Returns the permissions of each user in this node's profile. The log stores only user names.
+-- Returns the permissions of each user in this node's profile. A replay needs them, because the log stores only user
+-- names.
 local function users()
     local out = {}
     for name, user in pairs(node.config().users or {}) do
@@ -276,8 +280,8 @@ local function parse_since(text)
     return valid and ms >= 0 and ms or nil
 end
 
---- Replays recorded requests against the policy that the request names, or else the newest one. Returns the report
---- and the policy's files, or nil, message, code and hint.
+--- Replays recorded requests against the policy that `req` names, or by default against the newest policy. Returns the
+--- report and the policy's files, or nil, message, code and hint.
 local function replay(req, ctx)
     if req.last and req.last < 1 then return fail("--last must be at least 1") end
     local since = req.since and parse_since(req.since)
@@ -307,7 +311,7 @@ end
 
 local PROFILE_LINES = 30
 
---- Returns the text of a line of one of the files, without its indentation, or nil if there is no such file.
+--- Returns line number `line` of the policy file `file`, without its indentation, or nil if there is no such file.
 local function source_line(files, file, line)
     local text = files[file] and lines_of(files[file])[line]
     return text and text:gsub("^%s+", "")

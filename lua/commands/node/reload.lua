@@ -2,7 +2,7 @@
 local node = ...
 local begin_reload = node.require "node.begin_reload"
 
---- Writes the outcome to the node's log, which is the only place where SIGHUP can report it.
+--- Writes the outcome of a reload to the node's log, because a reload that SIGHUP triggers has no client to respond to.
 local function log_outcome(outcome)
     log.info(#outcome.reloaded == 0 and "nothing has changed"
         or ("applied %s, and closed %d connections"):format(table.concat(outcome.reloaded, ", "),

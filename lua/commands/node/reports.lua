@@ -10,8 +10,7 @@ local function reject(message, hint) error({ code = "BADARG", message = message,
 
 -- ---- Periods -------------------------------------------------------------------------
 
---- Returns the time zone of a report. It is the request's zone if given, otherwise the shop's zone if set, and
---- otherwise UTC.
+--- Returns the time zone of a report. The request's zone is preferred, then the shop's zone, then UTC.
 local function zone_of(req)
     local web = node.config().web
     local zone = req.zone or web and web.shop and web.shop.time_zone or "UTC"
@@ -24,7 +23,8 @@ end
 --- Returns the number of the local day that contains a moment. Day 0 is 1970-01-01.
 local function day_at(ms, zone) return time(date(ms, zone).date .. " 00:00") // DAY_MS end
 
---- Returns the first moment of a local day. In some zones, daylight saving skips midnight.
+--- Returns the first moment of a local day. That is not always midnight, because daylight saving skips midnight in some
+--- zones.
 local function start_of_day(day, zone)
     for skipped_ms = 0, DAY_MS, 15 * 60000 do
         local exists, ms = pcall(time, date(day * DAY_MS + skipped_ms), zone)
@@ -33,8 +33,8 @@ local function start_of_day(day, zone)
     error(("%s has no day %s"):format(zone, date(day * DAY_MS).date))
 end
 
---- Parses the value of --from or --to into a time range. A day covers the whole local day. For a time of day, both
---- results are that moment.
+--- Parses the value of --from or --to into a time range. A date alone covers that whole local day. For a date with a
+--- time of day, the range starts and ends at that moment.
 ---@return integer first_ms The first moment that the text includes.
 ---@return integer end_ms The first moment after it.
 local function parse_bound(option, text, zone)
@@ -223,7 +223,7 @@ local function report(kind)
         elseif req.csv and (req.limit or req.after) then
             reject "--csv returns the whole report, so it cannot be combined with --limit or --after"
         end
-        -- This empty lookup only waits until the node has applied the caller's earlier writes.
+        -- The only purpose of this empty lookup is to wait until the node has applied the caller's earlier writes.
         local ready, message, code, hint = usher.call("usher:lookup-orders", {})
         if not ready then return nil, message, code, hint end
         if node.status().feature_level < 3 then

@@ -6,7 +6,7 @@ local LIMIT_DEFAULT, LIMIT_MAX = 100, 1000
 local TICKET_CODE_LENGTH = 20 -- Without its hyphens.
 local COLUMNS = { "order", "status", "name", "email", "phone", "customer", "event", "seats", "price", "currency" }
 
---- Returns one contact detail of an order, from its contact or else from its metadata.
+--- Returns one contact detail of an order, from the order's field `contact` or else from its metadata.
 ---@param order table An order as `order` returns it.
 ---@param name "name"|"email"|"phone"
 ---@return string?
@@ -53,7 +53,7 @@ local function search(ctx, req)
     if limit < 1 or limit > LIMIT_MAX then
         return nil, ("--limit must be between 1 and %d"):format(LIMIT_MAX), "BADARG"
     end
-    -- This empty lookup only waits until the node has applied the caller's earlier writes.
+    -- The only purpose of this empty lookup is to wait until the node has applied the caller's earlier writes.
     local orders, message, code, hint = usher.call("usher:lookup-orders", {})
     if not orders then return nil, message, code, hint end
     local ids, more = { order_of_ticket(text) }, false

@@ -26,8 +26,8 @@ local function follow(ctx, feed, from, event)
     end
 end
 
---- Sends the changes of all events until the feed fails. One log entry can change several events. A client that
---- switches to another node is therefore told to resume after the last log entry that it has received completely.
+--- Sends the changes of all events until the feed fails. One log entry can produce changes for several events. The
+--- position from which the client resumes on another node is therefore the last log entry whose changes were all sent.
 local function follow_all(ctx, feed, from)
     local last = from
     while true do
