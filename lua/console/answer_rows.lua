@@ -166,7 +166,7 @@ end
 M.is_list, M.sorted_keys, M.cell, M.columns_of, M.rest_of = is_list, sorted_keys, cell, columns_of, rest_of
 M.with_event, M.expand_counts, M.beside_orders, M.COUNTS = with_event, expand_counts, beside_orders, COUNTS
 
---- Returns whether the value is a response of `prices`.
+--- Returns whether the value is a response of the `prices` command.
 function M.is_price_list(value)
     return type(value) == "table" and value.event ~= nil and type(value.charges) == "table"
         and type(value.prices) == "table" and (next(value.prices) == nil or type(value.prices[1]) == "table")

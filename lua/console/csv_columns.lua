@@ -31,8 +31,8 @@ local PLUGIN_DETAILS = layout("name version enabled revision author time summary
     .. " jobs revisions files index data_bytes", "revisions")
 local LOG = layout "index term time user what kind request effects"
 
---- The CSV layouts of each command. A response uses the first layout whose `key` field it has. An empty list uses the
---- command's first layout.
+--- The CSV layouts of each command. A response uses the first layout whose `key` field it has. A response that is an
+--- empty list uses the command's first layout.
 local LAYOUTS = {
     orders = { ORDERS }, ["my-orders"] = { ORDERS }, swap = { ORDERS }, split = { ORDERS },
     ledger = { layout("entry kind at order event amount currency method reference user payment payment_reference"

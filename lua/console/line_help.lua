@@ -73,8 +73,8 @@ local function word_at(line, at)
     return table.concat(parts), at, quote == nil
 end
 
---- Splits a line into words as a shell would. The result `open` is true if the user may still be typing the last word.
---- The result `broken` is true if that word has an unclosed quote or bracket.
+--- Splits a line into words as a shell would. The second result, `open`, is true if the user may still be typing the
+--- last word. The third, `broken`, is true if that word has an unclosed quote or bracket.
 ---@return string[] words, boolean open, boolean broken
 function M.words(line)
     local words, at, closed = {}, 1, true
@@ -122,8 +122,9 @@ local function usage_parts(definition)
     return positionals, options
 end
 
---- Examines the first `count` words of a command line. Returns the number of positional arguments, the set of options
---- used, the definition of a final option that still needs its value (or nil), and the first positional argument.
+--- Examines the first `count` words of a command line. Returns four values: the number of positional arguments; the set
+--- of options used; the definition of a final option that still needs its value, or nil; and the first positional
+--- argument.
 local function count_arguments(definition, words, count)
     local positionals, used, waiting, ended, first = 0, {}, nil, false, nil
     for i = 2, count do
@@ -167,8 +168,8 @@ function M.topic(line) return line:match "^%s*[Hh][Ee][Ll][Pp]%s+(%S+)%s*$" end
 local PROGRAMS = { bench = true, check = true, config = true, demo = true, plan = true, recover = true,
     restore = true, tls = true }
 
---- Returns a hint for a failed console line that is an incomplete `run` or belongs in the shell, such as `bench`.
---- Returns nil for any other line.
+--- Returns a hint for a console line that failed because it is `run` without a file, or a command such as `bench` that
+--- works only in the shell. Returns nil for any other line.
 function M.misplaced(line)
     if command_of(line) or line:find "^%s*%a+%s*[(,{]" then return nil end -- a command, or Lua
     local word = (line:match "^%s*(%a+)%s+[^=%s]" or line:match "^%s*(%a+)%s*$" or ""):lower()
@@ -184,8 +185,9 @@ function M.list_rest(row)
     return row.next, after and (after:match "^'(.*)'$" or after)
 end
 
---- Finds the next `@FILE` argument of a command line, at or after position `from`. Returns the argument and a text
---- "START END KIND" with its position, or nil. KIND is "id" if the argument may be a literal ID, and otherwise "text".
+--- Finds the next `@FILE` argument of a command line, at or after position `from`. Returns nil if there is none.
+--- Otherwise returns the argument and the text "START END KIND", where START and END give its position. KIND is "id" if
+--- the argument may be a literal ID, and otherwise "text".
 function M.file(line, from)
     local definition = command_of(line)
     if not definition or help_of(line) then return nil end
@@ -302,8 +304,8 @@ function M.hint(line)
 end
 
 --- Returns the prompt for the first missing argument of a command line, and that argument's default. Returns nil if the
---- line is complete or is Lua. `started` is set once the console has prompted for an earlier argument. Only then are
---- arguments with a default prompted for.
+--- line is complete or is Lua. The console prompts for an argument that has a default only if `started` is set, which
+--- means that it has already prompted for an earlier argument.
 ---@return string? question, string? default
 function M.ask(line, started)
     local definition = command_of(line)
@@ -332,7 +334,7 @@ end
 --- separate several arguments.
 function M.add(line, value, many)
     value = value:match("^%s*(.-)%s*$")
-    -- Unquoted, such a value right after the command name would make the line look like Lua.
+    -- Quote a first argument that starts with punctuation such as "=" or "(", or the line would be read as Lua.
     local lua = value:find("^[=%(%.:,]") and not line:find("%S%s+%S")
     if lua or not many and value:find("[%s'\"\\]") and not value:find("^[%[{]") then
         value = '"' .. value:gsub('["\\]', "\\%0") .. '"'
@@ -351,7 +353,8 @@ end
 -- ---- Confirmation of dangerous commands ----------------------------------------------------
 
 -- The commands that need confirmation on a terminal, each with a description of its effect. WHAT in the description is
--- replaced by the command's first argument. If `option` is set, only that option makes the command dangerous.
+-- replaced by the command's first argument. If `option` is set, the command needs confirmation only when that option is
+-- given.
 local DANGEROUS = {
     ["remove-event"] = { "cancel every order of event WHAT and remove it", option = "cancel-orders" },
     forget = { "erase the personal data of customer WHAT from all their orders" },
@@ -361,8 +364,8 @@ local DANGEROUS = {
     drain = { "move leadership and clients away from this node" },
 }
 
--- The options of the dangerous commands (DANGEROUS) that are followed by a value. They are listed here, because a
--- command that is run from the shell has no command definitions to look them up in.
+-- The options that take a value, for the commands in DANGEROUS. They are listed here because the command definitions
+-- are not available when a command is run from the shell.
 local DANGEROUS_OPTIONS = { args = { { name = "timeout", option = true, type = "duration" } } }
 
 --- Returns the first positional argument of a dangerous command, and the set of its options.
@@ -404,7 +407,7 @@ end
 function M.confirm_words(json_words)
     local words = json_words
     local danger = DANGEROUS[words[1]:lower()]
-    if words[1]:lower():find "install%-plugin$" then return nil end -- This command needs to receive --yes itself.
+    if words[1]:lower():find "install%-plugin$" then return nil end -- --yes must be passed on to this command.
     for i = 2, #words do
         if words[i] == "--yes" then return nil, tostring(i) end
     end
@@ -442,8 +445,8 @@ end
 
 local CHANGES = { ["add-node"] = true, ["remove-node"] = true, ["replace-node"] = true }
 
---- Returns the message to print if Ctrl-C interrupts the command in `words`, or nil unless the command changes the
---- cluster's membership. The outcome of such a change would otherwise be unclear.
+--- Returns the message to print if Ctrl-C interrupts a command that changes the cluster's membership, because the
+--- outcome would otherwise be unclear. Returns nil for any other command.
 function M.interrupted_words(words)
     if not CHANGES[words[1] and words[1]:lower()] or has_argument(words, "--dry-run") then return nil end
     return "interrupted: the leader finishes or undoes the current step within seconds and skips the "
@@ -469,7 +472,7 @@ local function masked(line, definition)
 end
 
 --- Decides whether a line goes into the console's history. Returns "file" for the history file, "session" for memory
---- only, or nil if the line must not be stored. After "file" follows the text to store there.
+--- only, or nil if the line must not be stored. With "file", the second result is the text to write to the file.
 function M.keep(line)
     -- Matches `auth USER PASSWORD` and `hello 3 auth USER PASSWORD`, which redis-cli users may type.
     if line:lower():find("%f[%w]auth%f[%W]") then return nil end

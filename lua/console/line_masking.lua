@@ -1,4 +1,5 @@
---- Masks contact details and secret arguments in a console line, as src/command/command_secret.c does for `log`.
+--- Masks contact details and secret arguments in a console line, in the same way as src/command/command_secret.c masks
+--- them in the output of the `log` command.
 local M = {}
 
 local MASK = "***"

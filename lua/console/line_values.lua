@@ -1,13 +1,14 @@
---- Replaces arguments such as `$_.order` in a command line with the values of Lua expressions. The console first sends
---- the statement from `query` to the node, and then builds the command from its output. The node therefore receives an
---- ordinary command, which can be retried in another session.
+--- Replaces arguments such as `$_.order` in a command line with the values of Lua expressions. The console first has
+--- the node evaluate the expressions (M.query builds that statement), and then inserts the results into the command.
+--- The result is an ordinary command, which can be retried in another session.
 local M = {}
 
--- The argument types whose values never start with $. In lines from -c or from a pipe, only arguments of these types
--- are evaluated, because a program may pass text that starts with $ as data in other arguments.
+-- The argument types whose values never start with $. In lines from -c or from a pipe, `$` expressions are evaluated
+-- only in arguments of these types, because a program may pass text that starts with $ as data in other arguments.
 local NEVER_TEXT = { order = true, int = true, duration = true, time = true }
 
---- Returns the Lua expression of an argument such as `$a.b[1]` or `$(1 + 2)`, and the variable that it starts with.
+--- Returns the Lua expression in an argument such as `$a.b[1]` or `$(1 + 2)`. For the first form, the second result is
+--- the variable's name ("a").
 local function expression_of(text)
     if text:find "^%$%b()$" then return text:sub(2) end
     local variable, path = text:match "^%$([%a_][%w_]*)(.*)$"

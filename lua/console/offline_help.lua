@@ -92,7 +92,8 @@ end
 
 -- ---- The manual page ------------------------------------------------------------------------
 
---- Escapes text for troff, so that no line is read as a request and hyphens can be copied.
+--- Escapes text for troff, so that no line is read as a troff command, and hyphens stay plain ASCII when the reader
+--- copies them.
 local function troff(text)
     text = text:gsub("\\", "\\e"):gsub("%-", "\\-")
     return (("\n" .. text):gsub("\n([.'])", "\n\\&%1"):sub(2))

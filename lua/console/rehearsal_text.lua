@@ -17,8 +17,8 @@ local function rules_of(report)
     return #out > 0 and " (" .. table.concat(out, ", ") .. ")" or ""
 end
 
---- Returns two strings: a summary of the report, and the number of previously accepted requests that the new policy
---- would reject ("" for none).
+--- Returns two strings. The first summarizes the report. The second states the number of previously accepted requests
+--- that the new policy would reject ("" for none).
 ---@param report table the response of `policy rehearse`
 ---@return string
 ---@return string

@@ -187,8 +187,8 @@ local function shows_payment_fields(order)
     return order.balance ~= 0 or order.paid ~= (order.status == "booked" and order.price or 0)
 end
 
---- Removes `paid` and `balance` from the columns if they add no information to any row's status and price. Nothing is
---- removed if the user requested specific columns (`wanted`).
+--- Removes the columns `paid` and `balance` if, in every row, their values follow from the status and the price.
+--- Nothing is removed if the user requested specific columns (`wanted`).
 local function without_plain_payments(rows, columns, wanted)
     for _, row in ipairs(rows) do
         if shows_payment_fields(row) or #(wanted or {}) > 0 then return columns end
@@ -240,7 +240,8 @@ end
 
 -- ---- Seat maps ------------------------------------------------------------------
 
---- Formats a response of `seats`: as a map if it has rows, and otherwise as counts and the seats that are taken.
+--- Formats the response of the `seats` command. A response with seat rows is drawn as a seat map. Any other is shown as
+--- seat counts and a table of the occupied seats.
 local function seats(context, value)
     if value.rows then return table.concat(seat_map.draw(context, value), "\n") end
     local lines, rows = seat_map.counts(context, value), {}

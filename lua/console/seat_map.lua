@@ -7,7 +7,7 @@ local M = {}
 
 local MARKS = { free = ".", held = "h", booked = "X", blocked = "#" }
 local COLOURS = { free = "32", held = "33", booked = "31", blocked = "90", own = "1;36" }
--- The colours of free seats in the first nine categories, if the chart has more than one.
+-- The colours of free seats in the first nine categories, if the chart has more than one category.
 local CATEGORY_COLOURS = { "32", "34", "35", "36", "92", "94", "95", "96", "37" }
 local ORDER = { "free", "held", "booked", "blocked" }
 

@@ -2,7 +2,8 @@
 --- combining marks zero.
 local M = {}
 
--- { first code point, last code point, width }, in ascending order. All other characters have width 1.
+-- The Unicode ranges whose characters are not one terminal column wide, in ascending order. Each entry is { first code
+-- point, last code point, width }.
 local RANGES = {
     { 0x300, 0x36F, 0 }, { 0x483, 0x489, 0 }, { 0x591, 0x5BD, 0 }, { 0x610, 0x61A, 0 }, { 0x64B, 0x65F, 0 },
     { 0x900, 0x902, 0 }, { 0x1100, 0x115F, 2 }, { 0x1AB0, 0x1AFF, 0 }, { 0x1DC0, 0x1DFF, 0 },

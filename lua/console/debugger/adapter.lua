@@ -1,8 +1,8 @@
 --- Serves one session of the Debug Adapter Protocol on standard input and output, for `usher policy debug --dap`.
 ---
 --- The adapter sends the `initialized` event only after `launch`, because it cannot check breakpoints until it knows
---- which request to debug. The editor is pointed to a local file only if its text equals that of the policy's file.
---- Otherwise the editor gets the text from the adapter.
+--- which request to debug. The editor opens a local source file only if that file is identical to the policy's.
+--- Otherwise the editor gets the source text from the adapter.
 local core = require "usher.house"
 local native = require "console.debugger.native"
 local text = require "console.debugger.text"
@@ -276,7 +276,8 @@ end
 
 local WITHOUT_SESSION = { initialize = true, threads = true, disconnect = true }
 
---- Runs the handler for an editor's request and returns the response's body. `serve` handles the first `launch` itself.
+--- Runs the handler for an editor's request and returns the response's body. The first `launch` request never gets
+--- here, because the function `serve` handles it.
 local function handle(adapter, request)
     local handler = handlers[request.command]
     if not handler then text.fail("BADARG", ("the request '%s' is not supported here"):format(request.command)) end

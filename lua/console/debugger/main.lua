@@ -10,7 +10,7 @@ local terminal = require "console.debugger.terminal"
 local text = require "console.debugger.text"
 local words = require "usher.test.words"
 
-local exit = os.exit -- The spec runner disables os.exit.
+local exit = os.exit -- Saved here, because the spec runner disables os.exit.
 
 local USAGE = {
     debug = [[

@@ -45,8 +45,8 @@ local M = {}
 ---@field line integer
 ---@field condition? string
 
---- Converts the results of running a command (`store:run`) to a table. On success, the second argument is the response
---- and not an error code. On failure, `fields` has the error's extra JSON members without braces.
+--- Converts the results of running a command (`store:run`) to a table. On success, the parameter `code` holds the
+--- response instead of an error code. On failure, `fields` has the error's extra JSON members without braces.
 ---@return DebugOutcome
 function M.outcome(ok, code, message, hint, fields)
     if ok then return { response = code } end
@@ -103,7 +103,7 @@ end
 
 -- ---- Describing the request ----
 
---- Returns the outcome as one sentence.
+--- Returns the outcome of the debugged request as text: "accepted: ..." or "rejected: ...".
 function Session:result()
     local outcome = self.outcome
     if not outcome.code then return "accepted: " .. outcome.response end
@@ -241,8 +241,8 @@ local function always() return true end
 local function never() return false end
 local function is_not_deeper(step, from) return step[3] <= from[3] end
 --- Returns whether the function that was running at the step `from` has returned by the later `step`. Element 3 of a
---- step is the stack depth, and element 4 marks a function's first step. A first step at the same depth counts as a
---- return, because the engine calls one rule after another at that depth.
+--- step is the stack depth, and element 4 marks a function's first step. If a new function starts at the same depth,
+--- the old one has returned. That happens when the engine calls one rule after another.
 local function has_returned(step, from) return step[3] < from[3] or step[3] == from[3] and step[4] end
 
 --- For each stepping command, its direction through the trace and a function that tests whether to stop at a step.

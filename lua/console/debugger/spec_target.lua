@@ -70,8 +70,8 @@ local function find_failure(options)
 end
 
 --- Returns the index of the request to debug by default: the failing test's last request that ran policy code, or else
---- its last request. To explain a failure, the test helpers repeat a request as a dry run. Such a repetition is
---- skipped.
+--- its last request. A dry run that repeats the preceding request is skipped, because the test helpers send it only to
+--- explain a failure.
 local function default_position(requests)
     for position = #requests, 1, -1 do
         local request, before = requests[position], requests[position - 1]

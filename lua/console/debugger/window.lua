@@ -85,9 +85,9 @@ local function find_api_key(replay, user_name)
     end
 end
 
---- Returns a function that looks up a user by name for a replay. The log stores only names, so users from the profile
---- get their current permissions, while API keys are read from the replayed state. The function's second result is
---- false if there is no such user.
+--- Returns a function that looks up a user by name for a replay. The log stores only user names. A user from the
+--- profile therefore gets today's permissions, while an API key is read from the replayed state. The returned
+--- function's second result is false if there is no such user.
 ---@param replay Replay
 ---@return fun(name: string): table, boolean
 function M.users(replay)
