@@ -1,5 +1,6 @@
 --- Sets up the theatre of `usher demo`. The arguments are this machine's time zone and the three pictures in this
---- folder. Running it again adds only what is missing, such as a half-sold performance on a later day.
+--- folder. Running it again adds only what is missing, for example a new half-sold performance if the demo is restarted
+--- on a later day.
 local crypto = require "usher.crypto"
 
 local CHART, PRICE_LIST, CODE = "playhouse", "playhouse", "WELCOME"
@@ -68,7 +69,7 @@ local function install_plugins()
     end
 end
 
---- Adds a production with its dates and publishes it, unless it exists.
+--- Adds a production with its dates and publishes it, unless the production already exists.
 local function add_production(show)
     if usher.production { show.id } then return end
     must(usher.add_production { show.id, title = show.title, text = show.text, duration = show.duration, chart = CHART,
@@ -117,8 +118,8 @@ local function parties()
     return list
 end
 
---- Sells half of an event's seats, unless an earlier run has done so. It skips seats that are taken or that the rules
---- reject.
+--- Sells half of an event's seats, unless an earlier run of this script has done so. Seats that are occupied or that
+--- the rules reject are skipped.
 local function sell_half(event)
     if must(usher.orders { event = event, customer = "demo-" .. MAILED_ORDERS + 1 })[1] then return end
     for i, seats in ipairs(parties()) do
@@ -134,7 +135,7 @@ end
 --- Creates the demo's plugins, chart, price list and productions if they are missing, and sells half of tonight's
 --- seats.
 local function set_up()
-    for _ = 1, 200 do -- The leader of a new cluster raises the feature level once all members have connected.
+    for _ = 1, 200 do -- Wait for feature level 3, which a new cluster gets once all members have connected.
         if must(usher.status {}).feature_level >= 3 then break end
         sleep "50ms"
     end
