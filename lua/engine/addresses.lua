@@ -7,8 +7,8 @@ local ADDRESS = "%f[%w\128-\255._+'-]([.']*)([%w\128-\255_+-][%w\128-\255._+'-]*
 
 ---@alias AddressTest fun(address: string): any Returns a true value for the addresses to remove.
 
---- Redacts the email addresses in `text` for which `is_erased` returns true. Returns the new text, whether it had such
---- an address, and whether it has any other address.
+--- Redacts the email addresses in `text` for which `is_erased` returns true. Returns three values: the new text,
+--- whether any address was redacted, and whether other addresses remain.
 ---@param text string
 ---@param is_erased AddressTest
 ---@return string text, boolean found, boolean others
@@ -34,7 +34,8 @@ end
 ---@return boolean
 function M.is_in(text) return (select(3, M.remove_from_text(text, function() return false end))) end
 
---- Closes the gaps that removed elements have left in a copy of a list. The nulls of the original stay.
+--- Returns the list `copy` without the nil gaps that removing elements has left. An element that is also nil in
+--- `original` is a JSON null, and keeps its place.
 local function without_removed(copy, original)
     local list, last, count = json.list {}, 0, 0
     for i in pairs(original) do last = math.max(last, i) end
@@ -44,9 +45,9 @@ local function without_removed(copy, original)
     return list
 end
 
---- Removes the email addresses for which `is_erased` returns true from a JSON value. If `whole` is true, a part of the
---- value that has such an address and no other address is removed entirely, because it is about that person. The result
---- is nil if that applies to the whole value.
+--- Removes erased email addresses from a JSON value. The function `is_erased` tests an address. If `whole` is true, any
+--- part of the value that has an erased address and no other address is removed entirely, because that part is about
+--- the erased person. The result is nil if the whole value is removed.
 ---@param value any
 ---@param is_erased AddressTest
 ---@param whole? boolean
@@ -70,8 +71,8 @@ function M.remove(value, is_erased, whole)
     return rest, true, others
 end
 
---- Returns whether two email addresses from the same search are equal. A part of a domain name in Punycode (xn--)
---- counts as equal to any non-ASCII part, because the search has already compared the decoded names.
+--- Returns whether two email addresses are equal. Both must have matched the same search, which has already compared
+--- their decoded domain names. A domain label in Punycode (xn--) therefore counts as equal to any non-ASCII label.
 ---@param a string
 ---@param b string
 ---@return boolean

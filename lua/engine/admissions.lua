@@ -1,8 +1,8 @@
 --- Tracks check-ins, so that each ticket is admitted only once, at any door and through any node.
 ---
---- Check-ins are stored in the order's field `check_ins`, with one row for each key (see M.key). A split copies them. A
---- check-in follows its ticket: if A1 was admitted and then moves to B1, B1 counts as admitted. Check-ins for places
---- that the order no longer has are ignored.
+--- Check-ins are stored in the order's field `check_ins`, with one entry for each seat or standing area (see M.key).
+--- Splitting an order copies its check-ins. A check-in follows its ticket: if A1 was admitted and then moves to B1, B1
+--- counts as admitted. Check-ins for places that the order no longer has are ignored.
 local M = {}
 
 --- Returns the key under which the check-in for a seat or standing area is stored. A standing area has one key for each
@@ -46,8 +46,9 @@ function M.write(tx, order, admitted)
     tx:set_order_field(order, "check_ins", rows)
 end
 
--- Divides the check-in record `one`, which covers `places` tickets, when `leaving` of those tickets leave the order.
--- Tickets that were not admitted leave first. Returns how many admitted tickets stay and how many leave.
+-- Divides the check-in record `one` when some of its tickets leave the order. `places` is the number of all its
+-- tickets, and `leaving` is the number that leave. Tickets that were not admitted leave first. Returns how many
+-- admitted tickets stay and how many leave.
 local function divide(one, places, leaving)
     local stay = math.min(one.count, places - leaving)
     return stay, one.count - stay

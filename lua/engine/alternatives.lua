@@ -10,8 +10,9 @@ local USED_MAX = 10 -- Skip the search once the transaction has used this percen
 -- by distance would cost too much.
 local NEAREST_MAX = 2000
 
--- Returns the events of the requested seats, a map from each label to its position in the request, and the number of
--- seats per event. Returns nil unless all events share a chart and the same seats are requested at each.
+-- Returns three values: the list of the requested seats' events, a map from each seat label to its position in the
+-- request, and the number of seats per event. Returns nil unless all events share a chart and the same seats are
+-- requested at each.
 local function by_event(wanted)
     local events, lists = {}, {}
     for _, place in ipairs(wanted) do
@@ -78,8 +79,8 @@ local function count_wheelchair_spaces(places)
 end
 
 --- Returns blocks of free seats near the requested seats, as tx:near does. If the request includes wheelchair spaces,
---- every block has the same number of them, at the same list positions. Wheelchair spaces are rare, so such a search
---- covers the whole venue and all categories.
+--- every block has equally many wheelchair spaces, at the same positions in the list. Wheelchair spaces are rare, so a
+--- search for them covers the whole venue and all categories.
 ---@param tx Tx
 ---@param wanted Place[] The requested places, which must be numbered seats of one event.
 ---@param options NearOptions It is modified.
@@ -175,15 +176,15 @@ local function areas_of(request)
     return set
 end
 
---- Evaluates the request as if the order had `seats`, and returns the results of tx:judge. It changes nothing. If
---- `rules` is false, it skips the rules and only computes the price.
+--- Evaluates the request with `seats` in place of the requested seats, without changing any state. Returns the results
+--- of tx:judge. If `rules` is false, the rules are skipped and only the price is computed.
 local function judge(tx, request, seats, rules)
     return tx:judge { verb = request.verb, customer = request.customer, seats = seats, order = request.order,
         hold = request.hold, metadata = request.metadata, price = true, rules = rules }
 end
 
--- Formats the seats and standing tickets that the request adds as command arguments, replacing the area `area` with
--- `other`.
+-- Returns the request's new seats and standing tickets in the form of command arguments. The standing area `area` is
+-- replaced by the area `other`.
 local function arguments_with_area(request, area, other)
     local out = json.list {}
     for i, place in ipairs(request.gains) do

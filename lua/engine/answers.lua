@@ -1,7 +1,8 @@
 --- Reads, stores and checks the answers to an order's questions (docs/guides/guests.md).
 ---
---- A request gives answers as one JSON object. Its members answer the order's questions, and its member `tickets` is a
---- list with one such object per ticket. Only given answers are stored. Defaults are added when rules read them.
+--- A request sends its answers as one JSON object that maps question names to answers. The special member `tickets` is
+--- a list with one object of answers per ticket. Only the answers that were sent are stored. Defaults are filled in
+--- when a rule reads the answers.
 local helpers = require "engine.order_helpers"
 local questions = require "engine.questions"
 
@@ -48,9 +49,9 @@ local function copy(answers)
     return out
 end
 
---- Decodes the JSON answers of a request into { values, members, tickets }. `values` has the order's answers without
---- nulls, and `members` has them with nulls. If the request has per-ticket answers, `tickets` lists { values, members }
---- for each ticket.
+--- Decodes the JSON answers of a request into { values, members, tickets }. `values` and `members` both hold the
+--- per-order answers, but only `members` keeps the answers that are null. If the request has per-ticket answers,
+--- `tickets` lists { values, members } for each ticket.
 local function decode(text)
     helpers.object_text(text, "answers")
     local values, members = json.decode(text), require("engine.cjson").decode(text)
@@ -65,8 +66,8 @@ local function decode(text)
     return given
 end
 
---- Validates the `given` answers against the questions in `asked`, and returns a copy of `stored` with them applied.
---- Null and blank text remove an answer. `whose` names the order or ticket in error messages.
+--- Validates the `given` answers against the questions in `asked`, and returns a copy of `stored` with them applied. A
+--- null or blank answer deletes the stored answer. `whose` names the order or ticket in error messages.
 local function merged(stored, given, asked, whose)
     local out = copy(stored)
     for name in pairs(given and given.members or {}) do
@@ -105,7 +106,7 @@ local function apply(tx, places, order, text)
     return answers, tickets
 end
 
---- Rejects the request unless `text` has valid answers for a new order with these places.
+--- Rejects the request unless the buyer's answers to the checkout questions are valid for a new order of `places`.
 ---@param tx Tx
 ---@param places Place[]
 ---@param text string The answers, as JSON text.
@@ -122,8 +123,8 @@ function M.save(tx, order, text)
     return json.encode { order.answers or false, order.ticket_answers or false } ~= before
 end
 
---- Changes the answers of an order, and returns the order. If it is a hold and an answer has changed, the rules
---- evaluate the hold again and it is repriced.
+--- Changes an order's answers to the checkout questions, and returns the order. If the order is a hold and an answer
+--- has changed, the hold is checked against the rules and priced again.
 ---@param tx Tx
 ---@param order Order
 ---@param text string The answers, as JSON text.
@@ -171,8 +172,8 @@ end
 
 -- ---- What rules and prices see ---------------------------------------------------------------
 
--- Returns the decoded answers that were sent with the booking request `ask`, or nil. They count only if `asked` has
--- questions, and the request creates an order or books an expired hold.
+-- Returns the decoded answers that were sent with the booking request `ask`, or nil. The result is also nil if `asked`
+-- has no questions, or if the request neither creates an order nor books an expired hold.
 local function given_for(ask, asked)
     local text = asked.any and (not ask.order or ask.order.status == "expired") and ask.given_answers
     return text and decode(text) or nil

@@ -4,8 +4,9 @@
 ---   \1audit                 the number of entries that were ever recorded
 ---   \1audit:KIND:POSITION   one AuditEntry
 ---
---- POSITION is derived from the entry's time and number so that newer entries sort first. Each kind has its own limit,
---- so a program that creates many codes cannot push out the record of keys or policies.
+--- POSITION is derived from the entry's time and number so that newer entries sort first. The number of entries is
+--- limited separately for each kind, so creating many voucher codes cannot displace the entries about API keys or
+--- policies.
 local M = {}
 
 local COUNT, PREFIX = "\1audit", "\1audit:"
@@ -54,7 +55,7 @@ local function stored_details(details)
     return #json.encode(copy) <= DETAILS_BYTES_MAX and copy or { truncated = true }
 end
 
---- Returns the part of a key that orders the entries, newest first.
+--- Returns the sortable part of an audit entry's key. Newer entries sort first.
 local function position_of(time, number) return ("%015d%012d"):format(TIME_MAX - time, NUMBER_MAX - number) end
 
 --- Returns true if `text` has the form of a cursor that M.page returns.

@@ -28,8 +28,8 @@ local function failing(text, ...)
     return function() error(message, 2) end
 end
 
---- The sandbox's version of `xpcall`. It calls the handler after the stack has unwound, because the instruction budget
---- could not interrupt a handler of the real `xpcall`.
+--- The sandbox's version of `xpcall`. It calls the error handler only after the stack has unwound. Lua's own `xpcall`
+--- runs the handler at a point where the instruction budget cannot interrupt it.
 local function late_xpcall(f, handler, ...)
     local results = table.pack(pcall(f, ...))
     if results[1] then return table.unpack(results, 1, results.n) end
@@ -108,7 +108,7 @@ function M.run(options, main)
             local compiled, chunk = pcall(chunks.compile, files[file], prefix .. file, module_env)
             if not compiled then return false, chunk end
             return pcall(chunk, name)
-        elseif name == "cjson" or name == "cjson.safe" then -- A new instance keeps cjson's settings per bundle.
+        elseif name == "cjson" or name == "cjson.safe" then -- Each bundle gets its own instance and settings.
             return true, options.builtin("engine." .. name).new()
         elseif STANDARD[name] then
             return true, module_env[name]
@@ -116,8 +116,9 @@ function M.run(options, main)
         return false, ("module '%s' not found: there is no %s.lua in the bundle"):format(name, path)
     end
 
-    -- Implements `require` without raising errors. Returns true and the module, or false, the error and whether to
-    -- report that error at the caller's line. chunks.raising turns these results into a normal `require`.
+    -- Implements `require` without raising errors. On success it returns true and the module. On failure it returns
+    -- three values: false, the error, and whether to report the error at the caller's line. chunks.raising turns these
+    -- results into a normal `require`.
     function try_require(name)
         if type(name) ~= "string" or name == "" then return false, "require: invalid module name", true end
         if loaded[name] ~= nil then return true, loaded[name] end

@@ -43,7 +43,8 @@ local function charge_error(one)
     end
 end
 
---- Returns the charges in the engine's form, or nil and an error message.
+--- Validates a list of charges, and returns it in the normalized form that the engine reads. Returns nil and an error
+--- message if the list is invalid.
 ---@param list Charge[]|nil
 ---@return table[]|nil
 ---@return string|nil
@@ -80,7 +81,7 @@ function M.describe(one)
         skip_free = one.skip_free or nil }
 end
 
---- Returns what an order costs, and the amount of each of its charges. Sales use the same calculation.
+--- Returns what an order costs, and the amount of each of its charges. Real orders are priced by the same function.
 ---@param list table[] The charges, as M.read returns them.
 ---@param prices integer[] The price of each ticket.
 ---@return integer total

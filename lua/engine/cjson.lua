@@ -1,5 +1,6 @@
---- `require "cjson"`: the interface of lua-cjson 2.1.0 on top of the sandbox's JSON library, which counts time and
---- memory and gives the same text on every node. docs/guides/scripts.md lists the differences from lua-cjson.
+--- `require "cjson"`: the interface of lua-cjson 2.1.0 on top of the sandbox's JSON library. That library counts toward
+--- the time and memory limits, and produces the same text on every node. docs/guides/scripts.md lists the differences
+--- from lua-cjson.
 
 --- The sandbox's `encode` and `decode` have a second parameter, which only this module uses.
 ---@type { encode: (fun(value: any, settings: table): string), decode: function, [string]: any }
@@ -10,7 +11,8 @@ local INT_MAX = (1 << 31) - 1
 
 -- ---- Settings. Each reader returns the value to store, or nil and what it expected.
 
---- Returns a validator for an integer setting. It returns the value, or nil and a description of what is expected.
+--- Returns a validator for an integer setting. The validator returns the value, or nil and a description of what is
+--- expected.
 local function integer(min, max)
     return function(value)
         value = math.tointeger(tonumber(value))
@@ -41,8 +43,8 @@ local SETTERS = {
 }
 
 --- Returns the settings of a new cjson instance, which the encoder in src/sandbox/lua_json.c reads. Two defaults are
---- more lenient than lua-cjson's until the user changes them: `slack` allows more holes in an array, and an unset
---- `precision` keeps all digits of floats.
+--- more lenient than in the lua-cjson library: `slack` allows more holes in an array, and an unset `precision` keeps
+--- all digits of floats.
 local function default_settings()
     return { dialect = "cjson", convert = "off", ratio = 2, safe = 10, slack = 64, encode_depth = 1000,
         decode_depth = 1000, keep_buffer = "on", encode_invalid = "off", decode_invalid = "on" }

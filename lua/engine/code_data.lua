@@ -212,7 +212,7 @@ end
 
 -- ---- Stored codes -----------------------------------------------------------------
 
--- Rejects a change to a code that the policy declares.
+-- Rejects the request if the code `name` is declared in the policy, because commands cannot change such a code.
 local function check_not_declared(tx, name)
     if (M.declared(tx) or {})[name] then
         deny { code = "CONFLICT", message = "the policy declares this code", hint = "change it there and deploy again" }

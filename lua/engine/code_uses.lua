@@ -1,9 +1,9 @@
---- Applies codes to orders and counts their uses. It runs for the events of productions, and for all events if the
---- policy has the key `codes`.
+--- Applies codes to orders and counts their uses. Codes apply to events that belong to a production. If the policy has
+--- the key `codes`, they apply to all events.
 ---
---- Each held or booked order has a record of the codes that it uses, with the terms that they had when it began to use
---- them. After every change of an order, `save` adds the difference between its old and new record to the counters, so
---- the counters always equal the sum of the records. The keys are:
+--- Each held or booked order has a record of the codes that it uses, with each code's terms as they were when the code
+--- was applied. After every change of an order, the function `save` adds the difference between the old and the new
+--- record to the counters, so the counters always equal the sum of the records. The keys are:
 ---   \1code-uses:ORDER        the order's list of CodeUse
 ---   \1code-parts:CODE\1ORDER  how many orders share a use that began with ORDER, if it is more than one
 local charges = require "engine.charges"
@@ -55,12 +55,12 @@ end
 
 -- ---- The codes of a request -------------------------------------------------------
 
---- The codes that the current request has already used. `tx.user` identifies the request, because it is a new
---- table for each one.
+--- The codes that the current request has already used. Each request gets a new `tx.user` table, so that table
+--- identifies the request.
 local current = { user = nil, used = {} }
 
--- Returns whether the current request has already used up a code on another order. The code is then ignored for further
--- orders instead of rejected, so that a customer can confirm several holds with one voucher.
+-- Returns whether the current request has already used up a code on another order. If so, further orders ignore the
+-- code instead of failing, so that a customer can confirm several holds with one voucher.
 local function is_spent_by_request(tx, name, code)
     return current.used[name] and current.user == tx.user and code.kind ~= "access"
         and code_data.describe(tx, name).left == 0
@@ -118,8 +118,8 @@ end
 ---@field places Place[]
 ---@field given? boolean True if the order is being transferred to `customer`.
 
--- Returns how many uses of a code the customer's other held or booked orders have. A per-ticket code counts each
--- ticket. A per-order code counts once for all orders that were split from the same purchase.
+-- Counts how often the customer's other held or booked orders use a code. A per-ticket code counts once per ticket. A
+-- per-order code counts once for all orders that were split from the same purchase.
 local function customer_uses(tx, request, use)
     local count, purchases = 0, { [use.purchase or ""] = true }
     for order in tx:each_order { customer = request.customer, status = "live" } do
@@ -231,8 +231,8 @@ function M.discounts(uses, is_first)
     return list
 end
 
--- Returns a `charges` function that lists the codes' discounts before the policy's charges `own`, so that taxes apply
--- to the reduced price.
+-- Returns a `charges` function that lists the discounts of an order's codes, followed by the policy's own charges
+-- (`own`). The discounts come first, so that taxes apply to the reduced price.
 local function with_discounts(own)
     local fixed = {}
     for i, one in ipairs(type(own) == "table" and own or {}) do fixed[i] = charges.describe(one) end
@@ -333,8 +333,8 @@ local function report_applied(tx, name)
     current.used[name] = true
 end
 
--- Pays as much of the order's balance as the gift card in `use` covers. Returns a true value if the card paid something
--- now, or if the order already used it before this request (`is_new` is false).
+-- Pays as much as possible of the order's balance with the gift card `use.code`. Returns a true value if the card paid
+-- something now, or if the order already used the card before this request (`is_new` is false).
 local function pay_with_card(tx, order, use, is_new)
     local card = code_data.find(tx, use.code)
     local valid = card and card.kind == "gift-card" and not (card.to and tx.now >= card.to)
@@ -348,7 +348,7 @@ local function update(tx, order)
     if not is_live(order) then return end
     local uses, new = planned_uses(tx, order)
     if #uses == 0 then return end
-    -- A new discount code is not consumed if it saves nothing, for example on free tickets.
+    -- A newly entered discount code is not used up if it does not lower the price, for example on free tickets.
     uses = filter(uses, function(use) return not (new[use.code] and use.text) or discount_of(order, use) > 0 end)
     enforce(tx, order, uses, new)
     uses = filter(uses, function(use)
@@ -370,7 +370,7 @@ end
 local function is_not_card(use) return use.kind ~= "gift-card" end
 
 -- Copies the order's codes, except gift cards, to `part`, the new order of a split. A fixed discount per order is
--- divided between the two.
+-- divided between the two orders.
 local function split(tx, order, _, part)
     local uses, shared = uses_of(tx, order), filter(uses_of(tx, order), is_not_card)
     for _, use in ipairs(shared) do
@@ -453,8 +453,8 @@ local function with_hooks(own)
     return out
 end
 
---- Enables voucher and other codes in a validated policy and in each of its rulesets, by adding the codes' rule,
---- discounts and hooks. If the policy has no key `codes`, only the ruleset for productions is changed.
+--- Enables voucher and other codes in a validated policy and in each of its rulesets, by adding the rule, the discounts
+--- and the hooks that implement codes. If the policy has no key `codes`, only the ruleset for productions is changed.
 ---@param validated table The policy, as engine/policy.lua has normalized it.
 ---@param specs any The value of the policy's key `codes`.
 ---@return string|nil problem An error message if that value is invalid.

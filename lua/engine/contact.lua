@@ -1,5 +1,5 @@
---- Validates the contact details that a guest enters in the shop. They are printed on tickets and lists and used to
---- send email, so characters with a special meaning there are rejected.
+--- Validates the contact details that a guest enters in the shop. The details are printed on tickets and lists and are
+--- used to send email, so characters that are special in those uses are rejected.
 local M = {}
 
 local NAME_BYTES_MAX = 200
@@ -14,7 +14,8 @@ local function is_name(text)
     return #text <= NAME_BYTES_MAX and text:find "[^ ]" and not text:find "[\0-\31\127]"
 end
 
--- Returns whether the text has at least two labels, each made of letters, digits and inner hyphens.
+-- Returns whether the text is a domain name with at least two dot-separated parts, each made of letters, digits and
+-- inner hyphens.
 local function is_domain(text)
     for label in (text .. "."):gmatch "([^.]*)%." do
         if not label:find "^[%w\128-\255%-]+$" or label:find "^%-" or label:find "%-$" then return false end
@@ -49,7 +50,8 @@ local function contact_error(contact)
     end
 end
 
---- Validates a guest's contact details and returns them in their stored form, or returns nil and an error message.
+--- Validates a guest's contact details and returns them normalized for storage. Returns nil and an error message if
+--- they are invalid.
 ---@param text string A JSON object with `name`, `email`, `consent` and optionally `language`.
 ---@return string|nil json
 ---@return string|nil message

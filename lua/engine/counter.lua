@@ -6,7 +6,8 @@ local M = {}
 
 local PHONE_BYTES_MAX = 40
 
---- Returns whether the text has at least three digits, and otherwise only the punctuation of phone numbers.
+--- Returns whether the text looks like a phone number: at least three digits, and no other characters except spaces,
+--- "x" and phone punctuation.
 local function is_phone(text)
     return #text <= PHONE_BYTES_MAX and text:find "^[%d +%-./()x]+$" and text:find "%d.*%d.*%d"
 end

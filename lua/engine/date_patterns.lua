@@ -1,4 +1,5 @@
---- Turns the arguments of `add-dates`, a list or a weekly pattern of local times, into start times.
+--- Converts the arguments of `add-dates` to start times. The arguments give either a list of local times or a weekly
+--- pattern.
 local calendar = require "engine.calendar"
 local policy = require "engine.policy"
 local time_zone = require "engine.time_zone"
@@ -105,7 +106,7 @@ local function expand_pattern(req, texts)
 end
 
 --- Returns the dates that a request lists. An argument may have one date on each line, as when it is read from a file.
---- The spaces, tab or comma before a time become one space, and an hour of one digit gets a leading zero.
+--- Each date is normalized, so that "2027-03-05, 9:30" becomes "2027-03-05 09:30".
 local function listed_dates(arguments)
     local texts = {}
     for line in table.concat(arguments, "\n"):gsub("\u{a0}", " "):gmatch "%S[^\r\n]*" do

@@ -19,7 +19,8 @@ local M = {}
 
 local function integer(value, default) return math.tointeger(value == nil and default or value) end
 
--- Converts text or a date table to the same results as calendar.parse. Returns nil if the date is invalid.
+-- Converts a date, given as text or as a table, to seconds since 1970. Any further results are those of calendar.parse.
+-- Returns nil if the date is invalid.
 local function seconds_of(date)
     if type(date) == "string" then return calendar.parse(date) end
     if type(date) ~= "table" then return nil end

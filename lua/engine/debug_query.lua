@@ -74,7 +74,7 @@ local function describe(name, value)
     return { name = name, summary = summary_of(value), type = kind, expandable = kind == "table" or kind == "userdata" }
 end
 
---- Returns the variables that the code can name, without Lua's temporaries and without those that are shadowed.
+--- Returns the variables that are visible to the debugged code. Lua's temporaries and shadowed variables are left out.
 ---@param variables Variables
 ---@return Variables
 local function named_variables(variables)

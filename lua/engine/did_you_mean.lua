@@ -39,8 +39,8 @@ function M.nearest(word, names)
     return best or short
 end
 
---- Returns the end of an error message about an unknown name: "; did you mean 'rules'?", or else a list of all known
---- names.
+--- Returns the end of an error message about an unknown name. If a known name is similar, the text is like "; did you
+--- mean 'rules'?". Otherwise it lists all known names.
 ---@param word any
 ---@param names table<string, any>
 ---@return string

@@ -1,5 +1,6 @@
---- Keeps the list of erasures and revoked keys, and schedules purges. The list lets the operator apply them again after
---- a restore, and lets webhooks redact the messages that were waiting (src/net/webhooks/message_redact.c).
+--- Records which personal data was erased and which API keys were revoked, and schedules purges (the removal of erased
+--- data from the nodes' files). With this list, the operator can repeat the erasures after a restore, and webhooks can
+--- redact their undelivered messages (src/net/webhooks/message_redact.c).
 ---
 ---   \1erased/KIND/HASH   { time, index } of the latest erasure of a customer ID, email address, order or API key
 ---   \1purge              the log index of the latest request for a purge, which src/node/purge.c carries out
@@ -33,7 +34,7 @@ function M.schedule_purge(tx)
     if not tx:get(PURGE_DUE) then tx:set(PURGE_DUE, tx.now + PURGE_DELAY_MS) end
 end
 
---- Makes every node remove the data that was erased up to the current log entry from its files (a purge).
+--- Requests a purge: every node removes from its files all data that was erased up to the current log entry.
 ---@param tx Tx
 function M.request_purge(tx)
     tx:set(PURGE, tx.index)
@@ -69,7 +70,7 @@ function M.is_applied(tx, erasure)
     return known ~= nil and known.time >= erasure.time
 end
 
---- Returns up to `limit` erasures, starting after the cursor KIND/HASH.
+--- Returns up to `limit` erasures, starting after the cursor `after`, which has the form "KIND/HASH".
 ---@param tx Tx
 ---@param after? string
 ---@param limit integer

@@ -5,8 +5,8 @@ local price_lists = require "engine.price_lists"
 
 local M = {}
 
---- Prices an order of one ticket of the type `kind`. Returns the order's total, the ticket's own price and the order's
---- charges, or nothing if the policy does not sell that ticket type.
+--- Prices an order of one ticket of the type `kind`. Returns three values: the order's total, the ticket's price and
+--- the order's charges. Returns nothing if the policy does not sell that ticket type.
 local function quote(tx, place, kind)
     local granted, total, price, list = tx:judge { verb = "take", customer = "guest", price = true, rules = false,
         seats = { { [place.seat and "seat" or "area"] = place, type = kind } } }
@@ -40,7 +40,8 @@ function M.describe(tx, category, kind, price, list)
         per_order = total - charges.total(for_each_ticket, { price }) }
 end
 
---- Returns an event's price for each category, without a ticket type and with each type.
+--- Returns an event's ticket prices. Each seat category has a standard price (no ticket type) and a price for each
+--- ticket type.
 ---@param tx Tx
 ---@param event Event
 ---@param for_staff? boolean Whether to include the types that only staff can sell.

@@ -1,6 +1,6 @@
---- Pays for orders with gift cards, and credits refunds back to the cards. The ledger moves a card's payment along when
---- an order is split, and decides which payment a refund returns, so this module only needs to know the card of each
---- payment:
+--- Pays for orders with gift cards, and credits refunds back to the cards. The ledger divides a card's payment when an
+--- order is split, and decides from which payment a refund is made. This module therefore stores only which card made
+--- each payment:
 ---   \1code-payment:ENTRY  { code = CODE, amount = the part that has not been refunded }
 ---   \1code-payments       the number of payments, which makes their references unique
 local code_data = require "engine.code_data"
@@ -28,8 +28,8 @@ function M.pay(tx, order, name, card)
     return true
 end
 
---- Implements the `refund` hook for gift cards, and ignores refunds of other payments. If the ledger entry says that a
---- refund is owed, it makes the refund immediately. If the entry is a refund with the method "gift-card", it credits
+--- Implements the `refund` hook for payments that were made with a gift card. If the ledger entry says that a refund is
+--- owed, the hook makes the refund immediately. If the entry is a refund with the method "gift-card", the hook credits
 --- the card. A refund that staff pay out by another method is not credited.
 ---@param order Order
 ---@param entry table The ledger entry.

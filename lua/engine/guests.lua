@@ -39,7 +39,7 @@ local M = {}
 -- Returns the value of the argument `name` in a request, or nil. `name` may be nil.
 local function argument(req, name) return name and req[name:gsub("%-", "_")] end
 
--- Rejects the request unless the guest owns the order and it has the status that the command needs.
+-- Rejects the request if the order belongs to another guest, or if the command needs a hold and the order is not one.
 local function check_order(declaration, order, customer)
     if customer ~= "" and order.customer ~= customer then
         deny { code = "NOPERM", message = "this order belongs to another guest",
@@ -50,8 +50,8 @@ local function check_order(declaration, order, customer)
     end
 end
 
--- Rejects a guest's request for new seats if the online sale of any requested event has ended. Booking an expired hold
--- also counts as a request for new seats.
+-- Rejects a guest's request to reserve seats if online sales have ended for any of the requested events. Booking an
+-- expired hold also counts as reserving seats.
 local function check_events(tx, req, command, order)
     local function check_places(places)
         for _, place in ipairs(places) do sale_dates.check_guest(tx, place.event) end
@@ -76,8 +76,8 @@ function M.run(tx, req, command, customer)
     local order = argument(req, declaration.order)
     if order then check_order(declaration, order, customer) end
     check_events(tx, req, command, order)
-    -- Required questions must be answered when the guest books the hold or sends contact details. With an external
-    -- checkout, sending those details is the guest's last request before the payment.
+    -- Required questions must be answered when the guest books the hold or sends contact details. Sending contact
+    -- details counts because, with an external checkout, it is the guest's last request before paying.
     local completes = order and order.status == "held" and (declaration.books or declaration.contact)
     local response, message, code = command.run(tx, req)
     if completes and message == nil then answers.require_all(tx, order) end

@@ -11,7 +11,7 @@ local RUN_PREFIX = "\1house-run/"
 local REASON = "house seat"
 local KEYS_PER_PAGE = 500
 local EVENTS_PER_TICK = 16 -- Few events are handled at a time, because freed seats may cause waiting-list offers.
-local USED_MAX = 50 -- The share of the transaction's budget, in percent, after which a tick ends.
+local USED_MAX = 50 -- M.release_due stops once it has used this percentage of the transaction's budget.
 
 local function is_house_seat(seat) return seat ~= nil and seat.status == "blocked" and seat.reason == REASON end
 
@@ -64,8 +64,8 @@ function M.can_keep(tx, event, before_ms)
     return event.starts_at ~= nil and event.starts_at - before_ms > tx.now and not event.attributes.cancelled
 end
 
---- Sets which seats will be blocked until shortly before the start (house seats) at performances that are added to the
---- production later.
+--- Sets the house seats for performances that are added to the production later. House seats stay blocked until shortly
+--- before a performance starts.
 ---@param tx Tx
 ---@param production_id string
 ---@param labels string[] The seats to change. An empty list removes all of them.
@@ -76,8 +76,8 @@ function M.set_for_run(tx, production_id, labels, before_ms)
     tx:set(RUN_PREFIX .. production_id, next(seats) and seats or nil)
 end
 
---- At the newly added performances `events`, blocks the seats that the production withholds until shortly before the
---- start (house seats). It skips seats whose release time has passed.
+--- Blocks the production's house seats at its newly added performances, `events`. House seats are withheld from sale
+--- until shortly before the start. Seats whose release time has passed are skipped.
 ---@param tx Tx
 ---@param production_id string
 ---@param events Event[]

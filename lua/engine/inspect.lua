@@ -19,7 +19,7 @@ end
 
 local format_value
 
---- Returns the text of each entry of a table. Keys are omitted as long as they count up from 1.
+--- Returns the text of each entry of a table. The keys 1, 2, 3 and so on are omitted, as in a Lua list.
 local function entries_of(state, value, path, depth)
     local entries, position = {}, 1
     for key, member in pairs(value) do
@@ -50,7 +50,8 @@ local function format_table(state, value, path, depth)
     return "{\n  " .. indent .. table.concat(entries, ",\n  " .. indent) .. "\n" .. indent .. "}"
 end
 
---- Formats any value that is `depth` levels deep at `path`, and counts it toward VALUES_MAX.
+--- Formats a value of any type, and counts it toward the limit VALUES_MAX. `path` and `depth` say where the value is
+--- nested in the outermost table.
 function format_value(state, value, path, depth)
     local kind = type(value)
     state.values = state.values + 1

@@ -66,8 +66,8 @@ end
 --- also loads on older nodes that lack the module. The field is nil on those nodes.
 M.productions = require "engine.productions"
 
---- The option `--email` of `forget`. It is defined here and not in the command's file, because a policy's copy of that
---- file may run on older nodes that do not support the option. The field is nil on those nodes.
+--- The option `--email` of `forget`. It is defined here, not in the command's file, because a policy may copy that file
+--- and run on an older Usher version. There M.FORGET_EMAIL is nil, so the command lacks the option.
 M.FORGET_EMAIL = { "email", "string", meta = "ADDRESS", runs = "usher:forget-email",
     help = "erase the person who has this email address" }
 
@@ -236,9 +236,9 @@ local function area_places(area, count, types)
     return out
 end
 
---- Returns one possible `seats` argument of tx:take for each standing area that could fit `count` people. This
---- complements tx:best, which considers only numbered seats. Areas with enough free places come first, followed by
---- areas that may be overbooked.
+--- Finds the standing areas that could fit `count` people, and returns for each a list that can be passed to tx:take as
+--- `seats`. This complements tx:best, which considers only numbered seats. Areas with enough free places come first,
+--- followed by areas that may be overbooked.
 ---@param event Event
 ---@param category string|nil The category, or nil for any.
 ---@param count integer

@@ -7,13 +7,13 @@ local M = {}
 
 local REASON_CHARACTERS_MAX = 200
 
---- The current request that has --override, and the rules that were skipped for it. `tx.user` identifies the request,
---- because it is a new table for each request.
+--- State of the request that is running with --override: its `tx.user` and the rules that were skipped. Each request
+--- gets a new `tx.user` table, so that table identifies the request.
 local current = { user = nil, rules = {} }
 
---- Returns true if the current request has --override and may ignore a rule that rejected it, and notes the rule for
---- the audit trail. The rules for promotion codes and overbooking cannot be overridden, because nothing else would
---- limit those.
+--- Returns true if a rejection by `rule` is to be ignored because the current request has --override. The rule is then
+--- recorded for the audit trail. The rules for promotion codes and overbooking cannot be overridden, because they are
+--- the only limits on code use and overbooking.
 ---@param tx Tx
 ---@param rule Rule
 ---@return boolean

@@ -106,8 +106,8 @@ function M.add(tx, attempt)
 end
 
 --- Locks an order against changes until its last open payment attempt expires, or unlocks the order if no attempt is
---- open. A hold is extended to cover the lock. If the lock ends early, the hold gets its earlier expiry time back, but
---- lasts long enough for the buyer to try paying again.
+--- open. A hold is extended to cover the lock. If the lock ends early, the hold's original expiry time is restored, but
+--- the hold still lasts long enough for the buyer to try paying again.
 ---@param order Order
 ---@param retry_ms? integer How long the buyer has to try again. The default is RETRY_MS.
 function M.update_lock(tx, order, retry_ms)
@@ -150,8 +150,8 @@ function M.close(tx, attempt, status)
     M.update_locks(tx, attempt)
 end
 
---- Deletes an open payment attempt and unlocks its orders. Their holds get no extra time for another try, because a
---- deleted attempt does not count toward an order's limit of attempts.
+--- Deletes an open payment attempt and unlocks its orders. The holds are not extended to let the buyer try again,
+--- because a deleted attempt does not count toward an order's limit of attempts.
 ---@param attempt Attempt
 function M.discard(tx, attempt)
     attempt.status, attempt.closed_at = "failed", tx.now

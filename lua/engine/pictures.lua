@@ -1,5 +1,5 @@
---- Validates and stores the pictures of productions. A key-value entry is too small for a picture, so it is stored in
---- parts. src/net/http/shop/http_shop_picture.c serves them.
+--- Validates and stores the pictures of productions. A key-value entry is too small for a picture, so each picture is
+--- stored in parts. src/net/http/shop/http_shop_picture.c serves the pictures.
 ---
 ---   \1picture:NAME      { type =, parts =, public_type = }, where `public_type` is set while guests may see it
 ---   \1picture:NAME/NN   one part, in base64
@@ -13,7 +13,7 @@ local M = {}
 local PREFIX = "\1picture:"
 local BYTES_MAX = 512 * 1024 -- A picture's size is limited, because every node keeps all pictures in memory.
 local SIDE_PIXELS_MAX = 4096 -- Even a small file can decode to a picture too large for a phone's memory.
-local PART_BYTES = 30000 -- One part fits in a key-value entry even if JSON escapes every character of its base64 form.
+local PART_BYTES = 30000 -- Small enough to store as one base64 value, even if JSON escapes every character.
 
 --- Reads an unsigned integer from a string. `high` and `low` are the positions of its most and least significant bytes,
 --- so both byte orders work.

@@ -79,8 +79,8 @@ local function read_slots(slots, files)
     return slots
 end
 
---- Adds the route for the files below page/ to a definition, and validates its `page` section against its routes and
---- files. Raises an error if the section is invalid.
+--- Adds a route that serves the plugin's files below page/ to the plugin's definition. It also checks the definition's
+--- `page` section against the plugin's routes and files. Raises an error if the section is invalid.
 ---@param definition table
 ---@param files table<string, string>
 function M.complete(definition, files)

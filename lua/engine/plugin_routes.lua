@@ -42,7 +42,7 @@ local function integer_field(where, route, key, default, low, high)
     return value
 end
 
---- Converts a path to a Lua pattern, and returns it with the names of its parameters.
+--- Converts a route's path to a Lua pattern. Returns the pattern and the names of the path's parameters.
 local function compile_path(where, path)
     if type(path) ~= "string" or path:sub(1, 1) ~= "/" or #path > PATH_BYTES_MAX then
         fail(where, 'the path must start with "/" and have at most %d bytes, such as "/orders/:id"', PATH_BYTES_MAX)

@@ -12,7 +12,8 @@ local M = {}
 ---@type table
 M.native = nil
 
---- The rules of all enabled plugins by verb, or nil if there are none.
+--- The rules of all enabled plugins, by the kind of request that they evaluate, such as "take". It is nil if there are
+--- no such rules.
 ---@type table<string, Rule[]>|nil
 M.rules = nil
 
@@ -116,8 +117,8 @@ local function new_tx(record)
     end }))
 end
 
---- Returns a deep copy of one field of a booking request, for a plugin's rule. Some tables in a request stand for a
---- seat and read their missing fields from it through a metatable. Their copies do the same.
+--- Returns a deep copy of one field of a booking request, for a plugin's rule. Some tables in a request wrap a seat,
+--- and inherit the seat's fields through a metatable. Their copies inherit these fields too.
 local function copy_field(value)
     if type(value) ~= "table" then return value end
     local out = {}
@@ -165,7 +166,7 @@ local function prepare_rule(original, name, guard)
     return out
 end
 
-local PRICE_MAX = math.maxinteger // 1000000 -- The same as for a policy's price in src/policy/rules/rules.c.
+local PRICE_MAX = math.maxinteger // 1000000 -- src/policy/rules/rules.c limits policy prices to this too.
 
 --- Wraps a plugin's `price` function `f`. The wrapper passes copies of the arguments, and raises an error unless the
 --- result is a valid price.
@@ -257,8 +258,8 @@ function M.replace_broken(i, message)
     return record.name
 end
 
---- Activates the loaded plugins. Returns a list of functions for each hook, the list of rules, the commands by
---- name, and the function that adjusts a price.
+--- Activates the loaded plugins. Returns four values: a map from each hook's name to its functions, the list of rules,
+--- the commands by name, and the function that adjusts a price.
 ---@return table<string, function[]> hooks, Rule[] rules, table<string, table> commands, function|nil price
 function M.finish()
     local hooks, rules, commands, by_verb, prices = {}, {}, {}, {}, {}

@@ -1,14 +1,14 @@
 --- Finds variables through which a plugin tries to pass values between the policy VM and the script VM. Each VM loads
 --- plugin.lua separately, so such a variable exists twice, and a change in one VM is never seen in the other.
 ---
---- It reports a local variable of plugin.lua that functions of both VMs use, if one of those functions assigns to it or
---- to its fields. Constants, helper functions and modules are fine.
+--- A local variable of plugin.lua is reported if functions in both VMs use it and at least one of them assigns to the
+--- variable or its fields. Constants, helper functions and modules are fine.
 local M = {}
 
 local MAIN = "plugin.lua"
 
---- Returns the upvalues that the functions in `roots` can reach, by their ID. Each is { name =, users = }, and `users`
---- lists the first and last line of each function that refers to it.
+--- Finds the upvalues that are reachable from the functions in `roots`. Returns a map from upvalue ID to { name =,
+--- users = }. `users` lists the first and last line of each function that refers to the upvalue.
 local function reachable_variables(describe, roots)
     local variables, seen, queue = {}, {}, { roots }
     local function visit(value)
@@ -19,7 +19,7 @@ local function reachable_variables(describe, roots)
     for _, value in ipairs(queue) do
         if type(value) == "table" then
             for _, member in next, value do
-                if #queue < 10000 then visit(member) end -- This limit skips most of a large data table.
+                if #queue < 10000 then visit(member) end -- The limit keeps large data tables cheap to search.
             end
         else
             local file, first, last, upvalues = describe(value)
@@ -72,7 +72,8 @@ local function changing_line(compile, lines, name, users)
     end
 end
 
---- Raises an error if a plugin modifies a variable that its functions in both the policy VM and the script VM use.
+--- Raises an error if a plugin modifies a variable that is used both by its functions in the policy VM and by its
+--- functions in the script VM.
 ---@param definition table The result of engine.plugin's `load`, without a name.
 ---@param source string The text of plugin.lua.
 ---@param native table The functions of src/policy/engine/loading/plugin_load.c.

@@ -44,7 +44,7 @@ function M.read(section)
     return section
 end
 
---- Returns the response of `shop-features`.
+--- Builds the response of the `shop-features` command, which has the `shop` section of each enabled plugin.
 ---@param tx Tx
 ---@param sections { plugin: string, section: table }[] The sections of the enabled plugins.
 ---@return table[]

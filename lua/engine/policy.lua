@@ -71,8 +71,8 @@ local function check_type(what, value, wanted, level)
 end
 
 --- Checks that a table is a list without gaps or named keys. Returns nil if it is, and otherwise an error text to
---- append to the table's name. Without this check, `ipairs` would silently drop the rules that have named keys or
---- follow a nil, such as a misspelled variable.
+--- append to the table's name. Without this check, `ipairs` would silently skip any rule that has a named key or comes
+--- after a nil. A misspelled variable in the list produces such a nil.
 ---@param list table
 ---@return string|nil
 function M.list_fault(list)
@@ -141,8 +141,8 @@ for code in ([[BADARG NOTFOUND TAKEN LIMIT DENIED EXPIRED CONFLICT NOQUORUM NOTR
     CODES[code] = true
 end
 
--- The keys of a rejection. `rule` and `policy` are present when a rejection is raised again, and `singles` is for the
--- built-in rules.
+-- The keys that a rejection may have. `rule` and `policy` occur when a caught rejection is raised again. `singles` is
+-- used by the built-in rules.
 local DENIAL = { code = true, message = true, hint = true, otherwise = true, seat = true, alternative = true,
     rule = false, policy = false, singles = false }
 
@@ -404,7 +404,7 @@ local function productions_ruleset(spec, base, level)
 end
 
 --- Validates and normalizes the policy that policy.lua returns. By default there are no rules, and a hold lasts 10
---- minutes and can be extended to 30. A ruleset inherits the settings that it omits.
+--- minutes and can be extended to 30 minutes. A ruleset inherits any setting that it omits from the policy.
 ---@param spec table
 ---@return table
 function M.policy(spec)
@@ -418,7 +418,8 @@ function M.policy(spec)
     out.rulesets = {}
     local base = {}
     for key in pairs(SETTINGS) do base[key] = out[key] end
-    -- Rulesets inherit the uncapped wait_ttl, because they may have a longer hold_max.
+    -- Rulesets inherit wait_ttl as it was written, not capped at the policy's hold_max, because a ruleset may have a
+    -- longer hold_max.
     base.wait_ttl = duration_of(spec, "wait_ttl", DEFAULTS.wait_ttl, "policy", 2)
     for name, set in pairs(spec.rulesets or {}) do
         if type(name) ~= "string" or type(set) ~= "table" then

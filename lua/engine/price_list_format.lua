@@ -8,7 +8,7 @@ local money = require "usher.money"
 local M = {}
 
 local CATEGORIES_MAX, TYPES_MAX, CODES_MAX = 64, 12, 50
-local CHARGES_MAX = 6 -- An order can have eight charges, which leaves two for discounts.
+local CHARGES_MAX = 6 -- An order can have eight charges, and two of them are reserved for discounts.
 local NAME_BYTES_MAX, CATEGORY_BYTES_MAX, CODE_BYTES_MAX = 60, 128, 40
 local AMOUNT_MAX = 10 ^ 12
 

@@ -164,7 +164,7 @@ end
 
 -- ---- Comparing a list with a chart ----------------------------------------------------
 
---- Returns the sorted categories of a chart that have no standard price in the list.
+--- Returns the sorted categories of a chart that have no standard price in the price list `list`.
 ---@param tx Tx
 ---@param list StoredPriceList
 ---@param chart_id string

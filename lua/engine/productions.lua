@@ -1,5 +1,5 @@
---- Stores productions in the key-value data. The dates of a production are ordinary events that name it in their
---- attribute `production`.
+--- Stores productions in the key-value data. A production's dates (its performances) are ordinary events, whose
+--- attribute `production` holds the production's ID.
 ---
 ---   \1production:ID                  the Production
 ---   \1production-text:ID             its description, which a booking does not need to read

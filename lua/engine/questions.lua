@@ -167,7 +167,8 @@ local function read_question(spec)
     return question
 end
 
---- Returns the questions in the engine's form, or nil and an error message.
+--- Validates a list of checkout questions, and returns it in normalized form. Returns nil and an error message if the
+--- list is invalid.
 ---@param list Question[]
 ---@return table[]|nil
 ---@return string|nil

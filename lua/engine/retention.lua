@@ -1,8 +1,9 @@
 --- The erasure work that the leader does once a minute: removing contact details after the profile's `keep_contacts`,
 --- and starting automatic purges.
 ---
---- A sweep visits all orders once a day, a few thousand each minute. The key `\1retention` holds its progress: `after`,
---- the last order that it has visited, or else `next_at`, the start of the next sweep. `keep_ms` is the setting in use.
+--- A sweep visits all orders once a day, a few thousand each minute. The key `\1retention` holds the progress. During a
+--- sweep, its field `after` is the last order visited. Between sweeps, `next_at` is when the next one starts. `keep_ms`
+--- is the setting in use.
 local addresses = require "engine.addresses"
 local erasures = require "engine.erasures"
 local helpers = require "engine.order_helpers"
@@ -40,7 +41,7 @@ end
 --- ID of the last order visited, or nil if no orders remain.
 local function sweep_orders(tx, after, cutoff)
     local stop = tx:used() + USED_MAX
-    after = after and tx:order(after) and after -- If that order has been deleted, the sweep starts again.
+    after = after and tx:order(after) and after -- Start over if the order `after` has been deleted.
     repeat
         local orders, more = tx:orders { after = after, limit = PAGE }
         for _, order in ipairs(orders) do

@@ -54,7 +54,8 @@ local LAZY = {
     leaves = function() return {} end,
     all = function(_, ask) return ask.seats end,
 }
--- Fields that may be nil. Reading an unknown field raises an error, so that a misspelled name is detected.
+-- The fields of a booking request that may be nil. Reading any other missing field raises an error, so that a
+-- misspelled name is detected.
 local OPTIONAL = { order = true, metadata = true, expires_at = true, count = true, exchange = true, waiting = true,
     event = true, size = true, events = true, plan = true, price = true, given_answers = true }
 local ALWAYS = { verb = true, command = true, customer = true, after = true }
@@ -252,8 +253,9 @@ local function raised_denial(rule, member, value)
     return value
 end
 
--- Converts the results of a rule's `check` that did not allow the request to a rejection. `count` is the number of
--- results, and `granted` and `denial` are the first two. Raises an error if they are not a valid rejection.
+-- Returns the rejection from a rule's `check` function that did not allow the request. `count` is the number of values
+-- that `check` returned, and `granted` and `denial` are the first two. Raises an error if they are not a valid
+-- rejection.
 local function returned_denial(rule, count, granted, denial)
     if count == 0 then raise_rule_error(rule, "check", "returned nothing: %s", CHECK_ADVICE) end
     if granted then raise_rule_error(rule, "check", "returned a %s: %s", type(granted), CHECK_ADVICE) end
@@ -267,8 +269,9 @@ local function returned_denial(rule, count, granted, denial)
     return denial
 end
 
--- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. Any true value allows
--- the request, except a table or a string, which the rule's author probably meant as a rejection.
+-- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. A result other than
+-- nil or false allows the request. The exception is a table or a string, which the rule's author probably meant as a
+-- rejection.
 local function check_result(rule, ok, ...)
     local granted = ...
     if ok and granted then

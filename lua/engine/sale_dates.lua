@@ -1,5 +1,5 @@
---- Decides whether an event is on sale online, and enforces that. Online means every user below the access level
---- `operator`, so the box office can sell before and after the online sale.
+--- Decides whether an event is on sale online, and enforces that. A request counts as online if its user's access level
+--- is below `operator`. The box office can therefore sell before and after the online sale.
 local code_data = require "engine.code_data"
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
@@ -61,8 +61,8 @@ local function restriction_in(period, now)
     return { state = "scheduled", at = at, presale_at = period.presale_at }
 end
 
---- Returns the state that prevents an event's general online sale, such as "cancelled" or "presale", or nil if nothing
---- prevents it. It considers the event and its production, but not the policy's rules.
+--- Returns why an event is not on sale to the general public, as a state such as "cancelled" or "presale". Returns nil
+--- if there is no such reason. The function considers the event and its production, but not the policy's rules.
 ---@return Sale|nil
 local function own_restriction(tx, event, production)
     local attributes, closed = event.attributes, event.status ~= "open"

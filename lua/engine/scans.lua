@@ -1,8 +1,8 @@
 --- Tracks which tickets have been scanned at the door.
 ---
 --- A scan is stored with its ticket in the order's field `tickets`, so it follows the ticket through moves and splits.
---- The command `admit` does not name tickets, and its check-ins are counted for each place (engine/admissions.lua). The
---- people admitted to a place are the sum of both.
+--- The command `admit` does not name tickets, so its check-ins are counted per seat or standing area instead
+--- (engine/admissions.lua). The number of people admitted is the sum of the scans and these check-ins.
 local admissions = require "engine.admissions"
 local deny = require("engine.policy").deny
 

@@ -98,8 +98,8 @@ local function reject_options(options, what, ...)
     end
 end
 
---- Detects a plan's format and parses it. Returns its rows, its areas, and whether the format is Usher's own JSON.
---- The other readers are loaded on first use, because most policy VMs never need them.
+--- Detects a plan's format and parses it. Returns three values: the rows, the areas, and whether the format is Usher's
+--- own JSON. The readers for other formats are loaded on first use, because most policy VMs never need them.
 local function read_source(source, options, notes)
     local is_text = type(source) == "string"
     if not is_text and #source == 0 and type(source.seats) == "table" and type(source.seats[1]) == "table"
@@ -132,7 +132,7 @@ function M.read(source, options)
     if type(source) ~= "string" and type(source) ~= "table" then
         report.reject(nil, nil, "write lines such as A 1-24, a table, or a JSON list of rows", "the plan is %s",
             source == nil and "missing" or "only a " .. type(source))
-    elseif type(source) == "table" and type(source.encoded) == "string" then -- `usher plan import` has built the chart.
+    elseif type(source) == "table" and type(source.encoded) == "string" then -- A chart built by `usher plan import`.
         local notes = type(source.answer) == "table" and source.answer.notes
         return { encoded = source.encoded, rows = {}, areas = {}, notes = type(notes) == "table" and notes or {} }
     end

@@ -1,5 +1,6 @@
---- Decides what happens to the money that a provider has received for a payment attempt. It either pays for all of the
---- attempt's orders, or all of it is owed back to the buyer. It is never kept without seats.
+--- Decides what happens to the money that a provider has received for a payment attempt. Either the money pays for all
+--- of the attempt's orders, or the whole amount must be refunded. The venue never keeps money for which the buyer got
+--- no seats.
 local attempts = require "engine.payment_attempts"
 local deny = require("engine.policy").deny
 
@@ -52,8 +53,8 @@ local function pay_part(tx, part, payment)
     else
         tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
     end
-    -- A confirmation records a payment of whatever balance remains after the hooks have run. Check that this equals the
-    -- amount that was received.
+    -- Confirming an order records a payment of the balance that remains after the hooks have run. Check that the
+    -- recorded amount equals the amount received.
     local recorded = 0
     for i, entry in ipairs(tx:ledger(order)) do
         if i > entries_before and entry.kind == "payment" and entry.method == payment.method then
@@ -84,8 +85,9 @@ local function owe_refund(tx, attempt, payment)
     end
 end
 
---- Calls `step`, and returns nil if it succeeds. If it is rejected, undoes it and returns the rejection's message.
---- Any other error, such as a bug in a policy, is raised again, so that settling is retried instead of refunding.
+--- Calls the function `step`. Returns nil on success. After a rejection, the step's changes are undone and the
+--- rejection's message is returned. Any other error, such as a bug in a policy, is raised again, so that the payment is
+--- processed again later instead of being refunded.
 local function rejection_of(step, tx, attempt, payment)
     local succeeded, problem = tx:attempt(step, tx, attempt, payment)
     tx:with_codes(nil)
@@ -94,16 +96,16 @@ local function rejection_of(step, tx, attempt, payment)
     return (tostring(problem.message):gsub("SEAT", function() return problem.seat end))
 end
 
---- Applies the money `received` to a payment attempt that has no payment yet, and sets the attempt's status. It is
---- "paid" if the money pays for the orders, "returned" if it must be refunded, and "unmatched" if it could not be
---- recorded in the ledger.
+--- Applies the money `received` to a payment attempt that has no payment yet, and sets the attempt's status. The status
+--- is "paid" if the money pays for the orders, "returned" if the money must be refunded, and "unmatched" if the money
+--- could not be recorded in the ledger.
 ---@param attempt Attempt
 ---@param received { amount: integer, currency: string, reference: string }
 function M.settle(tx, attempt, received)
     local payment = { method = attempt.provider, reference = received.reference }
     attempt.received, attempt.closed_at, attempt.status = received, tx.now, "paid"
     attempts.save(tx, attempt)
-    for _, part in ipairs(attempt.parts) do -- Unlock first: hooks may change an order as it is confirmed.
+    for _, part in ipairs(attempt.parts) do -- Unlock the orders first, so that hooks can change them.
         if tx:order(part.order) then tx:set_order_field(tx:order(part.order), "payment_lock", nil) end
     end
     if received.currency ~= attempt.currency then

@@ -7,7 +7,8 @@ M.ROLES = { "door", "cashier", "manager" }
 
 local RANKS = { door = 1, cashier = 2, manager = 3, none = 4 }
 local LEVELS = { public = 0, guest = 0, client = 1, operator = 2, admin = 3 }
---- The lowest role that may use a route that declares only an access level.
+--- For each access level, the lowest staff role that may use a route with that level. It applies if the route declares
+--- no `staff_role`.
 local DEFAULT_ROLES = { public = "door", guest = "door", client = "cashier", operator = "manager", admin = "none" }
 
 --- Returns true if a user has at least the staff role `role`. Operators and admins without a role have every role.

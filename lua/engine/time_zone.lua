@@ -52,14 +52,14 @@ function M.utc(zone, seconds)
     return not skipped and utc or nil
 end
 
---- Returns the same time of day a number of calendar days later. If the clocks skip that time on that day, the result
---- is later by the length of the gap.
+--- Adds `days` calendar days to the time `ms`, keeping the local time of day. If the clocks skip that time on that day,
+--- the result is later by the length of the gap.
 ---@param zone string
 ---@param ms integer
 ---@param days integer negative for earlier days
 ---@return integer ms
 function M.add_days(zone, ms, days)
-    if days == 0 then return ms end -- Converting could shift a time that occurs twice when the clocks go back.
+    if days == 0 then return ms end -- Converting to local time and back could shift an ambiguous time.
     local seconds = ms // 1000
     return assert(tzdata().utc(zone, seconds + M.offset(zone, seconds) + days * 86400)) * 1000 + ms % 1000
 end
@@ -91,7 +91,8 @@ function M.split(text) return text:match "^([%dTt:.,+ -]-%d[Zz]?) *%[?(%a[%a/_-]
 ---@return "BADARG"|"NOTFOUND"|"INTERNAL"|nil code BADARG if the text is not a time; otherwise as for M.check
 function M.resolve(text, zone) return tzdata().parse(text, zone) end
 
---- Parses like M.resolve without a zone. Returns nil for any failure, and for a time that the clocks skip.
+--- Parses a date and time, as M.resolve does when it is given no zone. Returns nil if the text is invalid, or if a
+--- daylight saving change skips that time.
 ---@param text string
 ---@return integer? seconds since 1970
 ---@return integer? ms the fraction of a second, if there is one

@@ -28,8 +28,8 @@ local helpers = require "engine.order_helpers"
 local M = {}
 
 local SERVE_MAX, TRIES_MAX, PAGE, PLACE_MAX = 50, 200, 500, 1000
--- No more waiting-list entries are tried once this percentage of the transaction's budget is used, so that the last
--- entry has enough budget to finish.
+-- The percentage of the transaction's budget after which no further waiting-list entry is tried. The rest is a reserve
+-- for the entry that is in progress.
 local USED_MAX = 25
 
 local function prefix_of(event) return "wait:" .. event.id .. ":" end
@@ -81,9 +81,9 @@ end
 
 local NEXT, NUMBER_MAX = "\1wait", 100000000000
 
--- Returns the next entry number, and whether the key `wait` holds the waiting list's counter rather than a policy's own
--- data. The key holds the counter if it is unset, still has the value that this module wrote, or was advanced by an
--- older version of Usher.
+-- Returns two values: the number for the next waiting-list entry, and whether the key `wait` holds the waiting list's
+-- counter rather than a policy's own data. The key holds the counter if it is unset, still has the value that this
+-- module wrote, or was advanced by an older version of Usher.
 local function next_number(tx, event)
     local private_count, count = tx:get(NEXT) or 0, tx:get "wait"
     if count == nil or count == private_count then return private_count, true end
@@ -201,8 +201,8 @@ local function choices_for(tx, event, wait)
         types = wait.types }
     if seats then return { helpers.with_types(seats, wait.types) } end
     local areas = helpers.areas_for(event, wait.category, wait.count, wait.types)
-    -- If the policy forbids leaving a single free seat (`orphans` is false), never report too few places, because a
-    -- larger party may fit where a smaller one does not.
+    -- The second result means "too few places are free". It is always false if the policy forbids leaving a single free
+    -- seat (`orphans` is false), because a larger party may then fit where a smaller one does not.
     return areas, #areas == 0 and why == nil and best.orphans ~= false
 end
 
@@ -219,7 +219,8 @@ local function offer(tx, event, wait)
     return order
 end
 
--- Matches the metadata of a hold that the waiting list created. It no longer matches if the metadata is replaced.
+-- The pattern that recognizes a hold created by the waiting list, from the hold's metadata. A hold whose metadata has
+-- been replaced is no longer recognized.
 local OFFER_MARK = '^{"waited_since":'
 
 --- Returns the order that the waiting list created for the customer, if it can still be identified. Prefers the newest
@@ -242,8 +243,8 @@ local function new_work()
 end
 
 -- Tries to offer seats to one waiting-list entry. Returns false if the event is sold out, so that no later entry needs
--- to be tried. `round.refused` is the key of the last entry that a rule rejected. Serving an entry copies that key to
--- `round.again`: the entries up to it must be retried, because the rules may now allow them.
+-- to be tried. `round.refused` is the key of the last entry that a rule rejected. When an entry gets seats, that key is
+-- copied to `round.again`. All entries up to that key must then be retried, because the rules may now allow them.
 local function try_entry(tx, event, round, work, wait)
     local category = wait.category or ""
     if wait.count >= (work.too_large[category] or math.huge) then return true end
@@ -264,17 +265,18 @@ local function try_entry(tx, event, round, work, wait)
 end
 
 -- Serving a long waiting list takes several transactions, which together are called a round. Returns the stored
--- progress of the event's unfinished round, or {} to start at the front. If `continues` is false, the result starts at
--- the stored position and wraps around, so that every entry is visited again.
+-- progress of the event's unfinished round, or {} if there is none. If `continues` is false, the round restarts at its
+-- stored position and wraps around the end of the list, so that every entry is visited again.
 local function load_round(tx, event, continues)
     local round = tx:get(round_key(event))
     if type(round) ~= "table" then return {} end
     if continues then return round end
-    return { after = round.after, stop = round.after } -- Seats became free: visit every entry once, starting here.
+    return { after = round.after, stop = round.after } -- Seats were freed: try each entry once, from the cursor.
 end
 
--- Tries the waiting list's entries from the cursor `round.after` on. Returns true if the event is sold out. Returns
--- false if this transaction has reached its limits. Returns nil if it has tried all entries, or all up to `round.upto`.
+-- Tries to offer seats to each waiting list entry after the cursor `round.after`. Returns true if the event is sold
+-- out, or false if this transaction has reached its work limits. Returns nil once the last entry, or the entry
+-- `round.upto`, has been tried.
 local function run_pass(tx, event, round, work)
     while true do
         local keys = tx:keys(prefix_of(event), round.after, PAGE)

@@ -88,7 +88,7 @@ local AMBIGUOUS = role_by_name {
 local ENDINGS = { "", "name", "label", "letter", "number", "nummer", "num", "no", "nr", "code", "id" }
 local PREFIXES = { "seat", "platz", "sitz", "numerodela", "numerodu", "numerode", "numero", "nomdela", "nomde",
     "nombredela", "nombrede", "node", "nde", "no", "n" }
-local SUFFIXES = { "deplace", "desiege", "deasiento", "debutaca" } -- as in "type de place"
+local SUFFIXES = { "deplace", "desiege", "deasiento", "debutaca" } -- Header endings, as in "type de place".
 local TAKES_ENDING = words.set "hall level section row seat category table"
 local AMBIGUOUS_RANK = 100
 
@@ -122,7 +122,7 @@ local function role_of(name)
             end
         end
     end
-    -- A final remark in parentheses is ignored, as in "Price (EUR)".
+    -- Text in parentheses at the end of the header is ignored, as in "Price (EUR)".
     local without_remark = name:match "^(.-%S)%s*%b()$"
     if without_remark then return role_of(without_remark) end
 end
@@ -189,7 +189,7 @@ local function assign_by_name(layout, taken)
         if role == "hall" and not chosen_halls or role == "section" and column ~= best.section then
             assign(layout, role, column)
         elseif role and column ~= best[role] and not layout.at.level and (words.key(name) == "rang"
-            or words.key(name) == "tier") then -- Either header means a level if another column has its usual role.
+            or words.key(name) == "tier") then -- A spare "Rang" or "Tier" column names the level, such as a balcony.
             assign(layout, "level", column)
             layout.guessed[column] = "level"
         end
@@ -197,7 +197,8 @@ local function assign_by_name(layout, taken)
     resolve_seat_roles(layout, ranks)
 end
 
---- Returns the seat number that a header cell gives to its column in a grid: "7", "Seat 7" or "C".
+--- Returns the seat number in a column header of a seat grid, such as "7", "Seat 7" or "C". Returns nil for any other
+--- header.
 ---@param name string
 ---@return string|nil
 function M.ruler_number(name)
@@ -270,7 +271,7 @@ local function find_column(names, wanted)
 end
 
 --- Interprets the cells `names` as a table's header, and returns the resulting column layout. `mapping` is the parsed
---- --columns option. The second result is the first column in `mapping` that the line lacks.
+--- --columns option. If the header lacks a column that `mapping` names, the first such column is the second result.
 ---@param names string[]
 ---@param mapping { role: string, column: string|integer }[]
 ---@param index integer the line's index
@@ -283,8 +284,8 @@ function M.of_header(names, mapping, index)
         if column then
             assign(layout, entry.role, column)
             taken[column] = true
-            -- `score` rates how much this line looks like a header. A column that --columns gives by number matches
-            -- every line, so it counts only if its cell is a known column name.
+            -- `score` rates how much this line looks like a header. If --columns gives a column by number, that column
+            -- exists in every line. It therefore raises the score only if its cell is a known column name.
             if column == entry.column and not role_of(names[column] or "") then layout.score = layout.score - 1 end
         end
         missing = missing or not column and entry.column or nil
@@ -308,7 +309,8 @@ local function has_seats(layout)
         or at.capacity and (at.section or at.table) or at.alias and (at.section or layout.halls[1])
 end
 
---- Finds the header: the first line with the most known column names, and at least two of them.
+--- Finds the table's header, which is the line with the most known column names. It must have at least two. In a tie,
+--- the earlier line wins.
 ---@param lines PlanLine[]
 ---@param mapping { role: string, column: string|integer }[]
 ---@return PlanLayout|nil

@@ -11,7 +11,7 @@ local words = require "engine.plan.words"
 
 local M = {}
 
-local HEAD_BYTES = 65536 -- The separator is chosen from this much of the text.
+local HEAD_BYTES = 65536 -- Only this many leading bytes are examined to guess the CSV separator.
 local FORMS_HINT = "write a table with a header such as section,row,seat (--columns maps other names), a grid with one "
     .. "cell per seat, or lines such as A 1-24"
 
@@ -24,8 +24,8 @@ local function find_layout(lines, mapping)
         return layout
     end
     if grid.looks_typed(lines) then return nil end
-    -- A header normally needs two known column names. One is enough if it is in the first line, names the seat or label
-    -- column, and that line does not look like a row of a grid.
+    -- A header normally needs two known column names. A single name is enough if it is the name of the seat or label
+    -- column, it is in the first line, and that line does not look like a row of a seat grid.
     local first = lines[1]
     layout = lines[2] and first[#first] ~= "" and not table.concat(first):find "%d"
         and columns.of_header(first, mapping, 1)
@@ -42,7 +42,8 @@ local function reject_hall(options)
     end
 end
 
---- Reads a plan's lines into `rows`: as a table if a column layout was recognized, and otherwise as typed seat ranges.
+--- Reads a plan's lines into `rows`: as a table if a column layout was recognized, and otherwise as lines such as "A
+--- 1-24".
 local function read_lines(lines, layout, rows, options, section)
     if not layout or #layout.halls == 0 then reject_hall(options) end
     if not layout then
@@ -112,7 +113,7 @@ function M.read_text(text, options, notes)
 end
 
 --- Returns two values. The first is a function that checks whether the --sheet option selects a sheet. The second is a
---- table of the option's entries that have not matched a sheet yet, which each call of the function updates.
+--- table of the option's entries that have not matched a sheet yet. Each call of the function updates that table.
 local function sheet_selector(option)
     local unmatched = {}
     for part in (option or ""):gmatch "[^,]+" do unmatched[words.fold(words.trim(part))] = part end
@@ -148,7 +149,7 @@ local function choose_sheets(url, options, mapping, notes)
     for _, each in ipairs(filled) do
         if words.fold(each.name) == words.fold(options.sheet or "") then by_name[#by_name + 1] = each end
     end
-    if #by_name == 1 and options.sheet then return by_name end -- A sheet's name wins over another sheet's number.
+    if #by_name == 1 and options.sheet then return by_name end -- If --sheet matches a name and a number, the name wins.
     if #filled == 0 then
         report.reject(nil, nil, "choose a sheet that is hidden with --sheet",
             "no visible sheet has any text; the sheets are %s", report.list(names))
@@ -205,7 +206,8 @@ local function member_names(objects)
 end
 
 --- Returns whether decoded JSON is a flat list of seats, such as [{"row": 1, "number": 1}, {"row": 1, "number": 2}],
---- rather than Usher's own list of rows. If no row appears twice, a member "seat" is more likely a mistyped "seats".
+--- rather than Usher's own list of rows. If no row name appears twice, the list usually counts as a list of rows,
+--- because its member "seat" is then probably a typo for "seats".
 ---@param source table
 ---@param options PlanOptions
 ---@return boolean
@@ -226,7 +228,7 @@ function M.is_list(source, options)
     return false
 end
 
---- Reads a JSON list of objects as a table whose columns are the members.
+--- Reads a JSON list of objects as a table, with one line per object and one column per member name.
 ---@param source table
 ---@param options PlanOptions
 ---@param notes PlanReport

@@ -44,8 +44,8 @@ local function width_of(lines)
     return width
 end
 
---- Detects whether a table with a header is a grid with one cell per seat. If so, it sets `layout.cells` to the seat
---- columns.
+--- Detects whether a table is a seat grid, which has one cell per seat below its header. If so, `layout.cells` is set
+--- to the columns that hold seats.
 ---@param lines PlanLine[]
 ---@param layout PlanLayout
 function M.detect(lines, layout)
@@ -98,7 +98,8 @@ function M.looks_typed(lines)
     return typed and labels == 0
 end
 
---- Returns the lines of a grid that contain a row of seats, and the first column that any of them uses.
+--- Returns two values: the grid's lines that contain a row of seats, and the leftmost column that is used in those
+--- lines.
 local function drawn_lines(lines, kinds)
     local drawn, first = {}, math.huge
     for _, line in ipairs(lines) do
@@ -128,8 +129,8 @@ local function is_ruler(drawn, kinds)
 end
 
 --- Returns whether a grid column holds row names rather than seats. `drawn` lists the grid's lines that have seats, and
---- `kinds` classifies each cell's text. A numeric column counts as row names if its numbers do not run on into the next
---- column and do not repeat in consecutive lines.
+--- `kinds` classifies each cell's text. A numeric column counts as row names if the next column does not continue its
+--- numbering, and its numbers do not repeat in consecutive lines.
 local function names_rows(drawn, column, kinds)
     local numbers, repeated, apart = {}, false, false
     for i, line in ipairs(drawn) do

@@ -32,7 +32,8 @@ local SECTION_BYTES = 24 -- A longer section name is shortened in labels.
 ---@field drawn? boolean Whether the row comes from a grid.
 ---@field explicit_aisles? boolean Whether the plan has a column for aisles.
 
---- Names each unnamed row by its position in the section, skipping the names that are in use.
+--- Names each unnamed row after its position in its section: "1", "2" and so on. If that name is in use, the next free
+--- number is taken.
 local function name_rows(rows, notes)
     local used, positions = {}, {}
     for _, row in ipairs(rows) do used[row.section .. "\0" .. row.name] = true end
@@ -49,7 +50,7 @@ local function name_rows(rows, notes)
 end
 
 --- Validates a row's seat numbers, or numbers its seats from 1 if none has a number. Numbers from the plan are never
---- changed, so a row is rejected if it has duplicate numbers or only some are missing.
+--- changed, so a row is rejected if it has duplicate numbers, or if some of its seats have a number and others do not.
 local function check_numbers(row, notes)
     local seen, missing = {}, 0
     for _, seat in ipairs(row.seats) do
@@ -118,7 +119,7 @@ local function is_unique(rows, prefix_of, taken)
     return true
 end
 
---- Returns whether labels can join each row's name and seat number without a dash and still be unambiguous.
+--- Returns whether seat labels are unambiguous without a dash between the row name and the seat number, as in "A1".
 local function can_join(rows)
     for _, row in ipairs(rows) do
         if row.name:find("%d$") and not row.joined then return false end
@@ -143,8 +144,8 @@ local function blocks_of(rows)
     return block
 end
 
---- Returns a map from each section's name to its text in seat labels. Long names are shortened, and a number is
---- appended if two texts would be equal.
+--- Returns a map from each section's name to the text that stands for the section in seat labels. Long names are
+--- shortened, and a number is appended if two texts would be equal.
 local function section_texts(rows)
     local texts, used = {}, {}
     for _, row in ipairs(rows) do
@@ -164,8 +165,8 @@ local function section_texts(rows)
     return texts
 end
 
---- Returns a function that gives each row the prefix of its seat labels. It uses the simplest label format that makes
---- all labels unique and avoids those in the set `taken`.
+--- Chooses the simplest format in which all seat labels are unique and none is in the set `taken`. Returns a function
+--- that maps a row to the prefix of its seat labels in that format.
 local function choose_form(rows, taken)
     local dash, sections, block = can_join(rows) and "" or "-", section_texts(rows), blocks_of(rows)
     local function many_sections()
@@ -187,10 +188,10 @@ local function choose_form(rows, taken)
     for _, form in ipairs(forms) do
         if is_unique(rows, form, taken) then return form end
     end
-    return forms[#forms] -- Only the plan's own labels can collide with this format. tx:chart_put() rejects that.
+    return forms[#forms] -- tx:chart_put() rejects the plan if these labels clash with labels that the plan gives.
 end
 
---- Generates a unique label, such as "A12", for each seat from its row name and seat number.
+--- Gives each seat a unique label, such as "A12", that is made of its row name and seat number.
 ---@param rows LabelRow[]
 ---@param taken table<string, boolean> the labels of the plan's other seats and areas
 ---@param notes PlanReport

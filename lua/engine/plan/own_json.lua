@@ -81,12 +81,12 @@ local ROW_KEYS = set_of { "row", "name", "section", "category", "seats", "first"
     "accessible", "companion", "restricted" }
 local AREA_KEYS = set_of { "name", "category", "capacity" }
 local SECTION_KEYS = set_of { "name", "rows", "areas" }
--- The response of the `chart` command is a valid plan, and it contains `index`.
+-- `index` is allowed so that the response of the `chart` command, which has that field, is a valid plan.
 local TOP_KEYS = set_of { "rows", "sections", "areas", "categories", "tables", "name", "index" }
 
 local FLAGS = { "accessible", "companion", "restricted" }
 
---- Returns a label, with the characters that a label cannot contain replaced.
+--- Returns `label` after replacing any characters that are not allowed in labels.
 local function own_label(label, where, notes)
     if not label:find "[%s%c:%*=/,]" and label:sub(1, 1) ~= "-" then return label end
     local usable = words.clean(label)
@@ -140,8 +140,8 @@ local function has_flags(row)
     return false
 end
 
---- Reads a row that is given as a count of seats into `out`. The seats are listed individually only if some are
---- accessible, companion or restricted. Otherwise tx:chart_put() generates them from the count.
+--- Fills the table `out` from a row that is given as a count of seats. The seats are listed individually only if some
+--- are accessible, companion or restricted. Otherwise tx:chart_put() generates them from the count.
 local function numbered_row(row, out, count)
     if count < 1 then bad("row %s has no seats", row.name) end
     local first = optional(row.first, "integer", "row %s: first", row.name) or 1
@@ -161,7 +161,7 @@ local function numbered_row(row, out, count)
     end
 end
 
---- Reads a row that lists its seats individually into out.seats.
+--- Fills `out.seats` from a row that lists its seats individually.
 local function listed_row(row, out, notes)
     for _, key in ipairs { "first", "aisles", "accessible", "companion", "restricted" } do
         if row[key] ~= nil then

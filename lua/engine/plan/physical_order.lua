@@ -1,4 +1,4 @@
---- Sorts the seats of a row by their coordinates into the order in which people sit, and marks the aisles.
+--- Uses the coordinates of a row's seats to sort them so that neighbours follow each other, and marks the aisles.
 ---
 --- Most rows are a straight line. For round tables, benches with two sides and curved rows, each seat is linked to
 --- at most two near seats, shortest links first. The resulting chains are then joined end to end.
@@ -87,7 +87,7 @@ local function near_links(seats)
     end
     local nearest = {}
     for _, d in pairs(least) do nearest[#nearest + 1] = d end
-    local step = median(nearest) / 20 -- Distances are compared in units of `step`, to ignore imprecise drawing.
+    local step = median(nearest) / 20 -- Distances are rounded to multiples of this, as drawings are imprecise.
     for _, link in ipairs(links) do link[4] = step > 0 and link[3] // step or link[3] end
     table.sort(links, function(a, b)
         if a[4] ~= b[4] then return a[4] < b[4] end
@@ -136,8 +136,8 @@ local function chains_of(seats)
     return chains
 end
 
---- Joins the chains of seats in `pieces` into one list of seats. It starts with the first chain, and always continues
---- with the chain that has the nearest end.
+--- Joins chains of neighbouring seats (`pieces`) into one list of seats. It starts with the first chain. The next chain
+--- is always the one with an end closest to the last seat so far.
 local function chain(seats, pieces)
     local out, last = {}, nil
     while #pieces > 0 do

@@ -39,8 +39,9 @@ end
 
 -- ---- Where the seats start ----
 
---- In a line such as "Row 3: 1-24", returns whether token `i` starts the seat numbers and is not the row's name. `runs`
---- are the seats and ranges that were parsed from there, and `after` is the index of the token that follows them.
+--- In a line such as "Row 3: 1-24", returns true if token `i` is the start of the seat numbers, and false if it is
+--- something else, such as the row's name. `runs` are the seats and ranges that were parsed from there, and `after` is
+--- the index of the token that follows them.
 local function starts_seats(tokens, i, runs, after)
     local first, before = runs[1], tokens[i - 1]
     if first.letters or first.unusual then return false end
@@ -55,7 +56,7 @@ local function starts_seats(tokens, i, runs, after)
         if tokens[i + 1] ~= "," then return before == ":" and tokens[i + 1] == ";" end
         return before ~= "," or not second.first or (tonumber(first.number) or 0) < second.first
     end
-    local near = 0 -- Numbers that are far apart are the columns of a table, not seats.
+    local near = 0 -- Counts adjacent numbers that differ by at most 2. Larger jumps suggest table columns, not seats.
     for k = 2, #runs do
         local a, b = tonumber(runs[k - 1].number), tonumber(runs[k].number)
         if not a or not b or math.abs(a - b) <= 2 then near = near + 1 end
@@ -63,11 +64,12 @@ local function starts_seats(tokens, i, runs, after)
     return #runs > 2 and 2 * near >= #runs or second ~= nil and before == ":"
 end
 
---- Reads a row that is drawn with marks, such as "xxx xxx", from the end of a line's tokens. Returns one seat range for
---- each block of marks (nil for fewer than three seats), and the index of the first mark token.
+--- Reads a row that is drawn with an "x" per seat, such as "xxx xxx", from the end of a line's tokens. Returns two
+--- values: a list with one seat range per group of x's (nil if the row has fewer than three seats), and the index of
+--- the drawing's first token.
 local function marked_runs(tokens)
     local i, blocks, runs, count = #tokens, {}, {}, 0
-    -- Skip back over marks such as "xxx" or "xx_xx", and over a single "_", "." or "|".
+    -- Skip back over drawn seats such as "xxx" or "xx_xx", and over a single "_", "." or "|".
     while i > 0 and (tokens[i]:find "^[_%.%-]*[xX][xX_%.%-]*$" or tokens[i]:find "^[_%.|]$") do i = i - 1 end
     if i == 0 and #tokens > 1 and tokens[1]:find "^X" and tokens[2]:find "^x" then i = 1 end
     local drawing = table.concat(tokens, " ", i + 1)
@@ -80,14 +82,15 @@ local function marked_runs(tokens)
     return count > 2 and runs or nil, i + 1
 end
 
---- Finds the seat numbers among the tokens of a line such as "Stalls A 1-24". Returns the index of their first token,
---- the parsed seats and ranges, and the index of the token after them. Returns nothing if the line has no seats.
+--- Finds the seat numbers among the tokens of a line such as "Stalls A 1-24". Returns three values: the index of the
+--- first seat token, the parsed seats and ranges, and the index of the token after the seats. Returns nothing if the
+--- line has no seats.
 local function find_seats(tokens, line, notes)
     local i = 1
     while i <= #tokens do
         local runs, after = seat_numbers.scan(tokens, i)
         if runs[1] and starts_seats(tokens, i, runs, after) then return i, runs, after end
-        i = #runs > 20 and after or i + 1 -- Do not rescan a long list from each token, which is quadratic.
+        i = #runs > 20 and after or i + 1 -- Skip a long list of seats, to avoid quadratic time.
     end
     for k = 1, #tokens do
         local run, before = seat_numbers.item(tokens[k]), tokens[k - 1] or ""
@@ -119,7 +122,7 @@ local function row_names(tokens, last, line, notes)
         listed = listed or tokens[first - 1] ~= "," or first < last
         first = first - 2
     end
-    if not listed and not is_word(words.ROW, tokens[first - 1]) then first = last end -- "Block A, B" is one row.
+    if not listed and not is_word(words.ROW, tokens[first - 1]) then first = last end -- "Block A, B" names only row B.
     local names = {}
     for i = first, last, 2 do
         local part = names_of(tokens[i]) or { words.clean(tokens[i]) }
@@ -169,7 +172,7 @@ local function read_name(text, tokens, start, run, line, notes)
     if parts[#parts] == "-" then parts[#parts] = nil end
     if parts[1] == "-" or parts[1] == "*" or parts[1] == "\u{2022}" then table.remove(parts, 1) end -- a bullet
     local section = table.concat(parts, " ")
-    -- Text such as "1-12", "A?", "#REF" or a date is a misread list of seats.
+    -- Text such as "1-12", "A?", "#REF" or a date is probably a malformed list of seats, not a section name.
     if section:find "%d%s*%-%s*%d" or section:find "?" or section:find "#%u"
         or section:find "^%d" and words.is_date(section) then
         reject(line, nil, LINE_HINT, "%s is not the name of a section", quote(section))

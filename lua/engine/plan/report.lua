@@ -1,5 +1,5 @@
---- Reports what the plan reader could not understand. An error rejects the plan, and a note is a warning that does not.
---- Both start with the position in the file.
+--- Reports what the plan reader could not understand. An error rejects the plan. A note is only a warning. Both kinds
+--- of message start with the position in the file.
 local M = {}
 
 M.SEATS_MAX = 1000000
@@ -93,8 +93,8 @@ Report.__index = Report
 ---@return PlanReport
 function M.new() return setmetatable({ notes = {}, kinds = {}, keys = {}, seats = 0 }, Report) end
 
---- Records a warning about the plan, at the given position. After ten notes with the same format, further ones are only
---- counted.
+--- Records a warning about the plan, at the given position. After ten warnings with the same format string, further
+--- ones are only counted.
 ---@param line PlanPosition
 ---@param column integer|nil
 ---@param format string

@@ -23,7 +23,7 @@ Rows.__index = Rows
 --- Returns the class of a seat number, such as "plain" or "letter". A number whose class is rare in its plan is
 --- probably a mistake, such as 1O for 10, or a spreadsheet's serial number for a date.
 local function shape_of(number)
-    -- Examples: "12" is plain, "45292" serial, "C" letter, "12A" suffix, "A12" prefix and "L-2.1" unusual.
+    -- Examples of each class: plain "12", serial "45292", letter "C", suffix "12A", prefix "A12", unusual "L-2.1".
     if number:find "^%d+$" then return number:find "^4%d%d%d%d$" and "serial" or "plain" end
     return number:find "^%a$" and "letter" or number:find "^%d+%-?%a+$" and "suffix"
         or number:find "^%a+%-?%d+$" and "prefix" or "unusual"
@@ -129,7 +129,8 @@ local function check_letter_order(row, notes)
     end
 end
 
---- Puts a row's seats into physical order, by their coordinates if all have them. Otherwise it checks their numbering.
+--- Puts a row's seats into physical order. If every seat has coordinates, these decide the order. Otherwise the order
+--- of the seat numbers is checked, and corrected if the numbers were sorted as text (1, 10, 2).
 local function arrange(row, notes)
     local placed, numbered = true, true
     for _, seat in ipairs(row.seats) do
@@ -137,7 +138,7 @@ local function arrange(row, notes)
         numbered = numbered and seat.number:find "^%d+$" ~= nil
     end
     if placed then
-        if numbered then table.sort(row.seats, by_number) end -- This puts the end with the lower number first.
+        if numbered then table.sort(row.seats, by_number) end -- So that the row starts at its low-numbered end.
         physical_order.arrange(row.seats)
     elseif numbered and not row.drawn then
         if is_sorted_as_text(row.seats) then

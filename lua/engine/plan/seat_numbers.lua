@@ -4,7 +4,7 @@ local words = require "engine.plan.words"
 local M = {}
 
 local LETTERS = words.LETTER .. "+"
-local DIGITS_MAX = 15 -- Longer numbers cannot start or end a range, so that arithmetic on ranges is exact.
+local DIGITS_MAX = 15 -- The most digits in the first or last number of a seat range. It keeps arithmetic exact.
 
 local DASHES = { ["\u{2010}"] = "-", ["\u{2011}"] = "-", ["\u{2012}"] = "-", ["\u{2013}"] = "-", ["\u{2014}"] = "-",
     ["\u{2212}"] = "-", ["\u{2026}"] = "-" }
@@ -143,15 +143,15 @@ function M.item(token)
     -- A row and a seat number: "A12", "A-12" or "A12b".
     row, number = token:match("^(" .. LETTERS .. ")%-?(%d+%a?)$")
     if row then return { text = token, number = number, row = row } end
-    -- Any other name with a digit, such as "L-2.1", unless it ends like a range, as "L.1-6" does.
+    -- Any other name with a digit, such as "L-2.1", is one seat. A name that ends like a range ("L.1-6") is not.
     if token:find "^[%a\128-\255][%w_%.%-\128-\255]*%w$" and not token:find "%d%-%a*%d+$" then
         return { text = token, number = token, unusual = true }
     end
     return nil
 end
 
---- Parses "odd", "(even)" or "odd numbers only" at token `i`. Returns 1 for odd, 0 for even or nil for other text, and
---- the index of the next unread token.
+--- Parses "odd", "(even)" or "odd numbers only" at token `i`. Returns two values: the parity (1 for odd, 0 for even,
+--- nil for other text), and the index of the next unread token.
 local function parity_at(tokens, i)
     local opened = tokens[i] == "("
     local at = opened and i + 1 or i

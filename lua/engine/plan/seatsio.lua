@@ -97,7 +97,7 @@ local function read_seat(object, parent)
     }
 end
 
---- Returns the rows and areas of a report.
+--- Returns the rows and areas of a seats.io chart report.
 ---@param source table
 ---@param notes PlanReport
 ---@return LabelRow[] rows
@@ -122,7 +122,7 @@ function M.read(source, notes)
             others[#others + 1] = { object = object, kind = kind }
         end
     end
-    for _, other in ipairs(others) do -- A table whose seats are listed must not be sold a second time as an area.
+    for _, other in ipairs(others) do -- Skip a table whose seats are listed, or it would also be sold as an area.
         local object = other.object
         if other.kind ~= "table" or not parents[text_of(type(object.labels) == "table" and object.labels.own)] then
             if other.kind == "generalAdmission" and not math.tointeger(object.capacity) then

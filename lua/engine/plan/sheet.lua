@@ -235,7 +235,8 @@ function Reader:numbering(line)
     return (key == "" or key == "all" or key == "both" or key == "consecutive") and "" or " " .. text
 end
 
---- Returns the seats and seat ranges that a line of a table (not a grid) names, and the column that they came from.
+--- Reads one line of a seat table (not of a seat grid). Returns two values: the list of the line's seats and seat
+--- ranges, and the column that they came from.
 function Reader:runs(line)
     local at = self.at
     local column = at.seat or at.first or at.last or at.count or at.label or at.capacity
@@ -272,9 +273,9 @@ function Reader:runs(line)
     return runs, column
 end
 
---- Reconciles the row named in a seat or range (`run`) with the line's row cell (`row`), and returns the row name and
---- the seat or range to use. For example, seat "S1" in row A gets the seat number "S1", but the range "S1-S9" in row A
---- rejects the plan.
+--- Decides which row a seat or seat range (`run`) belongs to. The row can be named in `run` itself and in the line's
+--- row cell (`row`). Returns two values: the row name, and the seat or range to use. For example, seat "S1" in row A
+--- gets the seat number "S1", but the range "S1-S9" in row A rejects the plan.
 function Reader:place(run, row, line, column)
     if row == "" then return run.row and self.cleaned[run.row] or "", run end
     if not run.row or run.label or words.fold(run.row) == words.fold(row) then return row, run end
@@ -331,8 +332,8 @@ function Reader:rows_of(line, text, count)
     return { self.cleaned[text] }
 end
 
---- Compares a line's count and capacity cells with `count`, the number of seats that the line names. A mismatch causes
---- a warning, but a count that contradicts the first and last seat rejects the plan.
+--- Compares a line's count and capacity cells with `count`, the number of seats that the line names. A mismatch is
+--- usually a warning. If the line gives its first and last seat, a wrong count rejects the plan.
 function Reader:check_count(line, count)
     local at = self.at
     if at.count and (line[at.count] or "") ~= "" and self:count_in(line, at.count) ~= count then
@@ -428,8 +429,8 @@ function Reader:row_key(line)
     return key
 end
 
---- Returns whether a column looks like a count rather than a list of names. Its cells must be numbers, and each group
---- of lines may have only one of them. `key_of` returns a line's group, such as its row.
+--- Returns whether a column looks like a count rather than a list of names. Its non-empty cells must be numbers, and
+--- each group of lines may have only one such cell. The function `key_of` returns a line's group, such as its row.
 function Reader:has_one_number_each(data, column, key_of)
     local seen, found = {}, false
     for _, line in ipairs(data) do
@@ -444,9 +445,9 @@ function Reader:has_one_number_each(data, column, key_of)
     return found
 end
 
---- Detects columns of whole seat labels. Returns "lettered" if every seat in the columns `cells` looks like 1A,
---- "dashed" if every seat looks like 1-12, and otherwise nil. Viewed alone, 1A would be read as a seat number with a
---- suffix, and 1-12 as a range.
+--- Detects whether cells hold complete seat labels, with both a row and a seat number. Returns "lettered" if every seat
+--- in the columns `cells` looks like 1A, "dashed" if every seat looks like 1-12, and otherwise nil. Viewed alone, 1A
+--- would be read as a seat number with a suffix, and 1-12 as a range.
 function Reader:find_label_form(data, cells)
     local lettered, dashed, repeated, seen = true, true, false, {}
     for _, line in ipairs(data) do
@@ -469,8 +470,8 @@ function Reader:find_label_form(data, cells)
     return next(seen) and (lettered and "lettered" or dashed and repeated and "dashed") or nil
 end
 
---- Decides whether the table gives its seats as counts, as first and last seats, or as labels, and stores that in
---- `counts`, `ranged` and `label_form`. Rejects the plan if the columns do not determine the seats.
+--- Decides whether the table gives its seats as counts, as first and last seats, or as labels, and stores the result in
+--- the reader's fields `counts`, `ranged` and `label_form`. Rejects the plan if the columns do not determine the seats.
 function Reader:choose_mode(data, header)
     local at, layout = self.at, self.layout
     if not (self.has_seat_column or at.capacity or layout.cells or at.x and at.y) and at.alias then
@@ -556,8 +557,9 @@ function Reader:note_columns(data, header, unused)
     end
 end
 
---- Returns the error hint for two lines that have the same seat. Of the unused columns in which the two lines differ,
---- it suggests the one whose value changes least often, because that column probably names a hall or a section.
+--- Returns the error hint for two lines that have the same seat. The hint names an unused column in which the two lines
+--- differ. The column whose value changes least often is chosen, because that column probably names a hall or a
+--- section.
 function Reader:duplicate_hint(data, unused, line, other)
     local best, fewest = nil, #data
     for i = 1, math.min(#unused, 50) do
@@ -575,8 +577,8 @@ function Reader:duplicate_hint(data, unused, line, other)
         or "correct the number, or add a column 'section' that tells the two seats apart"
 end
 
---- Adds a note if the number in a line of totals equals neither the seats read since the previous total (`since_last`)
---- nor `all` seats read so far.
+--- Adds a warning if the number in a line of totals is wrong. It must equal either `since_last`, the number of seats
+--- since the previous total, or `all`, the number of all seats so far.
 function Reader:check_total(total, since_last, all)
     local text = whole_number(total[self.at.count or self.at.seat] or "")
     local number = text:find "^%d+$" and tonumber(text)
@@ -585,7 +587,8 @@ function Reader:check_total(total, since_last, all)
     end
 end
 
---- Creates the reader for a table whose columns `layout` describes. It reads the lines in `data` into `rows`.
+--- Creates a reader that converts the table lines in `data` to seat rows and adds those to `rows`. The argument
+--- `layout` gives the role of each column.
 local function new_reader(layout, data, section_columns, rows, default_section)
     local at = layout.at
     local self = setmetatable({ layout = layout, at = at, rows = rows, notes = rows.notes, checked = {}, filled = {},

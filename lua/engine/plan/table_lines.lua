@@ -97,7 +97,8 @@ end
 local function read_heading(line, column, layout, is_last, notes)
     local at, text = layout.at, line[column]
     local kind, name = words.classify(text)
-    -- Text that starts with a word of four or more letters, as in "Stalls 1-12", is not taken for a row.
+    -- Reject a row that has no seats. Text that starts with a word of four or more letters, as in "Stalls 1-12", does
+    -- not count as a row.
     if kind == "row" and not text:find "^%a%a%a%a+%s" or column == at.row and #text <= 2 and kind ~= "rule" then
         report.reject(line, column, "write the row's seats, or delete the line", "%s has no seats", quote(text))
     elseif (kind == "section" or kind == "title") and not is_last and (not at.section or column == at.section) then
@@ -112,7 +113,7 @@ end
 local function only_cell_is_seat(line, column, layout)
     local at, text = layout.at, line[column]
     if layout.cells then
-        -- A cell such as "12", "A1" or "#1" may be a seat, but one with three letters in sequence is not.
+        -- A cell such as "12", "A1" or "#1" may be a seat, but a cell with three consecutive letters is not a seat.
         return column >= layout.cells[1] and not text:find "%a%a%a" and text:find "[%w?#]" ~= nil
             and words.classify(text) ~= "comment"
     end
@@ -164,7 +165,7 @@ local function select_lines(lines, layout, notes)
         if line.item then
             data[#data + 1] = line
         elseif line[first] == names[first] and is_header_again(line, names) then
-            goto continue -- Printed pages repeat the header.
+            goto continue -- Skip the header, which a printed table repeats on each page.
         elseif is_total(line, first) or i == #lines and not more and is_bare_total(line, first, data, layout.at) then
             notes:note(line, nil, "%s is a total and was ignored", quote(text_of(line)))
             if data[#data] then data[#data].total = line end
@@ -247,8 +248,8 @@ local function values_of(line, list)
     return table.concat(values, "/")
 end
 
---- Returns the columns in `list` whose value is not the same in all lines, because only they tell halls apart. Returns
---- all of `list` if no column varies.
+--- Returns the columns in `list` whose value is not the same in all lines, because only those columns can distinguish
+--- one hall from another. Returns all of `list` if no column varies.
 local function varying_columns(data, list)
     local varying = {}
     for _, column in ipairs(list) do
@@ -262,8 +263,8 @@ local function varying_columns(data, list)
     return #varying > 0 and varying or list
 end
 
---- Returns the one hall in `names` that `wanted` identifies, or rejects the plan. `first_lines` maps each hall to its
---- first line, and `list` has the hall columns.
+--- Returns the hall name in `names` that matches the text `wanted`. Rejects the plan unless exactly one hall matches.
+--- `first_lines` maps each hall to its first table line, and `list` holds the numbers of the columns that name a hall.
 local function find_hall(names, first_lines, list, wanted)
     if first_lines[wanted] then return wanted end
     local found, key = {}, words.key(wanted)
@@ -280,8 +281,8 @@ local function find_hall(names, first_lines, list, wanted)
     return found[1]
 end
 
---- Returns the lines of the hall `wanted`. If no hall was chosen, it returns all lines as one chart, and rejects the
---- plan if two halls have the same row.
+--- Returns the lines of the hall `wanted`. If `wanted` is nil, the lines of all halls are returned for a single chart.
+--- The plan is then rejected if two halls have a row with the same name.
 local function select_hall(data, layout, wanted, notes)
     if #layout.halls == 0 or #data == 0 then return data end
     local at, list = layout.at, varying_columns(data, layout.halls)

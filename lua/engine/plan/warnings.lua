@@ -11,11 +11,11 @@ local M = {}
 local quote = report.quote
 
 local ALIAS_BYTES_MAX = 128
-local TYPO_NAMES_MAX = 500 -- Looking for typos costs more than comparing keys, so only this many names are checked.
+local TYPO_NAMES_MAX = 500 -- Only this many names are checked for typos, because that check is expensive.
 
---- Returns a list with the name in lower case without accents, and each variant of it with one letter deleted from a
---- word of four or more letters. Two names that differ by one typo share a variant. Shorter words are not varied,
---- because "Block A" and "Block B" differ on purpose.
+--- Returns the variants of a name, for finding typos. One variant is the name in lower case without accents. Each other
+--- variant also has one letter deleted from a word of four or more letters. Two names that differ by one typo share a
+--- variant. Shorter words are not varied, because "Block A" and "Block B" differ on purpose.
 local function variants_of(name)
     local text = words.fold(name)
     local variants = { text }

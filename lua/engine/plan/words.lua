@@ -99,7 +99,7 @@ end
 ---@param text string
 ---@return boolean
 function M.is_error(text)
-    -- "#DIV/0!" or "#NAME?", "#N/A" or "#NV", "###", and "Err:502"
+    -- Matches spreadsheet errors such as "#DIV/0!", "#NAME?", "#N/A", "#NV", "###" and "Err:502".
     return text:find "^#[%u/%d]+[!?]$" ~= nil or text:find "^#N/?[AVD]$" ~= nil or text:find "^###+$" ~= nil
         or text:find "^Err:%d+$" ~= nil
 end
@@ -144,7 +144,8 @@ function M.classify(text)
     if count == 1 and not name:find "%d" and (STAGE[first] or M.ROW[first] and first ~= "rang") then
         return "comment", name
     end
-    -- A range such as "1-12", a question mark, an error such as "#REF!" or a date indicates unreadable seats.
+    -- The line is a row with unreadable seats if it has a range such as "1-12", a question mark, a spreadsheet error
+    -- such as "#REF!", or a date.
     if name:find "%d%s*%-%s*%d" or name:find "?" or name:find "#%u" or M.is_date(name) then return "row", name end
     local starts_as_row = M.is_row_name(name:match "^([^%s:;,]+)[%s:;,]" or "") or M.ROW[first]
     if known and (not (starts_as_row and name:find "%s.*%d") or first == "rang") then

@@ -9,7 +9,7 @@ local zip = require "engine.plan.zip"
 
 local M = {}
 
---- A workbook may have this many cells, counting the empty ones to the left of a cell with text.
+--- The maximum number of cells in a workbook. Empty cells count too if a cell further right in their line has text.
 M.CELLS_MAX = 2000000
 local COLUMNS_MAX, LINES_MAX = 16384, 1 << 24
 local SHEETS_MAX = 1000
@@ -270,7 +270,8 @@ local function read_xlsx_sheet(book, sheet, next_event, context)
     end
 end
 
---- Lists an .xlsx file's sheets in `book`, and reads those that `is_wanted` selects. `unpack` reads an archive member.
+--- Adds the sheets of an .xlsx file to `book`. A sheet's cells are read only if the function `is_wanted` accepts the
+--- sheet. The function `unpack` reads a file from the ZIP archive.
 local function read_xlsx(book, unpack, is_wanted)
     local main = path_of_type(relationships(unpack, ""), "officeDocument")
     if not main or not main:find "%.xml$" then zip.damaged("it is not an .xlsx or .ods file") end
@@ -322,7 +323,8 @@ local function read_ods_cell(next_event, attributes)
     end
     if value_type == "boolean" then return is_true(attributes["boolean-value"]) and "true" or "false" end
     if attributes.value and value_type ~= "string" and value_type ~= "error" then
-        -- Prefer the displayed text, which keeps leading zeros and a prefix (01, A1), unless its number was rounded.
+        -- Use the cell's displayed text, because it keeps leading zeros and prefixes (01, A1). If the displayed number
+        -- differs from the stored value, use the stored value.
         local shown = value_type == "float" and text:match "^%a*(%d+)$"
         return shown and tonumber(shown) == tonumber(attributes.value) and text
             or words.trim(number_text(attributes.value))
@@ -358,7 +360,8 @@ local function read_ods_row(book, sheet, next_event, number, repeats, hidden)
     end
 end
 
---- Lists the sheets in an .ods file's content.xml in `book`, and reads those that `is_wanted` selects.
+--- Adds the sheets of an .ods file to `book`. `content` is the file's content.xml. A sheet's cells are read only if the
+--- function `is_wanted` accepts the sheet.
 local function read_ods(book, content, is_wanted)
     local next_event = events(content, "content.xml")
     local hidden_styles, style, sheet, number, is_spreadsheet = {}, nil, nil, 1, false
@@ -383,7 +386,7 @@ local function read_ods(book, content, is_wanted)
     end
 end
 
---- Reads a workbook. Sheets that `is_wanted` does not select are listed without lines.
+--- Reads a workbook. A sheet that the function `is_wanted` does not accept is listed, but has no lines.
 ---@param url string the file as a base64 `data:` URL
 ---@param is_wanted fun(sheet: WorkbookSheet, index: integer): boolean
 ---@return WorkbookSheet[]

@@ -19,7 +19,7 @@ end
 ---@return string
 function M.csv(plan)
     local rows, lines = {}, {}
-    local used = { aisle = true } -- Without this column, gaps in the numbers would be read as aisles.
+    local used = { aisle = true } -- Always written, or an import would read gaps in the seat numbers as aisles.
     for _, row in ipairs(plan.rows) do
         for _, seat in ipairs(row.seats --[[@as PlanSeat[] ]]) do
             rows[#rows + 1] = { section = row.section, row = row.name, seat = seat.label:match "%d+$" or seat.label,
