@@ -18,8 +18,8 @@ function M.env(getenv)
     end
 end
 
---- Returns the `file` function that configuration files call. Unlike the environment, a file can change while the node
---- runs, so `reload` can read a new secret from it.
+--- Returns the `file` function that configuration files call. Unlike an environment variable, a file can change while
+--- the node runs, so `reload` can pick up a new secret from a file.
 ---@param read fun(path: string): string?, string?
 ---@return fun(path: string): any
 function M.file(read)
@@ -40,7 +40,7 @@ local function reject_unset(path, value)
     end
 end
 
--- Validates a profile that is written as a plain list of addresses.
+-- Validates a configuration profile in its short form, which is just a list of node addresses.
 local function check_short_profile(name, list)
     for _, key in ipairs(sorted_keys(list)) do
         if math.type(key) ~= "integer" then
@@ -132,8 +132,8 @@ end
 
 local to_json
 
--- Encodes the configuration table `record` as the members of a JSON object, without the braces. `record_keys` declares
--- its keys, their order, and which of them are hidden or shown differently.
+-- Encodes the configuration table `record` as the members of a JSON object, without the braces. The list `record_keys`
+-- declares the table's keys in output order, and says which values are hidden or converted for display.
 local function json_members(record_keys, record, quote)
     local members = {}
     for _, key in ipairs(record_keys) do
@@ -164,9 +164,9 @@ function to_json(value_type, value, quote)
     return "[" .. table.concat(parts, ",") .. "]"
 end
 
--- Returns the settings that must be the same on all nodes as one string. Nodes compare a hash of this
--- string. It includes the webhook secrets, because receivers would reject the messages of a new leader that signs
--- with a different secret.
+-- Returns one string with all settings that must be equal on every node. Nodes compare a hash of this string. The
+-- string includes the webhook secrets, because receivers would reject the messages of a new leader that signs with a
+-- different secret.
 local function shared_text(profile, quote)
     local shared = {}
     for _, key in ipairs(keys) do
@@ -187,9 +187,9 @@ local function source_of(value)
     return "{" .. table.concat(parts, ",") .. "}"
 end
 
---- Compares the tables `running` and `fresh`, whose keys `declared` describes. It copies the changed values of the keys
---- that `takes` selects into `running`, and lists their paths in `out.reloaded`. It lists other differences in
---- `out.need_restart`.
+--- Compares the configuration tables `running` and `fresh`, for each key in the list `declared`. If a value differs and
+--- `takes(key)` returns true, the value is copied into `running` and its path is added to `out.reloaded`. The paths of
+--- other differences are added to `out.need_restart`.
 local function merge(declared, running, fresh, takes, prefix, out)
     for _, key in ipairs(declared) do
         local name = key[1]
@@ -206,15 +206,17 @@ local function merge(declared, running, fresh, takes, prefix, out)
     end
 end
 
---- Returns the running profile, updated with the settings or the scripts (as options.part says) of the newly read
---- profile `fresh`. It lists the changed keys in `out.reloaded`, and those that need a restart in `out.need_restart`.
+--- Returns the running configuration profile, updated from the newly read profile `fresh`. `options.part` selects what
+--- is updated: "settings" or "scripts". The function lists the changed keys in `out.reloaded`, and those that need a
+--- restart in `out.need_restart`.
 local function reloaded_profile(fresh, options, out)
     local running = assert(load("return " .. options.running, "=profile", "t", {}))()
     local function takes(key)
         if options.part == "scripts" then return key[1] == "scripts" end
         return key.reloaded
     end
-    -- These two keys decide whether other machines may connect and whether local clients are admin.
+    -- A reload must not add or remove `secret` or `users`, because their presence decides whether other machines may
+    -- connect and whether local clients are admin.
     for _, name in ipairs(options.part == "settings" and { "secret", "users" } or {}) do
         if (next(running[name] or {}) == nil) ~= (next(fresh[name] or {}) == nil) then
             fail(options.profile .. "." .. name, "a running node cannot turn this key on or off; restart it")
@@ -247,8 +249,8 @@ function M.resolve(profiles, options)
     local differences = { reloaded = {}, need_restart = {} }
     if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
     if options.running then profile = reloaded_profile(profile, options, differences) end
-    -- Collect the settings that nodes compare before adapt_for_demo changes them, so that a manually started node can
-    -- join the demo's cluster.
+    -- `shared` holds the settings that must be equal on all nodes. It is computed before adapt_for_demo changes the
+    -- profile, so that a manually started node can join the demo's cluster.
     local shared, source = shared_text(profile, quote), source_of(profile)
     if options.demo then adapt_for_demo(profile) end
     local resolved = with_defaults(types.record(keys), profile)

@@ -1,8 +1,8 @@
 --- Every key of a configuration profile. Validation, defaults, `config show` and the configuration reference are
 --- derived from this list. A key that C code reads also needs a row in src/script/config_fields.c.
 ---
---- Nodes compare a hash of the `shared` keys as `config show` prints them, also with nodes of earlier releases.
---- Do not reorder those keys or change how they are shown.
+--- Keys marked `shared` must be equal on all nodes. Nodes, including those of earlier releases, compare a hash of these
+--- keys as `config show` prints them. Do not reorder those keys or change how they are shown.
 local types = require "node.config_types"
 
 local fail = types.fail
@@ -74,7 +74,8 @@ local webhook_secret = {
     end,
 }
 
--- A secret or a password, or a list of two during a rotation. Error messages must not reveal the values.
+-- The type of a secret or password: one string, or a list of two while an old value is being replaced. Error messages
+-- must not reveal the values.
 local rotating = types.with_short_form("string, or list of two", types.list(types.string, { nonempty = true }),
     function(path, value)
         if type(value) ~= "table" then return { types.string.check(path, value) } end
@@ -83,8 +84,8 @@ local rotating = types.with_short_form("string, or list of two", types.list(type
     end)
 
 local WEBHOOK_EVENTS = { "held", "booked", "released", "expired", "cancelled", "moved", "changed", "served", "event" }
--- All kinds of webhook messages. Those about payments, refunds and check-ins are not sent by default, so a webhook must
--- list them in its `events`.
+-- All kinds of webhook messages. Messages about payments, refunds and check-ins are sent only to a webhook that lists
+-- them in its `events`.
 local ALL_WEBHOOK_EVENTS = table.move({ "admitted", "payment", "refund_owed", "refund" }, 1, 4, #WEBHOOK_EVENTS + 1,
     { table.unpack(WEBHOOK_EVENTS) })
 
@@ -209,9 +210,9 @@ local webhook = types.record {
 local secret_values = types.map(types.string, function(name) return name:find "^[%w_]+$" end,
     'a secret needs a name of letters, digits and `_`: write token = env "SOME_VARIABLE"')
 
--- The type of a plugin's `secrets`, which it converts to a list of { name, value }. A secret whose environment variable
--- is not set is left out, so that the node still starts and sells tickets, and so that clients can use the profile.
--- `doctor` reports the missing secret.
+-- The configuration type of a plugin's `secrets`. Validation converts the table to a list of { name, value }. A secret
+-- whose environment variable is not set is left out, so that the node still starts and sells tickets, and so that
+-- clients can use the profile. `doctor` reports the missing secret.
 local plugin_secrets = {
     name = "table of named strings",
     check = function(path, value)
@@ -252,7 +253,8 @@ local archive = types.with_short_form("directory or table", types.record {
         help = "How far back a restore can go. Older files are deleted." },
 }, function(_, value) return type(value) == "string" and { dir = value } or value end)
 
--- The cipher's key is derived with a fast hash, so a key must be too long to guess. An error must not reveal it.
+-- The type of a backup key. The encryption key is derived from this value with a fast hash, so the value must be too
+-- long to guess. Error messages must not reveal the value.
 local backup_key = {
     name = "string",
     check = function(path, value)

@@ -2,7 +2,7 @@
 -- luacheck: read globals now
 local M = {}
 
---- `doctor` warns when a plugin's or the policy's jobs use at least this share of their limit.
+--- `doctor` warns when a plugin or the policy has used at least this fraction of its limit for jobs.
 local NEARLY_FULL = 0.8
 
 --- Builds a warning for the `doctor` command about a stuck webhook or job queue. `waiting` is the number of undelivered

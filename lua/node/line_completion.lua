@@ -129,7 +129,7 @@ if line:find("\n", 1, true) or not (is_command(line) or line:find("^%s*[%w_-]*$"
 else
     response = usher.complete { line } or { from = #line, items = items }
     local word = line:match("^%s*([%a_][%w_]*)$")
-    if word then -- A partial command name may also be the start of a Lua name, so offer those too.
+    if word then -- A partial command name may also be the start of a Lua name, so offer Lua names too.
         items = response.items
         for _, item in ipairs(items) do seen[item.text] = true end
         add_names(word)

@@ -72,7 +72,7 @@ local function callable_commands(definition)
 end
 
 --- Returns the plugin's `usher` table, which calls only the commands that the plugin has declared. The node enforces
---- the same list, but the error from this check names the offending line of the plugin.
+--- the same restriction. It is checked here too, so that the error names the offending line of the plugin.
 local function new_usher(state, services)
     local function declared(name)
         return state.callable[name] or error(("the plugin %s may not call `%s`; add it to needs.commands")

@@ -99,7 +99,7 @@ local RESERVED = { ["connection"] = true, ["content-length"] = true, ["date"] = 
 local PAGE_POLICY = "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "
     .. "img-src 'self' data:; font-src 'self' data:; connect-src 'self'; base-uri 'none'; frame-ancestors 'self'\r\n"
 
---- Returns a response header's value as a string, and raises an error if it is not a valid one.
+--- Returns a response header's value as a string, or raises an error if the value is invalid.
 local function header_value(name, value)
     if math.type(value) then return tostring(value) end
     if type(value) ~= "string" then invalid("the header %s must be a string or a number", name) end
@@ -107,8 +107,8 @@ local function header_value(name, value)
     return value
 end
 
---- Validates a response's headers. Returns them as HTTP header lines without Content-Type, and as a table of values by
---- lowercase name.
+--- Validates a response's headers. Returns two values: the HTTP header lines (except Content-Type), and a map from
+--- lowercase header names to values.
 local function header_lines(headers)
     if type(headers) ~= "table" then invalid "`headers` must be a table" end
     local lines, given = {}, {}

@@ -15,7 +15,8 @@ end
 
 local function is_set(hash) return hash:find "[^0]" ~= nil end
 
---- Returns two members that report different values for `key`, or nothing. Members that report none are left out.
+--- Returns two cluster members that report different values for `key`, or nothing if all agree. Members that report no
+--- value are ignored.
 local function differing(members, key)
     local first
     for _, member in ipairs(members) do

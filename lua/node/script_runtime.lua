@@ -124,7 +124,7 @@ local function table_arguments(name, arguments)
 end
 
 --- Converts the arguments of a call such as `usher.hold(...)` to a list of strings that starts with the command's name.
---- table_arguments must be called as a tail call, so that its errors point at the user's script.
+--- The call to table_arguments must remain a tail call, so that argument errors point at the user's script.
 local function call_arguments(name, first, ...)
     if type(first) == "table" and select("#", ...) == 0 then return table_arguments(name, first) end
     if first == nil then return { name } end
@@ -171,7 +171,7 @@ local function next_page(name, arguments, last)
         arguments.after = after:match "^'(.*)'$" or after
         return checked_page(name, host.call(table.unpack(table_arguments(name, arguments))))
     end
-    local words = {} -- `next` is a complete command, such as "log 101..200".
+    local words = {} -- Here `last.next` is a complete command line, such as "log 101..200".
     for one in last.next:gmatch "%S+" do words[#words + 1] = one end
     return checked_page(name, host.call(table.unpack(words)))
 end
@@ -270,7 +270,7 @@ M.usher = setmetatable({ call = call }, {
         local name = key:gsub("_", "-")
         return function(...)
             if host.define(name) then return call_all_pages(call_arguments(name, ...)) end
-            -- A tail call would lose the script's line in the error.
+            -- Avoid a tail call, because an error message would then lack the script's line number.
             local results = table.pack(call_unknown(name, ...))
             return table.unpack(results, 1, results.n)
         end

@@ -40,8 +40,8 @@ local function help_text(name, declaration)
     return line, ("%s\n%s\n%s"):format(line, declaration.summary or "", table.concat(lines))
 end
 
---- Parses a script's command-line `words` according to its declaration, and returns the values by name with defaults
---- filled in. Invalid input raises BADARG with `usage` as the hint.
+--- Parses a script's command-line arguments (`words`) as the script has declared them. Returns their values by name,
+--- with defaults filled in. Invalid input raises BADARG with `usage` as the hint.
 local function parse_arguments(words, declaration, usage)
     local values, options, positions, position, i = {}, {}, declaration.args or {}, 0, 1
     for _, option in ipairs(declaration.options or {}) do options["--" .. option[1]] = option end

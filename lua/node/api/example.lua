@@ -1,4 +1,4 @@
---- Converts the example command line of a definition to the JSON body of the same request over HTTP.
+--- Converts the example command line in a command's definition to the JSON body of the same request over HTTP.
 local M = {}
 
 -- Splits a command line at spaces. Single and double quotes keep a word together.
@@ -29,8 +29,8 @@ local function json_of(argument, text)
         .. '"'
 end
 
--- Maps each argument of `definition` to the JSON texts of its values in the command line `words`. Returns nil if the
--- words do not fit the definition.
+-- Parses the command line in the list `words`. Returns a map from each argument of the command's definition to that
+-- argument's values, as JSON texts. Returns nil if the command line does not fit the definition.
 local function values_of(definition, words)
     local options, values, next_word, position = {}, {}, 2, 1
     for _, argument in ipairs(definition.args) do

@@ -1,5 +1,6 @@
---- Generates the LuaCATS annotations for `usher.COMMAND` from the definitions of the commands and their responses.
---- The names of the generated types start with `usher.`, because a policy's `Order` differs from a response's.
+--- Generates the LuaCATS annotations for `usher.COMMAND` from the definitions of the commands and their responses. The
+--- names of the generated types start with `usher.`, so that they do not clash with the policy API's types of the same
+--- name, such as `Order`.
 local schema = require "node.api.schema"
 local types = require "node.api.types"
 
@@ -34,8 +35,8 @@ end
 
 local function one_line(text) return ((text or ""):gsub("%s+", " ")) end
 
---- Returns a LuaCATS `@field` line. The explicit `public` is needed for a field named `private`, for example, whose
---- name would otherwise be read as a keyword.
+--- Returns a LuaCATS `@field` line. The line always includes the keyword `public`. Otherwise a field name such as
+--- `private` would be read as a keyword.
 local function field(name, kind, description)
     local plain, optional = name:match "^(.-)(%??)$"
     if not plain:find "^[%a_][%w_]*$" and plain ~= "[string]" then name = ("[%q]%s"):format(plain, optional) end

@@ -20,8 +20,8 @@ local function sentence(text) return (text:gsub("^%l", string.upper):gsub("[^.]$
 
 local ARGUMENT_TYPES = { int = "integer", money = "integer", bool = "boolean", json = "any" }
 
--- The types of the arguments that accept more kinds of JSON values than their declared type implies, by "COMMAND
--- ARGUMENT".
+-- Some arguments accept more kinds of JSON values than their declared type implies. This table maps "COMMAND ARGUMENT"
+-- to the type that is really accepted.
 local WIDER_TYPES = {
     ["add-event chart"] = "string|table<string, any>[]|table<string, any>",
     ["deploy-policy source"] = "string|table<string, string>",
@@ -186,8 +186,8 @@ local function argument_names(route, command)
     return guest and table.concat(guest.args, " ") .. (guest.contact and " contact" or "") or route.arguments or ""
 end
 
--- Describes the /shop/ route of a command that guests may call, in the format of the entries in routes.lua. An entry
--- there for the same route takes precedence.
+-- Describes the /shop/ route of a command that guests may call, in the format of the entries in routes.lua. If
+-- routes.lua lists the same route, its entry is used instead.
 local function guest_route(command)
     local typed = command.response and pcall(schema.of, command.response)
     return { command.read and "GET" or "POST", "/shop/" .. command.guest.route, "shop." .. command.name,
@@ -305,7 +305,7 @@ local function components(input)
     }
 end
 
---- Returns the document, ready for json.encode.
+--- Returns the OpenAPI document as a table for json.encode.
 ---@param input OpenApiInput
 ---@return table
 return function(input)

@@ -101,7 +101,7 @@ local routes = {
         command = "unwait" },
 }
 
---- The webhook messages: { type, type of `data`, when it is sent }.
+--- The webhook messages. Each entry is { message type, name of the type of its `data`, when the message is sent }.
 ---@type string[][]
 local webhooks = {
     { "order.held", "WebhookOrder", "Seats were held" },
