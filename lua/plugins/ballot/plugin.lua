@@ -25,7 +25,8 @@ local enter = command {
     },
     run = function(tx, req)
         if not req.event.attributes.ballot or req.event.status ~= "open" then deny "This event has no open ballot." end
-        -- Only a guest's contact details have been validated, and invalid ones would make the draw fail.
+        -- Contact details are validated only for the shop's guests. Other users are rejected, because invalid details
+        -- would make the draw fail.
         if not tx.user.guest then deny "Please enter the ballot in the shop." end
         local contact = json.decode(req.contact)
         contact.consent = nil -- `tx:set_contact` does not accept this field.
@@ -50,13 +51,14 @@ local draw = command {
             if not entry.won then
                 local seats, reason, rejected = tx:best { event = req.event, customer = entry.customer, count = 1 }
                 if seats then
-                    -- Holding first lets the `booked` hooks of other plugins see the contact details.
+                    -- Hold the seats and store the contact details before booking, so that the `booked` hooks of other
+                    -- plugins see the details.
                     local order = tx:take { customer = entry.customer, seats = seats, hold = true }
                     order = tx:confirm(tx:set_contact(order, entry.contact), { unpaid = true })
                     tx:set(key, { won = true })
                     winners[#winners + 1] = { order = order.id, customer = entry.customer, email = entry.contact.email }
                 elseif not rejected then
-                    -- If a rule rejects one customer, the draw skips that entry. If no seats are left, the draw ends.
+                    -- No seats are left, so the draw ends. (An entry that a rule rejects is only skipped.)
                     if #winners == 0 then return nil, reason, "TAKEN" end
                     break
                 end
@@ -69,8 +71,8 @@ local draw = command {
 local ballot_only = rule {
     name = "ballot-only", on = { "take", "reseat", "wait" },
     check = function(tx, ask)
-        -- The waiting list would bypass the ballot. It is closed to staff too, because when it offers seats, a rule
-        -- cannot tell who added the entry.
+        -- The waiting list would bypass the ballot. Staff cannot use the waiting list either, because a rule that
+        -- checks a waiting-list offer cannot tell who added the entry.
         local bypasses = ask.verb == "wait" or ask.waiting or (tx.user.guest and #ask.gains > 0)
         if bypasses and ask.event.attributes.ballot then deny "Tickets for this event are sold by ballot." end
         return true

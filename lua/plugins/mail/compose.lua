@@ -133,7 +133,8 @@ local function calendar_file(translate, facts, now_ms)
         body = calendar(entries, now_ms) }
 end
 
---- Returns the translated texts of a mail, from which its HTML and plain text are rendered, and its attachments.
+--- Returns two values: a mail's translated texts and its attachments. Both the HTML and the plain-text body are
+--- rendered from these texts.
 ---@param facts MailFacts
 ---@param ctx PluginContext
 local function build_view(facts, ctx)
@@ -155,7 +156,8 @@ local function build_view(facts, ctx)
         end
     end
     if job.gone and facts.events[1] then view.sections[#job.gone + 1].heading = translate "still_valid" end
-    -- The shop itself serves the demo's mailbox, so a link there works without the public URL.
+    -- A link normally needs the shop's public URL (`site`). In the demo, the shop itself displays the mails, so a
+    -- relative link works.
     if (site or mailbox.is_enabled(ctx)) and facts.key and facts.events[1] then
         view.link = ("%s/orders/%s#%s"):format(site or "", url.encode(job.order), facts.key)
         view.link_text = translate(job.kind == "offer" and "offer_link" or "link")

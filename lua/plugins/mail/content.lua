@@ -1,11 +1,11 @@
---- Reads everything that a mail shows in one transaction, at the time when the mail is sent.
+--- Collects the data that a mail shows. The data is read in a single transaction, just before the mail is sent.
 local crypto = require "usher.crypto"
 local tickets = require "usher.tickets"
 
 local M = {}
 
--- The most cancelled seats and events that a mail job lists, and the longest event attribute that it stores. These
--- limits keep the job's data within its maximum size.
+-- Limits for a mail job: the number of cancelled seats, the number of cancelled events, and the length of an event
+-- attribute. These limits keep the job's data within its maximum size.
 local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150
 
 --- A numbered seat's section, row and number, or plain text for a standing area or an unknown seat.
@@ -42,8 +42,8 @@ function M.address(order)
     return contact and contact.email ~= "" and contact.email or nil
 end
 
---- Returns a hash of the order's ID and customer. A job stores it to detect that the order was given away or its
---- customer was forgotten.
+--- Returns a hash of the order's ID and customer. A mail job stores the hash, to detect later that the order was
+--- transferred or its customer was erased.
 ---@param order Order
 ---@return string
 function M.owner(order) return crypto.hex(crypto.sha256(order.id .. " " .. order.customer):sub(1, 10)) end
@@ -117,8 +117,8 @@ local function describe_tickets(tx, order, only)
     return events
 end
 
---- Returns the guest key for the link to an order, or nil. A key opens all of a guest's orders, so it is withheld if
---- the guest has also ordered with another e-mail address.
+--- Returns the guest key for the link to an order, or nil. A key gives access to all of a guest's orders, so the result
+--- is nil if the guest has also ordered with another e-mail address.
 local function link_key(tx, order)
     local address = M.address(order):lower()
     local key = tx:guest_key(order.customer)

@@ -45,7 +45,7 @@ return plugin {
         layout = { "string", optional = true, help = "an HTML template that surrounds {{content}}" },
     },
     secrets = { "mailbox?" },
-    -- `search` reads its matches with `lookup-orders`.
+    -- `lookup-orders` is needed because the command `search` calls it.
     needs = { mail = true, tx = { "guest_key", "set_contact" }, commands = { "usher:search", "usher:lookup-orders" } },
     shop = { sends_mail = true, resend_route = "/resend", waiting_route = "/wait" },
     hooks = {
@@ -55,7 +55,7 @@ return plugin {
     },
     jobs = {
         send = send, remind = send, find = requests.find_orders, rescheduled = reschedule.run_job,
-        cooldown = function() end, -- While this job waits, its key prevents another resend of the same order.
+        cooldown = function() end, -- Does nothing. While it is queued, the order's mail cannot be resent.
     },
     routes = {
         { "POST", "/resend", access = "guest", rate = 5, max_body = 1024, run = requests.resend_route },

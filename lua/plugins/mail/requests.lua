@@ -103,8 +103,8 @@ function M.forget(tx, customer)
     return #keys > 0
 end
 
---- Returns true if a stored value has expired, or its event has started or was cancelled or removed. The mails of the
---- demo's mailbox have neither an expiry time nor an event.
+--- Returns true if the stored value `request` has expired, or if its event has started or was cancelled or removed. A
+--- value with neither an expiry time nor an event, such as a mail in the demo's mailbox, is never outdated.
 local function is_outdated(tx, request)
     if (request.expires_at or math.huge) <= tx.now then return true end
     if not request.event then return false end

@@ -1,5 +1,6 @@
 --- Notifies ticket holders when an event's start time has changed. A job visits the event's orders in short
---- transactions. Each one stores the job's progress and queues the mails, so a retry mails no order twice.
+--- transactions. Each transaction both stores the job's progress and queues the mails, so a retry never sends a mail
+--- twice.
 local content = require "content"
 local triggers = require "triggers"
 
@@ -7,7 +8,7 @@ local M = {}
 
 local DELAY_MS = 2 * 60 * 1000 -- A manager has this long to correct a mistyped date before any mail is sent.
 local STEP_ORDERS = 200 -- The most orders per transaction, which bounds how long other requests wait.
-local STEP_PERCENT = 30 -- A step ends once it has used this much of the transaction's budget.
+local STEP_PERCENT = 30 -- One batch of orders ends at this percentage of the transaction's budget.
 
 --- The latest change of an event's start. requests.delete_outdated deletes it when the event has started.
 ---@class StartChange
@@ -51,7 +52,8 @@ end
 function M.step(tx, req)
     local key, event = content.start_change_key(req.event), tx:event(req.event)
     local change = tx:get(key)
-    -- A change that is newer than DELAY_MS was made after this job was queued. A later job will handle it.
+    -- If the start time was changed less than DELAY_MS ago, that change came after this job was queued. A later job
+    -- will handle it.
     if not change or change.done or change.changed_at + DELAY_MS > tx.now then return { done = true } end
     local orders, more = {}, nil
     if event and (event.starts_at or 0) > tx.now and event.attributes.cancelled ~= true then

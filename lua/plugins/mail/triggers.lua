@@ -1,4 +1,5 @@
---- The hooks that decide when a mail is due. Each adds a job, whose data names the order but not the buyer.
+--- The hooks that decide when a mail is due. Each hook adds a job that sends the mail. The job's data names the order
+--- but not the buyer.
 local content = require "content"
 
 local M = {}
@@ -64,8 +65,8 @@ function M.reseat(tx, order)
     if is_booked_with_address(order) then send_tickets(tx, order, "changed") end
 end
 
---- The hook that mails the tickets to an order's new holder. A transfer erases the contact details, so the job checks
---- later whether an address has been set again.
+--- The hook that mails the tickets to an order's new holder. A transfer erases the contact details, so the mail is sent
+--- only if the order has an e-mail address again when the job runs.
 function M.give(tx, order)
     if order.status == "booked" then send_tickets(tx, order, "received") end
 end
@@ -101,7 +102,7 @@ local function is_past(tx, order)
     return true
 end
 
---- Implements the command `mail-tickets`, which queues a mail with the order's tickets again.
+--- Implements the command `mail-tickets`, which sends the order's tickets again by queueing a mail.
 function M.resend(tx, req)
     local order = req.order
     if not is_booked_with_address(order) then

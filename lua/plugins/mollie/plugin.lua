@@ -75,7 +75,7 @@ end
 --- Cancels a payment. Mollie allows that only for some methods, and otherwise responds with an error.
 local function cancel(ctx, attempt) request(ctx, "DELETE", path_of(attempt.reference)) end
 
---- Calls `visit` for each completed Usher payment at Mollie that was created since the time `from`.
+--- Calls `visit` for each completed Mollie payment that Usher has created since the time `from`.
 local function each_payment(ctx, from, visit)
     each(ctx, "/v2/payments", function(payment)
         if time(payment.createdAt) // 1000 < from // 1000 then return false end

@@ -54,7 +54,7 @@ local function rows_of(groups)
     return rows
 end
 
----Serves the report for the days from `from` to `to` in the query.
+--- Serves the report for the period that the query parameters `from` and `to` give.
 ---@param req RouteRequest
 ---@return RouteResponse
 local function report(_, req)

@@ -10,7 +10,7 @@ local CHOICES_MAX, EVENTS_PER_PAGE = 30, 200
 -- The search for dates stops at this percentage of the transaction's budget, so that the page's other forms still load.
 local BUDGET_PERCENT = 40
 
---- Returns the order's event, or nil if it has seats at several.
+--- Returns the order's event, or nil if the order has seats at several events.
 local function event_of(order)
     local event = order.seats[1].event
     for _, place in ipairs(order.seats) do
@@ -116,7 +116,7 @@ function M.change(tx, req)
     local places = is_other_date(tx, event_of(order), req.date) and find_places(tx, order, req.date)
     if not places then words.reject(order, "DENIED", "no_date") end
     local paid, refunded, answers = order.paid, order.refunded, order.ticket_answers
-    -- The fee is added first, so that it is deducted from the refund for cheaper seats.
+    -- Add the change fee before the move. If the new seats are cheaper, the fee is then deducted from the refund.
     local fee = count * tx.plugin.settings.change_fee
     if fee > 0 then change_fees.charge(tx, order, fee) end
     local fee_counts_as_paid = order.paid > paid

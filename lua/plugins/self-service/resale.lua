@@ -1,8 +1,9 @@
 --- Resells the seats of a sold-out event.
 ---
 --- An offered ticket is cancelled, which voids its code and lets the waiting list have the seat. The venue keeps the
---- seller's money until the offer ends in one of two ways: the seller is refunded, or gets the seat back as a new order
---- that this money pays for. Each ticket on offer has the key offer/EVENT/LABEL/NUMBER, so the oldest sorts first.
+--- seller's money until the offer ends in one of two ways: either the seller is refunded, or the seller gets the seat
+--- back in a new order that is paid with this money. Each offer is stored under the key offer/EVENT/LABEL/NUMBER, so a
+--- seat's oldest offer sorts first.
 local change_fees = require "change_fees"
 local formats = require "formats"
 local terms = require "terms"
@@ -36,7 +37,7 @@ local function is_event_sold_out(tx, event)
     return event.status == "open" and free <= offered and offered < OFFERS_PER_EVENT_MAX
 end
 
---- Returns whether one of the order's events is sold out, not counting the places that are on offer for resale.
+--- Returns whether one of the order's events is sold out, apart from places that are on offer for resale.
 ---@param tx Tx
 ---@param order Order
 ---@return boolean
@@ -69,13 +70,13 @@ end
 
 -- ---- Making an offer ----
 
---- Cancels one ticket for resale without refunding it. Returns the amount that a cancellation would have refunded, and
---- the ticket's price including non-refundable charges. Neither includes the fees for changing the date.
+--- Cancels one ticket for resale without refunding it. Returns two amounts: what an ordinary cancellation would have
+--- refunded, and the ticket's price including non-refundable charges. Neither includes the fees for changing the date.
 local function cancel_and_keep(tx, order, ticket)
     local seats = (#order.seats > 1 or order.seats[1].count > 1) and { ticket } or nil
     local fees = seats and 0 or change_fees.of(tx, order)
     local paid, price, amount = order.paid, order.price - fees, 0
-    -- A trial cancellation, which is then undone, gives the refund after all charges and discounts.
+    -- Cancel the ticket and undo that again, to find out what the refund would be after all charges and discounts.
     tx:attempt(function()
         amount = paid - tx:finish(order, "cancelled", seats, { keep = fees }).paid
         deny "undone"
@@ -120,7 +121,7 @@ local function refund_seller(tx, key, offer)
     local order = tx:order(offer.order)
     if order then
         tx:waive(order, offer.amount)
-    elseif offer.amount > 0 then -- The cancelled order has been deleted. Staff may already have refunded it.
+    elseif offer.amount > 0 then -- The seller's order was deleted. This refund fails if staff already made it.
         tx:attempt(tx.refund, tx, offer.order, { amount = offer.amount, owed = true })
     end
 end
@@ -175,8 +176,8 @@ end
 
 -- ---- Ending an offer that found no buyer ----
 
---- Books an unsold ticket for the seller again, and pays for it with the seller's money that the venue has kept. Raises
---- an error if the seat is not free.
+--- Gives the seller back a ticket that was offered for resale but not sold. The new booking is paid with the seller's
+--- original payment, which the venue has kept. Raises an error if the seat is not free.
 local function return_ticket(tx, key, offer, event)
     local seller = assert(tx:order(offer.order))
     local place = { event = event, type = offer.type, count = 1,
@@ -187,7 +188,7 @@ local function return_ticket(tx, key, offer, event)
         metadata = seller.metadata }
     tx:set_contact(order, seller.contact)
     tx:set_answers(order, seller.answers)
-    tx:set("returning", order.id) -- Tells the hook `booked` that this order does not buy a resale offer.
+    tx:set("returning", order.id) -- Tells the `booked` hook that this order is not a resale purchase.
     tx:amend(order, { price = offer.price })
     tx:confirm(order, { rules = false, unpaid = true })
     tx:set("returning", nil)
@@ -202,9 +203,9 @@ local function is_undecided(offer, event)
     return event:seat(offer.label) ~= nil and event:seat(offer.label).status == "held"
 end
 
---- Implements the command `check-offer`, which ends a resale offer whose time is up. It returns the ticket to the
---- seller or, if that is impossible, refunds the seller. The offer stays open if its time is not up or another buyer
---- may still pay. In that case, `wait_ms` in the response says when to check again.
+--- Implements the command `check-offer`, which ends a resale offer whose time is up. The seller gets the ticket back
+--- or, if that is impossible, a refund. The offer stays open if its time is not up or another buyer may still pay. In
+--- that case, `wait_ms` in the response says when to check again.
 ---@param tx Tx
 ---@return { open: boolean, wait_ms?: integer }
 function M.check(tx, req)

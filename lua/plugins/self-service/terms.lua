@@ -26,8 +26,9 @@ local function order_obstacle(tx, order, action)
 end
 
 --- Lists the order's seats and standing places. Each entry has a `value` that identifies it in a form. An entry that
---- cannot be changed also has an `obstacle`, the words.lua key of the explanation. If one standing ticket has been
---- checked in, none of the entry's tickets can be changed, because a request cannot tell them apart.
+--- cannot be changed also has the field `obstacle`, which is the key of an explanation in words.lua. If one ticket of a
+--- standing area has been checked in, none of that entry's tickets can be changed, because a request cannot name an
+--- individual standing ticket.
 local function list_places(tx, order)
     local used, position, list = tickets.used(tx, order), 0, {}
     for i, place in ipairs(order.seats) do

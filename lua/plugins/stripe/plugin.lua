@@ -2,7 +2,7 @@
 local crypto = require "usher.crypto"
 local url = require "usher.url"
 
--- Every request specifies this version, so the account's default version does not matter.
+-- Every request specifies this version of Stripe's API, so the Stripe account's default version does not matter.
 local API_VERSION = "2025-03-31.basil"
 local TOLERANCE_SECONDS = 300
 local SESSION_MS = 35 * 60000 -- Stripe requires at least 30 minutes.
@@ -41,7 +41,8 @@ end
 
 -- ---- Amounts ----
 
--- Stripe's unit differs from that of ISO 4217 for these currencies. Each pair is a multiplier and a divisor.
+-- Stripe's unit differs from that of ISO 4217 for these currencies. To convert an amount for Stripe, multiply it by the
+-- first number and divide it by the second.
 local SCALES = { ISK = { 100, 1 }, UGX = { 100, 1 }, MGA = { 1, 100 } }
 
 --- Converts an amount in minor units to Stripe's unit, which differs for a few currencies.
@@ -91,7 +92,7 @@ local function fetch(ctx, attempt)
             has_returns = intent.latest_charge and has_returns(intent.latest_charge) }
     end
     if session.status == "expired" then return { status = "expired" } end
-    -- A bank debit completes the session first, and succeeds or fails days later.
+    -- With a bank debit, the Checkout session is "complete" at once, but the payment succeeds or fails days later.
     local has_failed = intent.status == "requires_payment_method" or intent.status == "canceled"
     return { status = session.status == "complete" and has_failed and "failed" or "open" }
 end
@@ -101,7 +102,7 @@ local function cancel(ctx, attempt)
     request(ctx, "POST", "/v1/checkout/sessions/" .. url.encode(attempt.reference) .. "/expire")
 end
 
---- Calls `visit` for each successful Usher charge at Stripe that was created since the time `from`.
+--- Calls `visit` for each successful Stripe charge that Usher has created since the time `from`.
 local function each_payment(ctx, from, visit)
     each(ctx, "/v1/charges", { created = { gte = from // 1000 } }, function(charge)
         local attempt = (charge.metadata or {}).usher_payment
@@ -135,7 +136,8 @@ local function refunds(ctx, reference)
     return list
 end
 
--- Stripe withdraws the money when a dispute opens. Other statuses are inquiries, which move no money.
+-- Maps the status of a Stripe dispute to the status of the chargeback. Stripe withdraws the money as soon as a dispute
+-- opens. The statuses that are not listed belong to inquiries, which move no money.
 local DISPUTE_STATUSES = { needs_response = "made", under_review = "made", lost = "made", won = "failed" }
 
 --- Returns all disputes of the Stripe payment intent with this reference.
