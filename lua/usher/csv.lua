@@ -69,7 +69,7 @@ local function read_cell(text, at, separator)
     return cell, after
 end
 
---- Splits a line that has no quotes or apostrophes. This is several times faster than reading it cell by cell.
+--- Splits a line that has no quotes or apostrophes. Splitting is several times faster than reading it cell by cell.
 local function split_plain(line, separator)
     local cells, count, at = {}, 1, 1
     local stop = line:find(separator, 1, true)
@@ -97,7 +97,8 @@ end
 
 local function reject(row, message, ...) return nil, ("row %d: " .. message):format(row, ...), "BADARG" end
 
---- Returns the column names of a header row without surrounding spaces, or nil and a name that occurs twice.
+--- Returns the column names of a header row, without surrounding spaces. If a name occurs twice, returns nil and that
+--- name.
 local function column_names(cells)
     local names, seen = {}, {}
     for i, cell in ipairs(cells) do

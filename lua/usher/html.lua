@@ -80,7 +80,7 @@ function states.tag(position, text, at)
 end
 
 --- Scans to the end of a quoted attribute value and returns the next offset. If the value does not end within `text`,
---- it appends the rest of the text to position.prefix and returns nil.
+--- the function appends the rest of the text to position.prefix and returns nil.
 function states.attribute(position, text, at)
     local after = text:match(position.quote .. "()", at)
     if after then position.state = "tag" else position.prefix = position.prefix .. text:sub(at) end

@@ -29,7 +29,7 @@ local AHEAD_MAX, STEP, MINUTE_MS = 1000, 100, 60000
 local function key_prefix(event) return ("queue:%s:"):format(event.id) end
 local function customer_key(event, customer) return key_prefix(event) .. "c:" .. customer end
 local function line_prefix(event) return key_prefix(event) .. "l:" end
--- The key under which the number of admissions left in the current minute is stored.
+-- Returns the key that stores how many more customers may be admitted in the current minute.
 local function quota_key(event) return ("queue:%s"):format(event.id) end
 
 --- Defines a client command of the waiting room, whose arguments are an event and a customer.
@@ -95,7 +95,8 @@ local function join(tx, req, spec)
     if not entry or (entry.until_ms and entry.until_ms <= tx.now) then
         local early = tx.now < spec.opens(req.event)
         local key
-        -- Keys sort in queue order: early joiners at random, and then later ones by arrival. Retry if the key is taken.
+        -- Keys sort in queue order. Customers who joined before the opening come first, in random order. The others
+        -- follow in order of arrival. The loop repeats if the key already exists.
         repeat
             key = line_prefix(req.event) .. (early and ("0:%015d"):format(tx:random(0, 999999999999999))
                 or ("1:%015d:%06d"):format(tx.now, tx:random(0, 999999)))

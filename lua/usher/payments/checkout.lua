@@ -35,8 +35,8 @@ local function guest_view(attempt)
         instructions = details.instructions }
 end
 
---- Returns the response for a failed lookup of a payment. Only an unknown ID means that the payment does not exist.
---- Any other error, such as a missing leader, is temporary.
+--- Returns the HTTP response for a failed lookup of a payment. An unknown or malformed ID gives NOTFOUND. Any other
+--- error, such as a missing leader, is temporary and gives NOTREADY.
 local function lookup_failed(message, code)
     if code and code ~= "NOTFOUND" and code ~= "BADARG" then return problem("NOTREADY", message) end
     return problem("NOTFOUND", "there is no such payment")

@@ -5,8 +5,8 @@ local sync = require "usher.payments.sync"
 local M = {}
 
 --- Sums up the ledger for each of this provider's payments. Returns a table from the provider's payment ID to the
---- amounts `received` and `returned` (refunded or charged back). It reads all entries since `from` with no end time,
---- because a refund can come long after its payment.
+--- amounts `received` and `returned` (refunded or charged back). The function reads all ledger entries from the time
+--- `from` until now, because a refund can come long after its payment.
 local function ledger_totals(ctx, from)
     local totals = {}
     for entry in ctx.usher.each("ledger", { from = from }) do
@@ -33,8 +33,8 @@ local function returned_at_provider(provider, ctx, payment)
 end
 
 --- Compares one payment in the provider's records with the ledger. `returned` is the amount that the provider has paid
---- back, and `recorded` has the ledger's totals or is nil. Returns the kind of difference, the provider's amount and
---- the ledger's amount, or nil if they agree.
+--- back, and `recorded` has the ledger's totals or is nil. Returns nil if the records agree. Otherwise returns three
+--- values: the kind of difference, the provider's amount and the ledger's amount.
 local function compare(payment, returned, recorded)
     -- A payment that was never recorded and has been refunded in full is not a difference.
     if not recorded and returned >= payment.amount then return nil end
@@ -51,7 +51,8 @@ local function find_attempt(ctx, arguments)
     return attempt
 end
 
---- Returns the differences between the provider and the ledger, for the attempts that started from `from` until `to`.
+--- Returns the differences between the provider and the ledger, for the payment attempts that started between the times
+--- `from` and `to`.
 local function differences(provider, ctx, from, to)
     local rows, totals, compared = json.list(), ledger_totals(ctx, from), 0
     local function add(attempt, row)

@@ -1,12 +1,12 @@
 --- Updates a payment attempt from its provider. The webhook, the buyer's return from the checkout and the polling job
---- all fetch the status in the same way. Their order therefore does not matter, and the outcome never comes from an
---- incoming request.
+--- all fetch the status in the same way. It therefore does not matter which of them runs first, and the status is never
+--- taken from an incoming request.
 local refunds = require "usher.payments.refunds"
 
 local M = {}
 
--- A payment attempt is extended only if the provider's checkout ends more than this many ms later. A smaller difference
--- is treated as clock skew.
+-- A payment attempt is extended only if the provider's checkout ends more than this many ms after the attempt. A
+-- smaller difference is treated as clock skew.
 local EXTENSION_MS_MIN = 60000
 -- The longest duration of an attempt, which is below the 30 days that `set-payment` allows.
 local ATTEMPT_MS_MAX = 29 * 86400000
@@ -25,8 +25,8 @@ end
 --- Settles a payment attempt with the payment that the provider reports, and returns the updated attempt. It logs a
 --- warning if the resulting status is not "paid".
 local function settle(ctx, attempt, payment)
-    -- If the payment already has refunds, add a job that records them. Their webhooks may have been ignored, because
-    -- the payment's ID was not known yet.
+    -- If the payment already has refunds, add a job that records them. The webhooks about those refunds may have been
+    -- ignored, because Usher did not know the payment's ID yet.
     if payment.has_returns then ctx:enqueue("poll", { payment = attempt.payment, returns = true }) end
     local settled = assert(ctx.usher.settle { attempt.payment, payment.amount, payment.currency,
         reference = payment.reference })

@@ -208,7 +208,7 @@ end
 
 --- Raises an error if the rule `overbook` was given a list of exempt roles.
 local function reject_exempt(roles)
-    if type(roles) == "table" then -- A number is allowed: it is the percentage for an area named "exempt".
+    if type(roles) == "table" then -- A number would be the percentage for an area named "exempt", which is valid.
         common.misuse(3, "overbook does not accept exempt, because an exempt role would have no limit at all")
     end
 end

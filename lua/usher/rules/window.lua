@@ -9,8 +9,8 @@ local rule = policy.rule
 ---@class (partial) Rules
 local M = {}
 
--- Parses the parameter `codes` into a map from each code to true, or to a function that returns when it becomes valid.
--- The parameter is a list such as { "FAN", "CLUB" }, or a table such as { FAN = time }.
+-- Parses the parameter `codes` into a map. A list such as { "FAN", "CLUB" } maps each code to true. A table such as {
+-- FAN = time } maps each code to a function, which returns the time from which the code is valid.
 local function parse_codes(codes)
     if codes == nil then return nil end
     local out, any, list = {}, false, {}

@@ -277,8 +277,8 @@ local function expand_order_name(self, word)
     return self.named[name] or self.newest[name] or word
 end
 
---- Runs one command and returns its undecoded results. On success, they are true, the JSON response and up to two order
---- IDs. On failure, they are false, the error code, the message, the hint and the error's extra JSON members.
+--- Runs one command and returns its undecoded results. On success it returns `true, JSON response` and up to two order
+--- IDs. On failure it returns `false, code, message, hint` and the error's extra JSON members.
 function House:raw(line, user, vm)
     local list = type(line) == "table" and line or words.split(line)
     for i, word in ipairs(list) do list[i] = expand_order_name(self, word) end
@@ -367,7 +367,7 @@ local function requested_labels(self, line)
     return asked, event
 end
 
---- Formats the outcome of each rule for a failure message, or returns "" if there are none.
+--- Formats the outcome of each rule for a failure message, or returns "" if there are no outcomes.
 local function rules_text(rule_results)
     local lines = {}
     for _, one in ipairs(rule_results or {}) do

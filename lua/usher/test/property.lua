@@ -29,7 +29,7 @@ local function check_property(holds, house, step)
     return violation_of(pcall(holds, house, step))
 end
 
--- The commands that change an order without the rules checking all of its remaining seats.
+-- After these commands, the rules have not checked all seats that remain in the order.
 local UNJUDGED = { release = true, cancel = true, ["cancel-seat"] = true, split = true, extend = true }
 
 -- Runs one step of a property test, and names the resulting order after the step's number. On success, it returns the
@@ -283,7 +283,8 @@ local function options_error(options)
     end
 end
 
---- Returns a copy of a property test's options, with the seed and customer count from the command line.
+--- Returns a copy of a property test's options, in which a seed or customer count given on the command line replaces
+--- the test's own.
 local function with_overrides(options)
     local out = {}
     for key, value in pairs(options) do out[key] = value end

@@ -94,8 +94,8 @@ function House:request(line, options)
         return { status = allowed == "" and 404 or method == "OPTIONS" and 204 or 405, body = "",
             headers = { allow = allowed ~= "" and allowed or nil } }
     end
-    -- Without options.user, the request is anonymous, unless `self` came from house:as. Only such an object lacks a
-    -- `store` field of its own.
+    -- Without options.user, the request is anonymous, unless `self` came from house:as. An object from house:as is
+    -- recognized by having no `store` field of its own.
     local user = options.user and self:as(options.user).user or not rawget(self, "store") and self.user or nil
     local route, body, headers = instance.routes[position], encode_request(options)
     local status = rejection_status(route, user, body)

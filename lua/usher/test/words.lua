@@ -25,7 +25,8 @@ function M.split(line)
     end
 end
 
---- Finds the first stack frame outside the test helpers. Returns its level, for error() in the caller, and its file.
+--- Finds the first stack frame outside the test helpers. Returns two values: the stack level to pass to error(), and
+--- the path of the frame's source file.
 ---@return integer level, string|nil path
 function M.caller()
     local level = 2
