@@ -13,7 +13,7 @@ end
 return policy {
     name = "school", hold_ttl = "2d", hold_max = "14d", -- Schools need days to confirm.
     rules = { rule {
-        name = "with-teacher", on = { "take", "reseat", "confirm" }, -- A held teacher's seat can be released.
+        name = "with-teacher", on = { "take", "reseat", "confirm" }, -- A hold may lose its teacher before confirm.
         message = "a class needs at least one teacher", hint = "add one: A1=teacher",
         check = function(_, ask) return count(ask, "student") == 0 or count(ask, "teacher") > 0 end,
     } },

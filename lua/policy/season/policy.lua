@@ -23,7 +23,7 @@ local function renew(tx, req)
     if req["until"] <= tx.now then deny { code = "BADARG", message = "--until must be in the future" } end
     for order in tx:each_order { event = req.old, status = "booked", after = req.after } do
         local seats = seats_of(order, req.old, req.new)
-        if #seats > 0 then -- Skip the rules, so that the hold can outlast hold_max. They still apply to `confirm`.
+        if #seats > 0 then -- The hold skips the rules, so it can outlast hold_max. `confirm` still runs them.
             local new = tx:take { customer = order.customer, seats = seats, hold = req["until"] - tx.now,
                 rules = false }
             -- Notify the node scripts, so that one of them can email the customer about the renewal.
