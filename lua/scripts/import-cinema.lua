@@ -14,7 +14,7 @@ end
 local cinema, why = json.decode(arg[1])
 if type(cinema) ~= "table" then return nil, "the cinema file is not valid JSON: " .. tostring(why), "BADARG" end
 
--- Splits an argument such as "2026-05-01+03:00" into the earliest showtime's new date and a UTC offset, or gives nils.
+-- An argument such as "2026-05-01+03:00" gives the date to move the earliest showtime to, followed by a UTC offset.
 local first, offset = (arg[2] or ""):match "^(%d%d%d%d%-%d%d%-%d%d)([+-]%d%d:%d%d)$"
 local zone = not first and arg[2] or nil
 local added, kept, booked, lapsed = 0, 0, 0, 0
