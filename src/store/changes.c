@@ -2,9 +2,9 @@
  * The changes are derived from that entry's undo records.
  *
  * The old and new versions of each order are compared. Places that are only in the old version
- * became free, and places that are only in the new version were free before. Places in both change
- * their status if the order did. A later entry may already have removed the event, which is then
- * found in that later entry's undo records. */
+ * became free, and places that are only in the new version were free before. Places that are in
+ * both versions change their status if the order's status changed. A later entry may already have
+ * removed the event, which is then found in that later entry's undo records. */
 #include "store/records/records.h"
 #include "store/undo.h"
 
@@ -32,7 +32,8 @@ static const struct event *find_event_even_if_removed(const struct store *s, uin
     return ev != NULL ? &ev->pub : NULL;
 }
 
-/* Reports that `count` places at `p` changed their status, unless the count is 0. */
+/* Reports a status change of the seat or area `p`. `count` is the number of places affected, and
+ * nothing is reported if it is 0. */
 static void report_change(struct change_feed *f, const struct place *p, uint32_t count, int from,
                           int to, const struct order *o)
 {
@@ -61,8 +62,8 @@ static uint32_t count_places(const struct order *o, const struct place *p)
     return n;
 }
 
-/* Returns true if `o` is a held or booked order and one of its first `before` items refers to the
- * same seat or area as `p`. */
+/* Returns true if `o` is a held or booked order that lists the seat or area `p` at an index less
+ * than `before`. */
 static bool is_listed_earlier(const struct order *o, uint32_t before, const struct place *p)
 {
     if (o == NULL || !order_live(o)) {
@@ -84,7 +85,7 @@ static int seat_status_for_order(const struct order *o)
     return o->status == ORDER_HELD ? SEAT_HELD : SEAT_BOOKED;
 }
 
-/* Reports how the seat or area p changed between two versions of an order, either of which may be
+/* Reports how the seat or area `p` changed between two versions of an order. Either version may be
  * NULL. */
 static void report_place(struct change_feed *f, const struct order *from, const struct order *to,
                          const struct place *p)
@@ -129,8 +130,8 @@ static bool same_details(const struct order *a, const struct order *b)
            span_eq(order_metadata(a), order_metadata(b));
 }
 
-/* Reports a live order that kept its seats but changed its customer, metadata, price or ticket
- * types. Each of its seats and areas is reported as a change with a count of 0. */
+/* Reports a live order whose seats stayed the same but whose customer, metadata, price or ticket
+ * types changed. Each of its seats and areas is reported as a change with a count of 0. */
 static void report_details_changed(const struct change_feed *f, const struct order *from,
                                    const struct order *to)
 {
@@ -184,7 +185,7 @@ void store_order_changes(struct store *s, void (*cb)(void *arg, const struct cha
     report_group(s, true, cb, arg);
 }
 
-/* Calls `cb` for each event that is removed by the log entry that is about to commit. */
+/* Calls `cb` for each event that was removed by the oldest uncommitted log entry. */
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev), void *arg)
 {
     ASSERT(store_groups_in_flight(s) > 0);

@@ -1,4 +1,4 @@
-/* Facts about events that the policy and the live streams both need. */
+/* Queries about events that are used both by the policy and by the streams of seat changes. */
 #ifndef USHER_STORE_EVENT_CATALOG_H
 #define USHER_STORE_EVENT_CATALOG_H
 

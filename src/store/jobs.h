@@ -23,16 +23,16 @@ enum job_state {
     JOB_STATES
 };
 
-/* The action of an EFFECT_JOB, which is stored in the effect's `code`. The effect's `id2` is the
- * owner, `id3` the job name and `id` the job's ID. These numbers are stored, so they must never
- * change. */
+/* The action of an EFFECT_JOB, which is stored in the effect's `code`. In the effect, `id2` is the
+ * owner, `id3` is the job name and `id` is the job's ID. The values of this enum are stored, so
+ * they must never change. */
 enum job_action {
     /* Adds a job. In the effect, `text` is the job's data and `request` is its deduplication key.
      * `number` is the maximum number of attempts, or 0 for the default. */
     JOB_ADD,
     /* JOB_REMOVE deletes a job, and JOB_RETRY returns a failing or dead job to JOB_WAITING. If the
-     * effect has no job ID, its `set` is a job state, and the action applies to the first `number`
-     * jobs in that state. */
+     * effect has no job ID, the action applies to the first jobs in one state. The effect's `set`
+     * field holds that state, and its `number` field holds the number of jobs. */
     JOB_REMOVE,
     JOB_RETRY,
     /* Records a failed attempt with the error message `text`. The next attempt is at `until_ms`. If
@@ -64,9 +64,9 @@ const char *job_state_name(enum job_state state);
 /* Returns whether `text` can be a job's name or owner: ASCII letters, digits, `_`, `-` and `.`. */
 bool job_name_valid(struct span text);
 
-/* Writes a job ID, without a NUL. It has the format of a ULID, and sorts by its three parts: when
- * the job is first due, the log index of the entry that adds it, and a number that is unique within
- * that entry. A restored cluster never reuses a log index, so it never reuses an ID. */
+/* Writes a job ID, without a NUL. The ID has the format of a ULID. IDs sort by their three parts:
+ * when the job is first due, the log index of the entry that adds it, and a number that is unique
+ * within that entry. A restored cluster never reuses a log index, so it never reuses an ID. */
 void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES]);
 bool job_id_valid(struct span id);
 /* Returns the log index that a job ID contains. The ID must be valid. */
@@ -85,8 +85,8 @@ bool jobs_paused(const struct store *s, const struct job_queue *q);
 bool jobs_find(const struct store *s, const struct job_queue *q, struct span id, struct job *out);
 /* Returns the ID of the waiting or failing job with this deduplication key, or an empty span. */
 struct span jobs_key_holder(const struct store *s, const struct job_queue *q, struct span key);
-/* Reads the first job in `state` whose ID sorts after `after`, which may be empty. Returns false if
- * there is none. */
+/* Reads the first job that is in `state` and has an ID greater than `after`. `after` may be empty.
+ * Returns false if there is none. */
 bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state state,
                struct span after, struct job *out);
 /* Like jobs_next(), but in the order in which jobs are due. `after` is the previous job, or NULL to
@@ -98,7 +98,7 @@ uint64_t jobs_first_due_ms(const struct store *s, const struct job_queue *q);
 
 /* Appends a job as a JSON object of the response type Job. */
 void job_put_json(const struct job *job, bool with_data, struct buf *out);
-/* Appends all queues as a JSON list of the response type JobQueue. */
+/* Appends all queues as a JSON array. Each element has the response type JobQueue. */
 void jobs_put_queues_json(const struct store *s, uint64_t now_ms, struct buf *out);
 
 #endif

@@ -92,7 +92,7 @@ int entry_next(struct reader *r, struct entry_tx *tx, struct error *e)
 /* ---- Applying ---- */
 
 /* Number of effects that are decoded, prefetched and then applied together. In a large store, most
- * of a booking's time is spent on cache misses, and prefetching lets them overlap. */
+ * of a booking's time is spent on cache misses, and prefetching lets the misses overlap. */
 #define WINDOW_EFFECTS 16
 
 struct effect_window {

@@ -27,7 +27,8 @@
 #define ORDER_FIELDS_BYTES_MAX (832 * 1024)
 #define ORDER_COLUMNS_MAX      7
 
-/* Tags are stored, so they must never change or be reused. */
+/* The tags of an order's optional fields. They are stored on disk, so they must never change or be
+ * reused. */
 enum order_field {
     ORDER_CHARGES = 1,
     ORDER_CODES = 2,
@@ -59,17 +60,17 @@ enum { REMOVED_EVENT, REMOVED_SEAT, REMOVED_CATEGORY, REMOVED_CURRENCY };
 
 enum order_column_type {
     COLUMN_INT,
-    COLUMN_OPTIONAL_INT, /* Like COLUMN_INT, but JSON and Lua omit it if it is 0. */
+    COLUMN_OPTIONAL_INT, /* Like COLUMN_INT, but a value of 0 is omitted in JSON and Lua. */
     COLUMN_TEXT,
-    COLUMN_JSON, /* Stored like a text. Lua and responses see the decoded value. */
+    COLUMN_JSON, /* Stored as text, but decoded for Lua code and in responses. */
 };
 
 enum order_field_shape {
     SHAPE_ROW,
     SHAPE_LIST,
     /* The field has at most one row per ticket. Tickets are numbered in the order of the places,
-     * and an area with a count of 3 is three tickets. The store keeps each row with its ticket when
-     * places are removed, split off, moved or exchanged. */
+     * and three standing places in one area count as three tickets. The store keeps each row with
+     * its ticket when places are removed, split off, moved or exchanged. */
     SHAPE_TICKETS,
 };
 
@@ -101,9 +102,9 @@ struct order_row {
 
 /* ---- Reading ---- */
 
-/* Returns the encoded value of an order's field, or an empty span. The span is valid as long as `o`
- * is. For an order without ORDER_TYPED, it is valid only until this function is called for another
- * order. */
+/* Returns the encoded value of an order's field, or an empty span. The span stays valid as long as
+ * the order `o` does. For an unmigrated order (one without ORDER_TYPED), the span is valid only
+ * until this function is called for another order. */
 struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag);
 /* Decodes the first record (row) of the encoded order field `*value`, and advances `*value` past
  * that record. Returns false, with a zeroed row, if there is none. */
@@ -112,23 +113,23 @@ bool order_row_next(enum order_field tag, struct span *value, struct order_row *
  * Returns false, with a zeroed row, if the order does not have the field. */
 bool store_order_row(const struct store *s, const struct order *o, enum order_field tag,
                      struct order_row *row);
-/* Returns when the order was booked, or 0 if it never was or the time is unknown. */
+/* Returns when the order was booked, or 0 if it was never booked or the time is unknown. */
 uint64_t store_order_booked_ms(const struct store *s, const struct order *o);
 
 /* Returns the number of tickets in these places, which is at most ORDER_SEATS_MAX for an order. */
 uint32_t places_tickets(const struct place *places, uint32_t count);
-/* Decodes a per-ticket order field (SHAPE_TICKETS) into `rows`, which gets one encoded row for each
- * of the `tickets` tickets. A ticket without data gets an empty span. */
+/* Decodes a per-ticket order field (SHAPE_TICKETS) into the array `rows`, with one encoded row per
+ * ticket. `tickets` is the number of tickets. A ticket without data gets an empty span. */
 void order_tickets_read(struct span value, struct span *rows, uint32_t tickets);
 /* Returns one ticket's encoded record in a per-ticket order field, or an empty span if the ticket
  * has none. Tickets are counted from 0. */
 struct span order_ticket_row(struct span value, uint32_t ticket);
 
-/* Looks up the field `tag` in an order's encoded fields, or in an encoded update of them. Returns
- * its value, or an empty span if it is absent. */
+/* Looks up the field `tag` in an order's encoded fields, or in an encoded patch for those fields.
+ * Returns the field's value, or an empty span if the field is absent. */
 struct span order_fields_find(struct span fields, enum order_field tag);
 /* Returns whether the bytes are a valid encoding of an order's optional fields. If `patch` is true,
- * they are an update, in which a value may be empty. */
+ * the bytes are an update to those fields, in which a value may be empty. */
 bool order_fields_valid(struct span fields, bool patch);
 /* The first function appends one record (row) of an order field as a JSON object. The second
  * appends all records of a SHAPE_LIST field as a JSON array. */
@@ -173,8 +174,8 @@ uint64_t store_untyped_orders(const struct store *s);
  * value, and wraps around at the end. */
 const struct order *store_next_untyped(const struct store *s, uint32_t *cursor);
 /* Converts an order without ORDER_TYPED to typed fields and deletes its legacy JSON note, in the
- * open transaction. This requires feature level 3. Returns 0, or an error of store_do() with the
- * store unchanged. */
+ * open transaction. This requires feature level 3. Returns 0 or an error from store_do(). After an
+ * error, the store is unchanged. */
 int store_migrate_order(struct store *s, const struct order *o, struct error *e);
 /* Appends the field ORDER_CONTACT if the customer is a guest of the shop and the metadata holds the
  * guest's contact details. Returns whether it did. */

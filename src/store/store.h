@@ -52,7 +52,8 @@ const char *seat_status_name(int status);  /* Returns a name such as "free". */
 const char *order_status_name(int status); /* Returns a name such as "held". */
 int order_status_parse(struct span name);  /* Returns -1 for an unknown name. */
 
-/* One item of an order: a numbered seat, or `count` standing places in an area. */
+/* One item of an order: a numbered seat, or some standing places in one area. `count` is their
+ * number. */
 struct place {
     uint32_t event;  /* The event's number (event.number). */
     uint32_t number; /* Seat number in the chart, or PLACE_AREA | area number. */
@@ -61,22 +62,24 @@ struct place {
     int64_t price;   /* Total for all `count` places, in minor currency units. */
 };
 #define PLACE_AREA 0x80000000u
-/* Returns the price of `count` of the standing places in `p`, as a proportional share of p->price
- * that is rounded toward zero. The remaining places keep the rest of the price. */
+/* Returns the price for some of the standing places in `p`. `count` is their number. The result is
+ * their proportional share of p->price, rounded toward zero. The remaining places keep the rest of
+ * the price. */
 static inline int64_t place_share(const struct place *p, uint32_t count)
 {
     return count == p->count ? p->price
                              : p->price / p->count * count + p->price % p->count * count / p->count;
 }
 
-/* One immutable version of an order. Every change creates a new version. The store owns it, and the
- * pointer is valid until the next write, undo, commit, rewind or replay.
+/* One immutable version of an order. Every change creates a new version. The store owns each
+ * version, and a pointer to it is valid until the next write, undo, commit, rewind or replay.
  *
  * The ID, the metadata and the optional fields are stored after the places, so that an order is a
  * single allocation (see order_id(), order_metadata() and order_fields.h). */
 struct order {
     uint64_t expires_ms; /* When the hold expires, or 0 if the order is not held. */
-    /* When the order was first held, or created if it was booked directly. */
+    /* When the order was first held. For an order that was booked directly, it is the creation
+     * time. */
     uint64_t first_held_ms;
     uint64_t changed_ms; /* Time of the last change. */
     uint64_t index;      /* Log index of the last change. */
@@ -96,11 +99,11 @@ struct order {
     uint64_t booked_ms; /* When the order was booked, or 0. Read it with store_order_booked_ms(). */
     uint32_t fields_len;
     uint32_t spare; /* Padding, always 0. */
-    /* The order's seats and standing places. An ended order still lists those that it had. */
+    /* The order's seats and standing places. An ended order still lists the places that it had. */
     struct place places[];
 };
-/* The order was created at feature level 3 or has been migrated, so its optional fields are stored
- * in the order itself and not in a JSON note (see order_fields.h). */
+/* This flag means that the order was created at feature level 3 or has been migrated, so its
+ * optional fields are stored in the order itself and not in a JSON note (see order_fields.h). */
 #define ORDER_TYPED 1
 static inline bool order_typed(const struct order *o) { return (o->flags & ORDER_TYPED) != 0; }
 static inline struct span order_id(const struct order *o)
@@ -112,7 +115,7 @@ static inline struct span order_metadata(const struct order *o)
 {
     return (struct span){ order_id(o).data + o->id_len, o->metadata_len };
 }
-/* Returns the order's encoded fields. Use store_order_field() to read one. */
+/* Returns the order's encoded fields. Use store_order_field() to read a single field. */
 static inline struct span order_fields(const struct order *o)
 {
     return (struct span){ order_metadata(o).data + o->metadata_len, o->fields_len };
@@ -145,11 +148,11 @@ struct kv {
 };
 
 /* The stored outcome of a request, which is used to respond to a retry with the same request ID.
- * The store keeps each one in at most 64 bytes. */
+ * The store keeps each result in at most 64 bytes. */
 struct result {
     uint64_t args_digest, index, time_ms;
     int code;                  /* 0 or an enum error_code. */
-    struct span order, order2; /* IDs of the orders concerned. Either may be empty. */
+    struct span order, order2; /* IDs of the affected orders. Either may be empty. */
 };
 
 struct policy_record {
@@ -179,7 +182,7 @@ void store_tx_undo_to(struct store *s, size_t mark);
 struct span store_tx_effects(const struct store *s);
 void store_tx_end(struct store *s);
 void store_tx_undo(struct store *s);
-/* Ends the changes for one log entry. They stay applied but uncommitted. */
+/* Finishes the log entry that is being built. Its changes stay applied but uncommitted. */
 void store_group_seal(struct store *s);
 /* Undoes the changes of the log entry that is being built. */
 void store_group_cancel(struct store *s);
@@ -188,21 +191,23 @@ void store_group_commit(struct store *s);
 void store_undo_all(struct store *s); /* Undoes the changes of all uncommitted log entries. */
 unsigned store_groups_in_flight(const struct store *s);
 
-/* A change in the status of a seat or of standing places. store_changes() reports these for the log
- * entry that is about to commit, in order. Call it just before store_group_commit(). */
+/* A change in the status of a seat or of standing places. store_changes() reports the changes of
+ * the log entry that is about to commit, in order. Call that function just before
+ * store_group_commit(). */
 struct change {
     /* The event. A later, uncommitted log entry may already have removed it. */
     const struct event *event;
     uint32_t number; /* Seat number, or PLACE_AREA | area number. */
     uint32_t count;
     uint8_t from, to;          /* Old and new enum seat_status. */
-    const struct order *order; /* The order concerned, or NULL for a block or unblock. */
+    const struct order *order; /* The affected order, or NULL if a seat was blocked or unblocked. */
 };
 void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
-/* Like store_changes(), but also reports orders that kept their places while their customer,
- * metadata, price or ticket types changed. Those places are reported with a count of 0. */
+/* Like store_changes(), but also reports orders whose places stayed the same but whose customer,
+ * metadata, price or ticket types changed. The places of such an order are reported with a count of
+ * 0. */
 void store_order_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
-/* Calls `cb` for each event that the next log entry to commit removes. */
+/* Calls `cb` for each event that was removed by the oldest uncommitted log entry. */
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev),
                           void *arg);
 
@@ -246,12 +251,13 @@ struct area_use store_area(const struct store *s, const struct event *ev, uint32
 void store_seats(const struct store *s, const struct event *ev, uint8_t *out);
 
 const struct chart *store_chart(const struct store *s, struct span id);
-/* Calls cb with each chart ID after `after`, in bytewise order, until cb returns false. `after` may
- * be empty and need not exist. */
+/* Calls cb with each chart ID that is greater than `after`, in bytewise order, until cb returns
+ * false. `after` may be empty and need not exist. */
 void store_charts(const struct store *s, struct span after, bool (*cb)(void *arg, struct span id),
                   void *arg);
 const struct order *store_order(const struct store *s, struct span id);
-/* These add the memory that a lookup of `id` will read to a prefetch list (base/prefetch.h). */
+/* These functions add the memory that a lookup of `id` will read to a prefetch list
+ * (base/prefetch.h). */
 struct prefetch;
 void store_prefetch_order(const struct store *s, struct span id, struct prefetch *list);
 void store_prefetch_customer(const struct store *s, struct span id, struct prefetch *list);
@@ -280,8 +286,8 @@ void store_orders(const struct store *s, const struct order_filter *f,
                   bool (*cb)(void *arg, const struct order *o), void *arg);
 /* Returns the held order that expires first, or NULL if there is none. */
 const struct order *store_next_expiry(const struct store *s);
-/* Counts the holds that expire before time_ms, accurate to about a second. UINT64_MAX counts all
- * holds. It takes a few nanoseconds per hold. */
+/* Counts the holds that expire before time_ms. Times are compared to within about a second. Pass
+ * UINT64_MAX to count all holds. The call takes a few nanoseconds per hold. */
 size_t store_holds_before(const struct store *s, uint64_t time_ms);
 /* Returns the released, cancelled or expired order that ended earliest, or NULL if there is none.
  * That order is the next to be deleted from the store. */
@@ -311,7 +317,8 @@ struct span store_record(const struct store *s, struct span name);
 /* The name of the record that holds the cluster's feature level (see feature.h). Without that
  * record, the level is 1. */
 #define FEATURE_RECORD           "feature-level"
-/* The feature level from which typed order fields, the ledger, plugins and jobs may be written. */
+/* The lowest feature level at which typed order fields, the ledger, plugins and jobs may be
+ * written. */
 #define LEVEL_ORDERS_AND_PLUGINS 3
 uint32_t store_feature_level(const struct store *s);
 
@@ -319,19 +326,19 @@ struct store_stats {
     uint64_t events, seats, orders_live, orders_ended, kv, results, charts, bytes;
 };
 void store_stats(const struct store *s, struct store_stats *out);
-/* Verifies all invariants, which is slow. Returns 0, or ERR_CORRUPT with the broken invariant and
- * the object concerned. */
+/* Verifies all invariants, which is slow. Returns 0, or ERR_CORRUPT with a message that names the
+ * broken invariant and the affected object. */
 int store_check(const struct store *s, struct error *e);
 
 /* ---- Snapshots ---- */
 
-/* Begins a snapshot of the committed state. It is written in bounded steps on the event loop while
- * the store keeps changing: before an object that is not in the snapshot yet is modified, its old
- * version is written. Only one snapshot can be in progress (ERR_BUSY). */
+/* Begins a snapshot of the committed state. The snapshot is written in bounded steps on the event
+ * loop while the store keeps changing. If an object is about to change and is not in the snapshot
+ * yet, its old version is written first. Returns ERR_BUSY if another snapshot is in progress. */
 struct snapshot;
 int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e);
-/* Continues writing the snapshot for a bounded time, and appends between 0 and `bytes` bytes of it
- * to `out`. Sets *done when the snapshot is complete. */
+/* Continues writing the snapshot for a bounded time, and appends the next part to `out`. That part
+ * may be empty, and its size is at most `bytes`. Sets *done when the snapshot is complete. */
 int store_snapshot_next(struct snapshot *snap, size_t bytes, struct buf *out, bool *done,
                         struct error *e);
 /* Frees the snapshot, whether or not it is complete. */

@@ -43,7 +43,8 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
     return 0;
 }
 
-/* Verifies one order's ID lookup, status, position in its time heap, expiry time and places. */
+/* Verifies one order: that it can be found by its ID, and that its status, expiry time, places and
+ * position in the heap are valid. */
 int check_order(const struct store *s, uint32_t slot, struct error *e)
 {
     const struct order_record *r = record_at(s, slot);
@@ -155,8 +156,8 @@ static bool count_in_pair(const struct store *s, struct customer_use *use, const
     return at != 0;
 }
 
-/* Adds an order's places to the recomputed counts in `use`, per event and customer and per event
- * and ticket type. Returns ERR_CORRUPT if the store lacks one of these counters. */
+/* Adds an order's places to the recomputed counts in `use`. Each event has one counter per customer
+ * and one per ticket type. Returns ERR_CORRUPT if the store lacks one of these counters. */
 static int count_in_pairs(const struct store *s, struct customer_use *use, const struct order *o,
                           struct error *e)
 {
@@ -379,8 +380,8 @@ uint64_t digest_sum(const struct store *s)
 }
 
 /* Computes the store's digest from `sum`, the sum of all object hashes, and from the counters that
- * number new orders, events and names. The time is not included, because entry_apply() checks it
- * separately. */
+ * supply the numbers of new orders, events and names. The time is not included, because
+ * entry_apply() checks it separately. */
 uint64_t digest_of(const struct store *s, uint64_t sum)
 {
     uint64_t h = hash_mix(sum, s->next_serial);

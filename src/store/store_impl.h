@@ -1,7 +1,7 @@
 /* The definition of struct store, which is private to src/store.
  *
  * A good reading order is tables/ (memory and indexes), records/ (the objects), undo.c (applying
- * and undoing changes), effects/ (validating them), store_check.c and snapshot/.
+ * and undoing changes), effects/ (validating changes), store_check.c and snapshot/.
  *
  * Undo must never fail. Two rules guarantee that:
  *   1 Anything that can fail, such as allocation, happens before a change. The change itself
@@ -27,7 +27,7 @@ struct snapshot;
 struct store {
     struct slab slab;
     uint64_t time_ms, index;
-    uint64_t sum; /* Sum of the hashes of all objects. The digest adds a few counters to it. */
+    uint64_t sum; /* Sum of the hashes of all objects. The digest also covers a few counters. */
 
     struct pool records, pairs, customers;
     struct table orders, pair_table, customer_table, event_table, name_table, result_table;
@@ -36,7 +36,7 @@ struct store {
     /* The slot of the order that changed last, or 0. The slot is cached because a request usually
      * looks that order up again. */
     uint32_t changed_last;
-    uint32_t order_first, order_last; /* List of all orders, sorted by serial. */
+    uint32_t order_first, order_last; /* List of all orders, oldest first. */
     /* One bit per order slot, which is set when the order changes (order_slots.h). It is local to
      * this node and not part of the replicated state. */
     uint64_t *changed_slots;

@@ -1,4 +1,4 @@
-/* Implements groups, transactions and undo.
+/* Implements transactions, undo, and groups. A group holds the undo records of one log entry.
  *
  * Every change is an undo record that holds both versions of one object. Applying it forward
  * installs the new version, and applying it backward installs the old one. Neither direction
@@ -52,8 +52,8 @@ bool undo_reserve(struct store *s, size_t count)
     return true;
 }
 
-/* Applies (`forward`) or reverts the undo record of an order change. `first` is true when it is
- * applied for the first time. */
+/* Applies the order change in an undo record if `forward` is true, and otherwise reverts it.
+ * `first` is true when the change is applied for the first time. */
 static void apply_order(struct store *s, const struct undo *u, bool forward, bool first)
 {
     struct order *from = forward ? u->old.p : u->new.p, *to = forward ? u->new.p : u->old.p;
@@ -67,7 +67,8 @@ static void apply_order(struct store *s, const struct undo *u, bool forward, boo
     }
 }
 
-/* Applies (`forward`) or reverts the undo record of a change to an event or one of its seats. */
+/* Applies an undo record's change to an event or one of its seats if `forward` is true, and
+ * otherwise reverts the change. */
 static void apply_event(struct store *s, const struct undo *u, bool forward)
 {
     struct event_object *ev = event_at(s, u->number);
@@ -128,8 +129,8 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
     }
 }
 
-/* Frees one of the two object versions in an undo record: the old version if the change was
- * `committed`, or the new version if the change was undone. */
+/* Frees one of the two object versions in an undo record: the old version if `committed` is true,
+ * or else the new version, because the change was undone. */
 void undo_discard(struct store *s, const struct undo *u, bool committed)
 {
     void *dead = committed ? u->old.p : u->new.p, *kept = committed ? u->new.p : u->old.p;
@@ -167,8 +168,8 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
 }
 
 /* Lets the snapshot in progress save the object that the undo record `u` is about to change. This
- * is also called for every uncommitted change when a snapshot begins. The store is then rewound to
- * its committed state, so the event that `u` refers to may not exist. */
+ * is also called for every uncommitted change when a snapshot begins. At that moment the store is
+ * rewound to its committed state, so the event that `u` refers to may not exist. */
 void snapshot_barrier(struct store *s, const struct undo *u)
 {
     switch ((enum undo_kind)u->kind) {
@@ -214,7 +215,8 @@ void apply_next_record(struct store *s)
     g->len++;
 }
 
-/* Reverts and discards the newest group's undo records until `len` are left. */
+/* Reverts and discards the undo records of the newest uncommitted log entry, until their number is
+ * down to `len`. */
 void undo_down_to(struct store *s, size_t len)
 {
     struct undo_group *g = group_newest(s);
@@ -227,7 +229,7 @@ void undo_down_to(struct store *s, size_t len)
 
 /* ---- Groups ---- */
 
-/* Doubles the ring buffer of uncommitted groups. */
+/* Doubles the ring buffer that holds the undo records of each uncommitted log entry. */
 static void grow_groups(struct store *s)
 {
     unsigned cap = s->groups_cap == 0 ? 4 : s->groups_cap * 2;
@@ -272,7 +274,7 @@ uint64_t store_index_shown(const struct store *s, bool undone)
     return changes > 0 ? g->index : g->index_before;
 }
 
-/* Closes the open group of transactions. It stays applied but uncommitted until
+/* Finishes the log entry that is being built. Its changes stay applied but uncommitted until
  * store_group_commit(). */
 void store_group_seal(struct store *s)
 {
@@ -314,7 +316,7 @@ void store_group_commit(struct store *s)
     s->groups_len--;
 }
 
-/* Undoes all uncommitted groups of changes, newest first. */
+/* Undoes the changes of all uncommitted log entries, newest first. */
 void store_undo_all(struct store *s)
 {
     ASSERT(!s->rewound);
@@ -333,7 +335,8 @@ unsigned store_groups_in_flight(const struct store *s)
 
 /* ---- Transactions ---- */
 
-/* Starts a transaction in the open group, with an empty list of effects. */
+/* Starts a transaction within the log entry that is being built or applied, with an empty list of
+ * effects. */
 void store_tx_begin(struct store *s)
 {
     ASSERT(s->group_open && !s->tx_open && !s->rewound);
@@ -341,14 +344,14 @@ void store_tx_begin(struct store *s)
     s->tx_start = group_newest(s)->len;
     s->effect_start = 0;
     if (s->effects.cap > EFFECTS_KEPT_BYTES) {
-        buf_free(&s->effects); /* A large effect, such as a chart or a policy, grew the buffer. */
+        buf_free(&s->effects); /* A large chart or policy has made the buffer too big to keep. */
     }
     buf_clear(&s->effects);
 }
 
 /* Returns a savepoint in the open transaction, which is the current length of its encoded effects.
- * Each undo record stores the offset of its effect, which shows whether it came after the
- * savepoint. */
+ * Each undo record stores the offset of its effect, which shows whether the record was made after
+ * the savepoint. */
 size_t store_tx_mark(const struct store *s)
 {
     ASSERT(s->tx_open);
@@ -389,7 +392,7 @@ static void check_touched_objects(struct store *s)
     }
 }
 
-/* Ends the open transaction and keeps its changes in the open group. */
+/* Ends the open transaction and keeps its changes as part of the current log entry. */
 void store_tx_end(struct store *s)
 {
     ASSERT(s->tx_open && !s->rewound);

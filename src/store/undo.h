@@ -5,16 +5,18 @@
 #include "store/store_impl.h"
 
 enum undo_kind {
-    /* The order in slot `number` changed. `old` is NULL for a new order, and `new` for a dropped
-     * one. */
+    /* The order in slot `number` changed. The field `old` is NULL if the order was created, and the
+     * field `new` is NULL if it was dropped. */
     UNDO_ORDER,
     UNDO_RENUMBER, /* Like UNDO_ORDER, but only the seat numbers changed, for a new chart. */
-    /* A seat was blocked or unblocked. The record's `number` is the event, and `word` is the
-     * seat. */
+    /* A seat was blocked or unblocked. The record's `number` is the event's number, and its `word`
+     * is the seat's number. */
     UNDO_SEAT,
     UNDO_EVENT, /* An event was added or removed. */
-    UNDO_BODY,  /* An event's settings or chart changed, which replaces its struct body. */
-    UNDO_TOUCH, /* An event's `index` (last change) or `sold` (had an order) changed. */
+    UNDO_BODY,  /* An event's settings or chart changed, so the event got a new `struct body`. */
+    /* An event's field `index` (the log index of its last change) or `sold` (whether it has had an
+     * order) changed. */
+    UNDO_TOUCH,
     UNDO_CHART, /* A chart was added, removed or replaced. */
     UNDO_KV,
     /* Eight bytes of a stored value were changed in place. In the record, `old` is the key-value
@@ -23,8 +25,10 @@ enum undo_kind {
     UNDO_RESULT, /* A result was added. */
     /* The oldest request results were dropped. The record's `word` is their count. */
     UNDO_RESULT_DROP,
-    UNDO_NAME,   /* A name was interned. */
-    UNDO_POLICY, /* A policy was added. `old` is the policy that it evicted, if any. */
+    UNDO_NAME, /* A name was interned. */
+    /* A policy was added. `old` is the policy version that was dropped to make room for it, if
+     * any. */
+    UNDO_POLICY,
     UNDO_RECORD,
     /* A ledger entry was added for the order in slot `number`. The field `word` is the serial
      * number of that order's previous entry, and `flags_new` is 1 if a refund for the order is
@@ -61,12 +65,13 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
  * into the first unused element of the newest group's array. */
 void apply_next_record(struct store *s);
 void undo_discard(struct store *s, const struct undo *u, bool committed);
-/* Lets a snapshot in progress save the object that u is about to change. */
+/* Lets a snapshot in progress save the object that the change in undo record `u` is about to
+ * modify. */
 void snapshot_barrier(struct store *s, const struct undo *u);
 /* Reverts and discards the undo records of the newest uncommitted log entry, until their number is
  * down to `len`. */
 void undo_down_to(struct store *s, size_t len);
-/* Returns the i-th uncommitted group, where 0 is the oldest. */
+/* Returns the undo records of the i-th uncommitted log entry, where 0 is the oldest. */
 struct undo_group *group_nth(const struct store *s, unsigned i);
 static inline struct undo_group *group_newest(const struct store *s)
 {

@@ -99,7 +99,7 @@ uint8_t chart_seat_flags(const struct chart *c, uint32_t seat)
 
 bool chart_has_xy(const struct chart *c) { return c->xs != NULL; }
 
-/* Fills `out` with all properties of a seat. Its names point into the chart. */
+/* Fills `out` with all properties of a seat. The names in `out` point into the chart. */
 void chart_seat(const struct chart *c, uint32_t seat, struct chart_seat *out)
 {
     ASSERT(seat < c->seats);
@@ -188,8 +188,9 @@ static int fail_corrupt(struct error *e, const char *what)
     return error_set(e, ERR_CORRUPT, "chart: %s", what);
 }
 
-/* Replaces the error code `rc` with `to` if it equals `from`, stores the resulting code in e and
- * returns it. The decoder uses this to report the builder's bad-input errors as corruption. */
+/* Translates an error code. The result is `to` if `rc` equals `from`, and otherwise `rc`. It is
+ * also stored in `e`. The decoder uses this to report the builder's bad-input errors as
+ * corruption. */
 static int replace_code(struct error *e, int rc, int from, int to)
 {
     int code = rc == from ? to : rc;
@@ -206,8 +207,8 @@ static void *counted_alloc(struct chart *c, size_t bytes)
     return mem_alloc(bytes);
 }
 
-/* Reads a count of items that each occupy at least `least` bytes. Returns false if the count
- * exceeds `max`, or if the remaining input is too short for that many items. */
+/* Reads a count of items. `least` is the minimum size of one item in bytes. Returns false if the
+ * count exceeds `max`, or if the remaining input is too short for that many items. */
 static bool read_count(struct reader *r, uint64_t max, size_t least, uint32_t *out)
 {
     uint64_t n = reader_varint(r);
@@ -218,7 +219,8 @@ static bool read_count(struct reader *r, uint64_t max, size_t least, uint32_t *o
     return true;
 }
 
-/* Decodes `count` section, category or table names into a new array. */
+/* Decodes a list of section, category or table names into a new array. `count` is the number of
+ * names. */
 static int read_names(struct chart *c, struct reader *r, uint32_t count, bool may_be_empty,
                       struct span **out, struct error *e)
 {
@@ -288,7 +290,8 @@ static int init_names(struct chart *c, struct chart_names *n, const uint8_t *len
     return 0;
 }
 
-/* Builds the hash index `ix` over the non-empty names. `what` describes them in error messages. */
+/* Builds the hash index `ix` over the non-empty names. `what` describes the names in error
+ * messages. */
 static int index_names(struct chart *c, struct chart_index *ix, const struct chart_names *n,
                        const char *what, struct error *e)
 {
@@ -310,8 +313,8 @@ static int index_names(struct chart *c, struct chart_index *ix, const struct cha
     return 0;
 }
 
-/* Returns true if the index contains exactly `name` for an entry other than number `self`. Pass -1
- * as `self` to exclude no entry. */
+/* Returns true if an entry of the index matches `name` exactly. The entry with the number `self` is
+ * ignored. Pass -1 as `self` to consider all entries. */
 static bool names_another_seat(const struct chart_index *ix, const struct chart_names *n,
                                struct span name, int64_t self)
 {

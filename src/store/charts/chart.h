@@ -55,8 +55,8 @@ struct span chart_section_name(const struct chart *c, uint32_t section);
 struct span chart_category_name(const struct chart *c, uint32_t category);
 struct span chart_table_name(const struct chart *c, uint32_t table);
 struct chart_area chart_area(const struct chart *c, uint32_t area);
-/* These return single fields of a seat. They are faster than chart_seat(), which matters in
- * searches. */
+/* These functions return single fields of a seat. They are faster than chart_seat(), which matters
+ * in searches. */
 struct span chart_label(const struct chart *c, uint32_t seat);
 uint32_t chart_seat_row(const struct chart *c, uint32_t seat);
 uint32_t chart_seat_category(const struct chart *c, uint32_t seat);
@@ -77,9 +77,9 @@ struct span chart_nearest(const struct chart *c, struct span label);
 uint64_t chart_bytes(const struct chart *c);
 
 /* Builds a chart for the add-chart command. Add rows section by section, and seats row by row in
- * physical order. A seat's category and row must be added before the seat. Its `position` is
- * ignored, because it follows from the order. If all seats have x = y = 0, the chart has no
- * coordinates. Strings are copied.
+ * physical order. A seat's category and row must be added before the seat. A seat's `position` is
+ * ignored, because it follows from the order in which seats are added. If all seats have x = y = 0,
+ * the chart has no coordinates. Strings are copied.
  *
  * Each chart_add_*() function returns the number of the new item. On error it adds nothing, sets e
  * and returns -1 (ERR_BADARG for a duplicate or invalid name, or too many items). */

@@ -2,8 +2,8 @@
  * Lua.
  *
  * Each item is validated when it is added, so that an error can name the offending seat. After
- * encoding, the builder decodes its own output, so that no chart can reach the log that a follower
- * would reject.
+ * encoding, the builder decodes its own output, so that a chart that a follower would reject never
+ * reaches the log.
  *
  * Invariants
  *   1 The decoder accepts exactly the charts that the builder accepts.
@@ -23,7 +23,7 @@
 struct name_set {
     struct buf pool, lens, marks;
     struct chart_index index;
-    uint32_t present; /* Number of non-empty names, which are the indexed ones. */
+    uint32_t present; /* The number of non-empty names. Only these are in the hash index. */
 };
 
 struct builder_row {
@@ -69,7 +69,7 @@ static struct chart_names set_names(const struct name_set *s)
                                  (uint32_t *)(void *)s->marks.data, (uint32_t)s->lens.len };
 }
 
-/* Returns the position of exactly this name in a name set, or -1. */
+/* Returns the position of a name in a name set, or -1. The match is case-sensitive. */
 static int64_t set_find(const struct name_set *s, struct span name)
 {
     if (s->present == 0) {
@@ -104,8 +104,8 @@ static bool set_grow(struct name_set *s)
  * failure, sets e, leaves the set unchanged and returns false. */
 static bool set_add(struct name_set *s, struct span name, const char *what, struct error *e)
 {
-    /* Grow the index if this name would make it more than 4/5 full, which is also the load factor
-     * of a decoded chart's index. */
+    /* Grow the index if this name would make it more than 4/5 full, which is the same limit as for
+     * the index of a decoded chart. */
     if ((uint64_t)(s->present + 1) * 5 > (uint64_t)s->index.size * 4 && !set_grow(s)) {
         (void)fail_no_memory(e);
         return false;
@@ -188,8 +188,8 @@ static int64_t reject_item(struct error *e, const char *what, struct span name, 
     return -1;
 }
 
-/* Validates a name and appends it to `list`, which may hold `max` names. Returns its number, or -1
- * with an error. */
+/* Validates a name and appends it to `list`, which holds at most `max` names. Returns the name's
+ * position in the list. On failure, it sets `e` and returns -1. */
 static int64_t add_name(struct buf *list, uint32_t *count, uint32_t max, struct span name,
                         bool may_be_empty, const char *what, struct error *e)
 {

@@ -1,7 +1,8 @@
 /* Looks up seats, areas and categories by name.
  *
- * A hash table over the lower-case names finds the exact name, or else the only name that differs
- * in case. The names may be hostile, so two limits bound the work:
+ * A hash table over the lower-case names finds the exact name. If there is none, it finds a
+ * case-insensitive match, provided that there is only one. The names may be hostile, so two limits
+ * bound the work:
  *
  *   1 At most FOLDED_MAX names differ from each other only in case.
  *   2 No name needs more than PROBE_MAX probes.
@@ -21,7 +22,8 @@
 
 #define FOLDED_MAX        64
 #define PROBE_MAX         8192
-/* chart_nearest() gives up on longer labels, because it does about 80 lookups per byte. */
+/* chart_nearest() gives up on labels that are longer than this, because it does about 80 lookups
+ * per byte. */
 #define NEAREST_BYTES_MAX 24
 
 static char fold_case(char c) { return c >= 'A' && c <= 'Z' ? (char)(c + ('a' - 'A')) : c; }
@@ -45,8 +47,8 @@ static uint32_t first_slot(const struct chart_index *ix, uint64_t hash)
 
 static uint32_t tag_of_hash(uint64_t hash) { return (uint32_t)hash & ~INDEX_NUMBER_MASK; }
 
-/* Allocates an empty hash index that is at most 4/5 full with `n` names. Returns false if out of
- * memory. */
+/* Allocates an empty hash index that is large enough to hold `n` names while being at most 4/5
+ * full. Returns false if out of memory. */
 bool chart_index_init(struct chart_index *ix, uint32_t n)
 {
     ASSERT(n < INDEX_NUMBER_MASK);
@@ -111,8 +113,8 @@ int chart_index_add(struct chart_index *ix, const struct chart_names *names, uin
     return 0;
 }
 
-/* Returns the number of the seat with this label or alias, or -1. Without an exact match, it
- * accepts a match that differs in case if only one seat matches that way. */
+/* Returns the number of the seat with this label or alias, or -1. If no label matches exactly, a
+ * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find(const struct chart *c, struct span label)
 {
     if (label.len == 0 || label.len > ID_BYTES_MAX) {
@@ -145,8 +147,8 @@ const void *chart_label_bucket(const struct chart *c, struct span label)
     return &c->by_label.slots[first_slot(&c->by_label, chart_hash(label))];
 }
 
-/* Returns the number of the standing area with this name, or -1. A name that differs in case
- * matches if it is unambiguous. */
+/* Returns the number of the standing area with this name, or -1. If no name matches exactly, a
+ * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find_area(const struct chart *c, struct span name)
 {
     if (name.len == 0 || name.len > ID_BYTES_MAX) {
@@ -159,8 +161,8 @@ int64_t chart_find_area(const struct chart *c, struct span name)
     return m.folded_count == 1 ? m.folded : -1;
 }
 
-/* Returns the number of the category with this name, or -1. A name that differs in case matches if
- * it is unambiguous. */
+/* Returns the number of the category with this name, or -1. If no name matches exactly, a
+ * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find_category(const struct chart *c, struct span name)
 {
     int64_t folded = -1;

@@ -50,7 +50,8 @@ struct chart {
     size_t encoded_len;
     uint32_t seats, rows_count, sections_count, categories_count, areas_count, tables_count;
     const uint8_t *attrs; /* Category and flags, one u16 per seat. */
-    /* Table number + 1, one u32 per seat. NULL if there are no tables. */
+    /* One u32 per seat, which holds the number of the seat's table plus 1. NULL if there are no
+     * tables. */
     const uint8_t *seat_table;
     const uint8_t *xs, *ys; /* Coordinates, one f32 per seat. NULL if the chart has none. */
     struct chart_names labels, aliases, area_names;

@@ -80,7 +80,8 @@ struct effect {
     struct span id3; /* For EFFECT_RESULT, a second order that the request affected. */
     /* The payload: an encoded chart, attributes, metadata, a key's value (JSON), a block reason, a
      * policy bundle, a record's value or emitted data (JSON). For EFFECT_EVENT_RECHART, it has one
-     * varint per seat of the old chart: the seat's new number + 1, or 0 if it has none. */
+     * varint per seat of the old chart: the seat's number in the new chart plus 1, or 0 if the new
+     * chart lacks the seat. */
     struct span text;
     /* Changes to the order's optional fields, encoded as a patch (order_fields.h). It is used by
      * EFFECT_TAKE, EFFECT_RESEAT, EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE. */
@@ -91,8 +92,8 @@ struct effect {
      * author. */
     struct span user, request;
     struct span sha256; /* For EFFECT_POLICY_PUT, the policy's hash in hex. */
-    /* The seats and standing places that the effect reserves, releases, moves to, splits off,
-     * blocks or unblocks. */
+    /* The seats and standing places that the effect applies to: for example the places to reserve,
+     * release or block, or the destination of a move. */
     const struct place *places;
     /* The ticket type of each place as text, or NULL. If given, store_do() interns the types and
      * ignores place.type. */
@@ -100,15 +101,16 @@ struct effect {
     uint32_t places_count; /* For EFFECT_FINISH, 0 means all of the order's places. */
     /* For EFFECT_EVENT_PUT, the new event's number, which must equal store_next_event(). */
     uint32_t number;
-    /* A policy version: the one that EFFECT_POLICY_PUT adds, or the one that evaluated the request
-     * of an EFFECT_TAKE or EFFECT_RESEAT. */
+    /* For EFFECT_POLICY_PUT, the policy version to add. For EFFECT_TAKE and EFFECT_RESEAT, the
+     * policy version that evaluated the request. */
     uint32_t version;
     /* The hold's expiry time, for EFFECT_TAKE and EFFECT_EXTEND. If it is 0, EFFECT_TAKE books the
      * order directly. */
     uint64_t until_ms;
     uint64_t args_digest; /* For EFFECT_RESULT, a hash of the request's arguments. */
     /* EFFECT_RESULT_DROP drops the results from before this time. For EFFECT_ORDER_FIELDS and
-     * EFFECT_ORDER_MIGRATE, it is the order's booking time, or 0 to leave that unchanged. */
+     * EFFECT_ORDER_MIGRATE, it is the order's booking time, or 0 to leave the booking time
+     * unchanged. */
     uint64_t time_ms;
     /* The order's total price, for EFFECT_TAKE, EFFECT_RESEAT and EFFECT_AMEND. For EFFECT_SPLIT,
      * it is the price of the new order. */
@@ -145,8 +147,8 @@ void effect_prefetch_take(const struct store *s, const struct effect *f, struct 
  * the caller must undo the whole transaction. */
 int effect_replay(struct store *s, const struct effect *f, struct error *e);
 void effect_encode(const struct effect *f, struct buf *out);
-/* Decodes one effect. Its spans point into the reader's data, and its places and types into
- * `scratch`, which grows as needed. Returns ERR_CORRUPT if the effect is malformed. */
+/* Decodes one effect. Its spans point into the reader's data, and its places and ticket types are
+ * stored in `scratch`, which grows as needed. Returns ERR_CORRUPT if the effect is malformed. */
 int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struct error *e);
 
 /* ---- Log entries: the payload of a RAFT_COMMAND (log_entry.c) ---- */
@@ -179,9 +181,9 @@ int entry_open(struct reader *r, const void *data, size_t len, struct entry_head
 int entry_next(struct reader *r, struct entry_tx *tx, struct error *e);
 
 /* Applies a committed log entry to the store. The caller then calls store_changes() and
- * store_group_commit(). Returns ERR_CONFLICT if the entry's digest differs from the store's, which
- * means that this replica or the leader has diverged, or ERR_CORRUPT if an effect is malformed or
- * rejected. On error the store is unchanged. */
+ * store_group_commit(). Returns ERR_CONFLICT if the digest in the entry differs from the store's,
+ * which means that this replica or the leader has diverged. Returns ERR_CORRUPT if an effect is
+ * malformed or rejected. On error the store is unchanged. */
 int entry_apply(struct store *s, const void *data, size_t len, uint64_t index, struct error *e);
 
 #endif

@@ -122,7 +122,7 @@ enum { TYPES_NONE, TYPES_TEXT, TYPES_NUMBER };
 
 /* ---- Encoding ---- */
 
-/* Returns the value of the effect field that `m` describes, or its length if it is a string or a
+/* Returns the value of the effect field that `m` describes, or the field's length for a string or a
  * list. Returns 0 if the field is not set. */
 static uint64_t member_value(const struct effect *f, struct member_layout m)
 {
@@ -136,7 +136,7 @@ static uint64_t member_value(const struct effect *f, struct member_layout m)
     return m.type >= T_U64 && m.type <= T_I64 ? *(const uint64_t *)at : *(const uint32_t *)at;
 }
 
-/* Encodes an effect's places, after a header with their count and whether they have prices and
+/* Encodes an effect's places. A header gives their number, and says whether they have prices and
  * ticket types. */
 static void put_places(const struct effect *f, struct buf *out)
 {

@@ -172,7 +172,8 @@ int do_event_remove(struct store *s, const struct effect *f, struct error *e)
 
 struct chart_move {
     const struct chart *from, *to;
-    /* For each old seat, its new number + 1, or 0 if it has none. NULL to match by label. */
+    /* For each seat of the old chart: its number in the new chart plus 1, or 0 if the new chart
+     * lacks the seat. If this pointer is NULL, seats are matched by label. */
     const uint32_t *seats;
 };
 
@@ -248,8 +249,8 @@ static int copy_areas_to_chart(const struct event_object *ev, const struct chart
     return 0;
 }
 
-/* Replaces the order in `slot` with a version in which its places at `event` are numbered according
- * to the new chart. */
+/* Replaces the order in `slot` with a version that uses the new chart's seat and area numbers for
+ * its places at `event`. */
 static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
                           const struct chart_move *move, struct error *e)
 {
@@ -290,9 +291,9 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
 }
 
 /* Converts the seat and area numbers in all of an event's orders to those of its new chart. An
- * ended order can lose all its seats at the event, which removes it from the event's indexes during
- * the loops. The array ev->extra is therefore traversed backward, and each link of the event's
- * order list is read in advance. */
+ * ended order can lose all its seats at the event, and is then removed from the event's indexes
+ * while they are being traversed. The array ev->extra is therefore traversed backward, and each
+ * link of the event's order list is read in advance. */
 static int renumber_orders(struct store *s, struct event_object *ev, const struct chart_move *move,
                            struct error *e)
 {
@@ -440,7 +441,7 @@ int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Blocking and unblocking seats ---- */
 
-/* Checks that `p` is an existing seat and not a standing area, and gets its event. */
+/* Checks that `p` is an existing seat and not a standing area, and sets *ev to the seat's event. */
 static int find_seat(const struct store *s, const struct place *p, struct event_object **ev,
                      struct error *e)
 {

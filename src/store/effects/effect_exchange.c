@@ -1,8 +1,9 @@
 /* Implements the exchange of seats between two orders, which is an EFFECT_RESEAT with a second
  * order.
  *
- * As in any reseat, f->places lists all places that the first order has afterward. Those that are
- * new to it must be seats of the second order, which receives the seats that the first gives up.
+ * As in any reseat, f->places lists all places that the first order has afterward. Any place that
+ * the first order does not have yet must be a seat of the second order. In return, the second order
+ * receives the seats that the first order gives up.
  *
  * A seat can never belong to two live orders, so the exchange takes three steps. The first order
  * releases the seats that it gives up, the second order gets its final places, and then the first
@@ -14,8 +15,8 @@
 
 #include "store/effects/effects_impl.h"
 
-/* Working state of an exchange. One allocation holds the places that the first order keeps and the
- * second order's final places. */
+/* Working state of an exchange. `kept` has the places that the first order keeps, and `second` has
+ * the second order's final places. Both arrays are in one allocation. */
 struct exchange {
     struct place *kept, *second;
     uint32_t kept_count, second_count, given, gained;
@@ -39,9 +40,9 @@ static uint32_t count_same_places(const struct place *list, uint32_t count, cons
     return n;
 }
 
-/* Divides the first order's places into those that it keeps, which are listed in `p`, and those
- * that go to the second order. Returns ERR_BADARG if a kept place appears more or less often in `p`
- * than in the order, or if a standing area would be exchanged. */
+/* Divides the first order's places into two groups. The order keeps the places that are listed in
+ * `p`, and the rest go to the second order. Returns ERR_BADARG if a kept place appears more or less
+ * often in `p` than in the order, or if a standing area would be exchanged. */
 static int divide_first_order(struct exchange *x, const struct order *first,
                               const struct effect_places *p, struct error *e)
 {
@@ -83,8 +84,8 @@ static int take_from_second(struct exchange *x, const struct order *second, uint
                      SPAN_ARG(id));
 }
 
-/* Computes the places that both orders have after the exchange, and checks that each gives as many
- * seats as it receives. */
+/* Computes the places that both orders have after the exchange, and checks that each order gives up
+ * as many seats as it receives. */
 static int exchange_init(struct store *s, const struct order *first, const struct order *second,
                          const struct effect_places *p, struct exchange *x, struct error *e)
 {

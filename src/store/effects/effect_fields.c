@@ -33,7 +33,7 @@ static struct order *patched_copy(struct store *s, const struct order *o, struct
                                   order_metadata(o), buf_span(&s->merged));
 }
 
-/* Applies `patch` to the optional fields of `draft`, an order version that is not installed yet.
+/* Applies `patch` to the optional fields of `draft`, an order version that is not in the store yet.
  * Returns the version to use instead of `draft`, or NULL if out of memory. */
 struct order *draft_patch(struct store *s, struct order *draft, struct span patch)
 {
@@ -45,8 +45,9 @@ struct order *draft_patch(struct store *s, struct order *draft, struct span patc
     return to;
 }
 
-/* Applies `patch` to the fields of `draft`, an order version that is not installed yet, and frees
- * the patch buffer. Returns the version to use instead of `draft`, or NULL if out of memory. */
+/* Applies `patch` to the fields of `draft`, an order version that is not in the store yet, and
+ * frees the patch buffer. Returns the version to use instead of `draft`, or NULL if out of
+ * memory. */
 static struct order *apply_built_patch(struct store *s, struct order *draft, struct buf *patch)
 {
     if (patch->failed) {
@@ -58,9 +59,9 @@ static struct order *apply_built_patch(struct store *s, struct order *draft, str
     return draft;
 }
 
-/* Deletes those optional fields whose definition has `flag`, such as ERASED_BY_FORGET, from
- * `draft`, an order version that is not in the store yet. Returns the version to use instead of
- * `draft`, or NULL if out of memory. */
+/* Deletes optional fields from `draft`, an order version that is not in the store yet. A field is
+ * deleted if its definition has `flag`, such as ERASED_BY_FORGET. Returns the version to use
+ * instead of `draft`, or NULL if out of memory. */
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag)
 {
     struct buf patch = BUF_INIT;
@@ -86,8 +87,8 @@ struct ticket_list {
     uint16_t partner[ORDER_SEATS_MAX];
 };
 
-/* Expands an order's places into one entry per ticket, none of which is matched with another ticket
- * yet. */
+/* Expands an order's places into one entry per ticket, and marks each ticket as not yet matched
+ * with a ticket of another order version. */
 static void list_tickets(const struct order *o, struct ticket_list *out)
 {
     out->count = 0;
@@ -102,7 +103,7 @@ static void list_tickets(const struct order *o, struct ticket_list *out)
 /* What two tickets must have in common to be matched, from strict to loose. */
 enum likeness { SAME_PLACE_AND_TYPE, SAME_PLACE, SAME_TYPE, ANY_PLACE };
 
-/* Returns true if two places agree in the properties that `likeness` names. */
+/* Returns true if two places agree in the properties that are selected by `likeness`. */
 static bool are_alike(const struct place *a, const struct place *b, enum likeness likeness)
 {
     bool place = a->event == b->event && a->number == b->number, type = a->type == b->type;
@@ -114,8 +115,9 @@ static bool are_alike(const struct place *a, const struct place *b, enum likenes
     }
 }
 
-/* Pairs each unpaired new ticket with the first unpaired old ticket whose place matches according
- * to `likeness`. If `backward` is true, both lists are traversed from the end. */
+/* Matches the tickets of two order versions. Each new ticket that has no partner yet gets the first
+ * unmatched old ticket that is similar enough. `likeness` says what the two must have in common. If
+ * `backward` is true, both lists are traversed from the end. */
 static void pair_tickets(struct ticket_list *old, struct ticket_list *new, enum likeness likeness,
                          bool backward)
 {
@@ -149,9 +151,10 @@ static bool has_ticket_rows(const struct order *o)
     return found;
 }
 
-/* Copies per-ticket data from the order version `from` to `draft`, which has `count` tickets.
- * Ticket i gets the data of ticket origin[i], or none if that is NO_TICKET. Returns the version to
- * use instead of `draft`, or NULL if out of memory. */
+/* Copies per-ticket data from the order version `from` to `draft`. `count` is the number of tickets
+ * in `draft`. Ticket i of `draft` gets the data of ticket origin[i] of `from`, or no data if
+ * origin[i] is NO_TICKET. Returns the version to use instead of `draft`, or NULL if out of
+ * memory. */
 static struct order *copy_ticket_rows(struct store *s, struct order *draft,
                                       const struct order *from, const uint16_t *origin,
                                       uint32_t count)
@@ -174,8 +177,9 @@ static struct order *copy_ticket_rows(struct store *s, struct order *draft,
 }
 
 /* Copies the per-ticket data of the order version `from` to the matching tickets of its next
- * version, `draft`. Identical tickets are matched from the end if `keeps_last` is true. Returns the
- * version to use instead of `draft`, or NULL if out of memory. */
+ * version, `draft`. If `draft` keeps only some of several identical tickets, it keeps the first
+ * ones, or the last ones if `keeps_last` is true. Returns the version to use instead of `draft`, or
+ * NULL if out of memory. */
 struct order *draft_follow_tickets(struct store *s, struct order *draft, const struct order *from,
                                    bool keeps_last)
 {
@@ -214,8 +218,8 @@ struct order *draft_drop_tickets(struct store *s, struct order *draft, const str
 
 /* ---- Removed events ---- */
 
-/* Appends an ORDER_REMOVED_PLACES record with the event's ID and currency, and the name and
- * category of the seat or area `number` at that event. */
+/* Appends an ORDER_REMOVED_PLACES record for one seat or area, which `number` identifies. The
+ * record holds the event's ID and currency, and the place's name and category. */
 static void put_place_names(struct buf *out, const struct event *ev, uint32_t number)
 {
     struct order_row row = { .text = {

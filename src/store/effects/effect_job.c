@@ -1,7 +1,8 @@
 /* Implements EFFECT_JOB, which adds, removes, reschedules and pauses jobs (store/jobs.h).
  *
  * The effect checks only what the format requires. The leader decides how many jobs an owner may
- * have, whether a job is a duplicate and when it is retried, so later versions can change that.
+ * have, whether a job is a duplicate and when it is retried, so later versions of Usher can change
+ * these rules.
  *
  * Invariants
  *   J1 A job is stored in exactly one state, and its queue's counts include it.
@@ -61,9 +62,10 @@ static int set_counts(struct store *s, struct kv_node *old, struct span key, str
     return 0;
 }
 
-/* Adds the job counts in `change` to the stored counts of the queue that `change` names, and
- * removes the queue if it has no jobs left. The counts of all queues of one owner are stored
- * together under `key`. `old` is the current key-value node of that key, or NULL. */
+/* Updates the stored job counts of one queue, and removes the queue if it has no jobs left. The
+ * argument `change` holds the queue's name and the amounts to add. The counts of all queues of one
+ * owner are stored together under `key`. `old` is the current key-value node of that key, or
+ * NULL. */
 static int change_counts(struct store *s, struct span key, struct kv_node *old,
                          const struct job_queue *change, struct error *e)
 {
@@ -92,8 +94,8 @@ static int change_counts(struct store *s, struct span key, struct kv_node *old,
     return set_counts(s, old, key, buf_span(&value), e);
 }
 
-/* Stores a job in the key-value data, with its retry schedule and deduplication key if it has them,
- * and adds it to the counts in `change`. */
+/* Stores a job in the key-value data, together with its retry schedule and deduplication key, if
+ * any. It also adds the job to the counts in `change`. */
 static int link_job(struct store *s, const struct job *job, struct job_queue *change,
                     struct error *e)
 {
@@ -255,8 +257,8 @@ int do_job(struct store *s, const struct effect *f, struct error *e)
         !((all_names && change.owner.len == 0) || job_name_valid(change.owner))) {
         return error_set(e, ERR_BADARG, "the name of the job or of its owner is invalid");
     }
-    /* Look up the owner's job counts before any other key. The previous job effect probably wrote
-     * them last, so kv_find() still has them cached. */
+    /* Look up the owner's job counts before any other key. They are probably the most recently
+     * written key, so kv_find() still has them cached. */
     struct job_key k;
     struct span owner_key = job_owner_key(&k, change.owner);
     struct kv_node *counts = kv_find(s, owner_key);

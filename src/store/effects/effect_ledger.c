@@ -1,8 +1,8 @@
 /* Implements EFFECT_LEDGER, which appends entries to the ledger.
  *
- * The effect specifies only the money. The store derives the sale itself, as the difference between
- * the order's current tickets and those that its earlier entries record. The sale lines of an order
- * therefore always add up to its tickets.
+ * The effect specifies only the payment or refund. The store derives the sale itself, as the
+ * difference between the order's current tickets and those that its earlier entries record. The
+ * sale lines of an order therefore always add up to its tickets.
  *
  * The part of a sale that is not in its lines is the charges, which belong to the entry's event.
  * When an order moves to another event, one entry reverses its charges at the old event, and the
@@ -19,15 +19,15 @@ static struct ledger_line *total_at(struct ledger *l, size_t i)
     return (struct ledger_line *)(void *)l->totals.data + i;
 }
 
-/* Returns the number of scratch totals, of which there is one per event, category and ticket
- * type. */
+/* Returns the number of elements in the ledger's temporary array of totals. There is one total for
+ * each combination of event, category and ticket type. */
 static size_t totals_count(const struct ledger *l)
 {
     return l->totals.len / sizeof(struct ledger_line);
 }
 
-/* Adds a sale line's count and amount to the scratch total for its event, category and ticket type,
- * and creates that total if necessary. */
+/* Adds a sale line's count and amount to the temporary total for its event, category and ticket
+ * type, and creates that total if necessary. */
 static void add_to_totals(struct ledger *l, const struct ledger_line *line)
 {
     for (size_t i = totals_count(l); i-- > 0;) {
@@ -42,8 +42,8 @@ static void add_to_totals(struct ledger *l, const struct ledger_line *line)
     buf_put(&l->totals, line, sizeof *line);
 }
 
-/* Adds an order's current tickets to the ledger's scratch totals by event, category and ticket
- * type. */
+/* Adds an order's current tickets to the ledger's temporary totals. There is one total for each
+ * combination of event, category and ticket type. */
 static void add_booked_places(struct store *s, const struct order *o)
 {
     for (uint32_t i = 0; i < o->places_count; i++) {

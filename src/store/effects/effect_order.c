@@ -3,7 +3,7 @@
  *
  * Each effect validates its input, builds the order's next version and passes it to change_order().
  * Error messages name the order or the seat, but never the customer. A hold that is past its expiry
- * time (expires_ms <= now) can only be finished. */
+ * time (expires_ms <= now) can only be ended, with EFFECT_FINISH. */
 #include "store/effects/effects_impl.h"
 
 #include <string.h>
@@ -17,9 +17,9 @@ int fail_no_order(struct span id, struct error *e)
     return error_set(e, ERR_NOTFOUND, "order %.*s does not exist", SPAN_ARG(id));
 }
 
-/* Records that an event was changed by the current log entry, by setting its `index`. If `sold` is
- * true, this also records that the event has had an order, after which its currency cannot
- * change. */
+/* Records that an event was changed by the current log entry, by setting the event's `index`. If
+ * `sold` is true, it also records that the event has had an order. From then on, the event's
+ * currency cannot change. */
 int mark_event_changed(struct store *s, struct event_object *ev, bool sold, struct error *e)
 {
     sold |= ev->sold;
@@ -50,8 +50,8 @@ static int mark_events_changed(struct store *s, const struct order *o, struct er
     return rc;
 }
 
-/* Returns true if replacing one order version with the other may change any seat. Either may be
- * NULL. */
+/* Returns true if replacing one order version with the other may change any seat. Either version
+ * may be NULL. */
 static bool seats_differ(const struct order *a, const struct order *b)
 {
     if (a == NULL || b == NULL) {
@@ -87,8 +87,8 @@ int change_order(struct store *s, uint32_t slot, struct order *to, struct error 
     return rc != 0 ? rc : mark_events_changed(s, to, e);
 }
 
-/* Returns a copy of order o with the given metadata and the current time and log index, or NULL if
- * out of memory. */
+/* Returns a copy of order `o` that has the given metadata, and is marked as changed at the current
+ * time and log index. Returns NULL if out of memory. */
 static struct order *next_version(struct store *s, const struct order *o, struct span metadata)
 {
     struct order *to =
@@ -292,7 +292,7 @@ int do_extend(struct store *s, const struct effect *f, struct error *e)
     return change_order(s, slot, to, e);
 }
 
-/* Checks that an order may end with the status `code`. */
+/* Checks that an order may be ended. `code` is the final status that the order would get. */
 static int check_finish(const struct order *o, int code, struct error *e)
 {
     struct span id = order_id(o);
@@ -311,7 +311,7 @@ static int check_finish(const struct order *o, int code, struct error *e)
 }
 
 /* Applies EFFECT_FINISH, which releases, cancels or expires an order. If the effect lists only some
- * of its places, the order stays live with the rest. */
+ * of the order's places, the order stays live and keeps its other places. */
 int do_finish(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

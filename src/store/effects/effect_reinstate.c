@@ -1,9 +1,9 @@
 /* Implements EFFECT_REINSTATE, which books a cancelled order again once its removed event has been
  * restored.
  *
- * Event numbers are never reused, so the event has been added again under a new number. The order
- * finds its places there by the names that the removal saved in it. It keeps its ID, its tickets
- * and its ledger entries. */
+ * Event numbers are never reused, so the event has been added again under a new number. The order's
+ * seats are looked up in that event by their names, which were saved in the order when the event
+ * was removed. The order keeps its ID, its tickets and its ledger entries. */
 #include "base/mem.h"
 #include "store/effects/effects_impl.h"
 #include "store/order_fields.h"
@@ -40,8 +40,8 @@ static int move_places(const struct order *o, const struct event *ev, struct pla
                              SPAN_ARG(order_id(o)), SPAN_ARG(ev->id));
 }
 
-/* Appends a patch that moves the order's charges from event number `from` to `to`, and deletes the
- * saved names of its places. */
+/* Appends a patch that moves the order's charges to another event, and deletes the saved names of
+ * the order's places. `from` and `to` are the old and the new event number. */
 static void put_patch(struct buf *patch, const struct order *o, uint32_t from, uint32_t to)
 {
     struct span charges = order_fields_find(order_fields(o), ORDER_CHARGES);
@@ -85,7 +85,8 @@ static int book_again(struct store *s, uint32_t slot, const struct event *ev, st
     return change_order(s, slot, to, e);
 }
 
-/* Applies EFFECT_REINSTATE to the order f->id and the event f->id2. */
+/* Applies EFFECT_REINSTATE, which books the order f->id again after its removed event has been
+ * restored. f->id2 is the ID of that event. */
 int do_reinstate(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

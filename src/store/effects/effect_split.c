@@ -12,8 +12,8 @@ void parts_free(struct store *s, struct parts *p)
     p->kept = NULL;
 }
 
-/* Sets the error for an order that does not have the seat or standing places `want`. The message
- * names them by their label. */
+/* Sets the error for an order that does not have the requested seat or standing places (`want`).
+ * The message contains the label of the seat or area. */
 static int fail_not_held(const struct store *s, const struct order *o, const struct place *want,
                          struct error *e)
 {
@@ -29,8 +29,8 @@ static int fail_not_held(const struct store *s, const struct order *o, const str
                      SPAN_ARG(label), want->number & PLACE_AREA ? " in that quantity" : "");
 }
 
-/* Moves `count` places, with their share of the price, from the order item `from` to the list
- * p->taken. */
+/* Moves `count` places, with their share of the price, out of the order item `from` and into the
+ * list p->taken. */
 static void move_part(struct parts *p, struct place *from, uint32_t count)
 {
     struct place *to = &p->taken[p->taken_count++];
@@ -164,8 +164,8 @@ int do_split(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Give ---- */
 
-/* Applies EFFECT_GIVE, which transfers a live order to another customer and erases its personal
- * fields. */
+/* Applies EFFECT_GIVE, which transfers a live order to another customer and erases the order's
+ * personal data. */
 int do_give(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

@@ -46,8 +46,8 @@ int change_kv(struct store *s, struct kv_node *old, struct span key, struct span
               struct error *e);
 int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e);
 
-/* An effect's places, with their ticket types as name IDs. It points to the effect's own array, or
- * to a copy if the types were given as text. */
+/* An effect's places, with their ticket types as name IDs. `places` points to the effect's own
+ * array, or to a copy if the types were given as text. */
 struct effect_places {
     const struct place *places;
     uint32_t count;
@@ -77,12 +77,12 @@ static inline void set_changed_now(const struct store *s, struct order *o)
 /* Applies an EFFECT_RESEAT that exchanges seats with a second order (effect_exchange.c). */
 int do_exchange(struct store *s, const struct effect *f, struct error *e);
 
-/* These functions update the optional fields of a draft, which is an order version that is not
- * installed yet (effect_fields.c). Each returns the same draft, or frees it and returns a new one.
+/* These functions update the optional fields of a draft, which is an order version that is not in
+ * the store yet (effect_fields.c). Each returns the same draft, or frees it and returns a new one.
  * They return NULL if out of memory or if the draft is NULL. */
 struct order *draft_patch(struct store *s, struct order *draft, struct span patch);
-/* Deletes those optional fields of the order version `draft` whose definition has `flag`, such as
- * ERASED_BY_FORGET. */
+/* Deletes optional fields from the order version `draft`. A field is deleted if its definition has
+ * `flag`, such as ERASED_BY_FORGET. */
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag);
 /* Copies the per-ticket data of the order version `from` to the matching tickets of its next
  * version, `draft`. A ticket in a new seat gets the data of a ticket whose seat was released. If
@@ -90,8 +90,8 @@ struct order *draft_erase(struct store *s, struct order *draft, unsigned flag);
  * if `keeps_last` is true. */
 struct order *draft_follow_tickets(struct store *s, struct order *draft, const struct order *from,
                                    bool keeps_last);
-/* Copies the per-ticket data of the order version `from` to its next version, `draft`, except for
- * the tickets of each place i for which dropped[i] is true. */
+/* Copies the per-ticket data of the order version `from` to its next version, `draft`, but skips
+ * the tickets of place i if dropped[i] is true. */
 struct order *draft_drop_tickets(struct store *s, struct order *draft, const struct order *from,
                                  const bool *dropped);
 /* Copies the seat and area names of the event `ev` into the order in `slot`, so that the order can

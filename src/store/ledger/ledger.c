@@ -1,4 +1,5 @@
-/* Stores the ledger's encoded entries and finds them by serial, order, period or owed refund.
+/* Stores the ledger's encoded entries and finds them by serial number, order, period or owed
+ * refund.
  *
  * Undo only lowers the count and leaves the bytes in place, so replaying an entry needs no memory.
  * Each page has small indexes, which are derived from its entries and are not in the digest. */
@@ -81,7 +82,7 @@ static bool add_page(struct store *s)
     return true;
 }
 
-/* Enlarges a page so that an entry of `bytes` bytes fits at `position`. It also reserves the
+/* Enlarges a page so that a new entry of size `bytes` fits at `position`. It also reserves the
  * estimated space for the page's remaining entries, because entries have similar sizes. Returns
  * false if out of memory. */
 static bool grow_page(struct store *s, struct ledger_page *page, uint32_t position, size_t bytes)
@@ -243,8 +244,9 @@ bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_
     return false;
 }
 
-/* Finds the next order with an outstanding refund, and returns the serial of its newest ledger
- * entry. Only serials greater than `after` are considered. Returns 0 if there is none. */
+/* Finds the next order with an outstanding refund, and returns the serial number of its newest
+ * ledger entry. Only serial numbers greater than `after` are considered. Returns 0 if there is
+ * none. */
 uint32_t ledger_next_owing(const struct store *s, uint32_t after)
 {
     while (after < s->ledger.count) {
@@ -278,8 +280,8 @@ uint32_t ledger_newest(const struct store *s, struct span order)
     return 0;
 }
 
-/* Finds the ledger entries that the next Raft log entry to commit has added. Returns the serial of
- * the first of them, and sets *count to their number. */
+/* Finds the ledger entries that were added by the oldest uncommitted Raft log entry. Returns the
+ * serial number of the first of them, and sets *count to their number. */
 uint32_t ledger_committing(const struct store *s, uint32_t *count)
 {
     uint32_t first = s->ledger.count + 1;
@@ -300,8 +302,9 @@ struct ledger_account order_account(const struct store *s, const struct order *o
     return order_account_at(s, o, s->ledger.count);
 }
 
-/* Returns an order's payment totals as of the ledger entry with serial `last`. A booked order
- * without entries predates the ledger, and counts as paid outside Usher. */
+/* Returns an order's payment totals as of the ledger entry with the serial number `last`. If a
+ * booked order has no entries, it was booked before the ledger existed, and counts as paid outside
+ * Usher. */
 struct ledger_account order_account_at(const struct store *s, const struct order *o, uint32_t last)
 {
     struct ledger_entry entry;

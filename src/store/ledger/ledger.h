@@ -16,13 +16,13 @@
 #include "base/limits.h"
 #include "store/store.h"
 
-/* The maximum number of ledger entries. Their serials have 32 bits, but memory runs out long before
- * this limit. */
+/* The maximum number of ledger entries. Their serial numbers have 32 bits, but memory runs out long
+ * before this limit. */
 #define LEDGER_ENTRIES_MAX         4000000000u
 /* The maximum total of the payments for one order, so that no sum overflows. */
 #define LEDGER_TOTAL_MAX           (1000 * PRICE_MAX)
-/* The maximum number of sale lines in one entry, which must fit into one block of a snapshot. A
- * larger sale is split over several entries. */
+/* The maximum number of sale lines in one entry. The limit makes an entry fit into one block of a
+ * snapshot. A larger sale is split over several entries. */
 #define LEDGER_LINES_MAX           256
 #define LEDGER_METHOD_BYTES_MAX    64
 #define LEDGER_REFERENCE_BYTES_MAX 255
@@ -45,7 +45,9 @@ enum ledger_kind {
 
 /* The running totals of one order. None is negative. */
 struct ledger_account {
-    int64_t paid;     /* Payments plus net transfers in, minus both owed and completed refunds. */
+    /* The sum of payments and incoming transfers, minus outgoing transfers and refunds. Refunds
+     * that are still owed are subtracted too. */
+    int64_t paid;
     int64_t refunded; /* Refunds that were made. */
     int64_t owed;     /* Refunds that are owed and not yet made. */
     /* Non-refundable charges that the venue kept when tickets were cancelled. They are part of
@@ -60,14 +62,14 @@ struct ledger_account {
 struct ledger_entry {
     uint32_t serial;
     uint32_t previous; /* The serial of the same order's previous ledger entry, or 0. */
-    /* The serial of the payment that this entry refunds or transfers. For a payment, it is the
-     * entry's own serial. */
+    /* The serial number of the payment that this entry refunds or transfers. An entry that records
+     * a payment has its own serial number here. */
     uint32_t payment;
     enum ledger_kind kind;
     /* When the sale or payment happened. For a booking that was imported or made before feature
      * level 3, this is the original booking time. Entries are not strictly sorted by this field. */
     uint64_t time_ms;
-    uint64_t recorded_ms;  /* When the entry was written. It never decreases. */
+    uint64_t recorded_ms;  /* When the entry was written. This time never decreases. */
     uint64_t order_serial; /* Distinguishes orders that had the same ID at different times. */
     int64_t amount;        /* Positive, except that it is 0 for LEDGER_SALE. */
     /* The change in the order's revenue, which is negative for a cancellation. It is the sum of the
@@ -75,10 +77,10 @@ struct ledger_entry {
     int64_t sold;
     struct ledger_account account; /* The order's totals after this entry. */
     struct span order, other_order;
-    /* The ID of the order's first event. When an order moves to another event, one entry reverses
-     * its charges, and that entry has the old event's ID. */
+    /* The ID of the order's first event. When an order moves to another event, an extra entry
+     * cancels the order's charges at the old event. That entry has the old event's ID. */
     struct span event;
-    struct span currency; /* Empty if the event has none. */
+    struct span currency; /* Empty if the event has no currency. */
     struct span method;   /* Empty for LEDGER_SALE. */
     struct span reference;
     /* The user who caused the entry. It is empty for a guest and for the node itself. */
@@ -100,12 +102,13 @@ const char *ledger_kind_name(enum ledger_kind kind); /* Returns a name such as "
 int ledger_check_details(const struct store *s, struct span method, struct span reference,
                          uint64_t time_ms, struct error *e);
 
-/* Finds the ledger entries that the next Raft log entry to commit has added. Returns the serial of
- * the first of them, and sets *count to their number. Call it just before store_group_commit(). */
+/* Finds the ledger entries that were added by the oldest uncommitted Raft log entry. Returns the
+ * serial number of the first of them, and sets *count to their number. Call it just before
+ * store_group_commit(). */
 uint32_t ledger_committing(const struct store *s, uint32_t *count);
-/* Returns the number of entries, which is also the serial of the newest one. */
+/* Returns the number of entries, which is also the serial number of the newest entry. */
 uint32_t ledger_count(const struct store *s);
-/* Decodes the entry with this serial, which must be between 1 and ledger_count(). */
+/* Decodes the entry with this serial number, which must be between 1 and ledger_count(). */
 void ledger_read(const struct store *s, uint32_t serial, struct ledger_entry *out);
 /* Removes the next line from entry->lines and decodes it. Returns false if there is none. */
 bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out);
@@ -115,25 +118,29 @@ bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out);
  * without being read. */
 bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_ms,
                            uint64_t until_ms, struct ledger_entry *out);
-/* Finds the next order with an outstanding refund, and returns the serial of its newest ledger
- * entry. Only serials greater than `after` are considered. Returns 0 if there is none. */
+/* Finds the next order with an outstanding refund, and returns the serial number of its newest
+ * ledger entry. Only serial numbers greater than `after` are considered. Returns 0 if there is
+ * none. */
 uint32_t ledger_next_owing(const struct store *s, uint32_t after);
-/* Returns the serial of an order's newest ledger entry, or 0. Follow `previous` to reach the older
- * ones. For a dropped order, this has to scan the whole ledger, reading two bytes per entry. */
+/* Returns the serial number of an order's newest ledger entry, or 0. Each entry's `previous` field
+ * leads to the order's older entries. For a dropped order, this has to scan the whole ledger,
+ * reading two bytes per entry. */
 uint32_t ledger_newest(const struct store *s, struct span order);
 
 /* The part of an order's `paid` and `owed` totals that comes from one payment. */
 struct payment_share {
     int64_t paid, owed;
 };
-/* Returns how much of the payment with serial `payment` still counts as paid for an order, and how
- * much of it must still be refunded. `newest` is the serial of the order's newest entry. */
+/* Returns two amounts for one payment of an order: how much still counts as paid, and how much must
+ * still be refunded. `payment` is the payment's serial number in the ledger, and `newest` is the
+ * serial number of the order's newest entry. */
 struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32_t payment);
 
-/* Returns an order's payment totals. A booked order without ledger entries predates feature level
- * 3, and counts as fully paid outside Usher. */
+/* Returns an order's payment totals. If a booked order has no ledger entries, it was booked before
+ * feature level 3, and counts as fully paid outside Usher. */
 struct ledger_account order_account(const struct store *s, const struct order *o);
-/* Like order_account(), but ignores the entries after serial `last`. */
+/* Like order_account(), but ignores the ledger entries whose serial number is greater than
+ * `last`. */
 struct ledger_account order_account_at(const struct store *s, const struct order *o, uint32_t last);
 /* Returns what the customer still has to pay. */
 static inline int64_t order_balance(const struct order *o, const struct ledger_account *a)

@@ -6,7 +6,8 @@
  *            owed, kept.
  *   strings  order, other order, event, currency, method, reference and user. Each is a varint
  *            length and bytes. The method is empty for LEDGER_ELSEWHERE, the most frequent one.
- *   lines    Until the end: event (empty for the entry's own), category, type, and the count and
+ *   lines    Until the end: event (empty if it is the entry's event), category, type, and the count
+ * and
  *            amount as zigzag varints. */
 #include "base/limits.h"
 #include "store/ledger/ledger_impl.h"
@@ -110,7 +111,8 @@ static uint64_t read_at_most(struct reader *r, uint64_t max)
     return r->failed ? 0 : value;
 }
 
-/* Reads a reference to an earlier entry, which is stored as its distance from `serial`. */
+/* Reads a reference to an earlier entry, which is stored as the difference from the current entry's
+ * serial number, `serial`. */
 static uint32_t read_earlier_serial(struct reader *r, uint32_t serial)
 {
     uint32_t distance = (uint32_t)read_at_most(r, serial - 1);

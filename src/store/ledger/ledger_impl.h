@@ -18,8 +18,8 @@ struct ledger {
 
 /* ---- Encoding (ledger_entry.c) ---- */
 
-/* Encodes a ledger entry and appends it to `out`. The serial is not encoded, because it follows
- * from the entry's position in the ledger. */
+/* Encodes a ledger entry and appends it to `out`. The serial number is not encoded, because it
+ * follows from the entry's position in the ledger. */
 void ledger_encode(const struct ledger_entry *entry, struct buf *out);
 /* Encodes one line of a sale and appends it to `out`. `event` is the event of the ledger entry. The
  * line's own event is encoded only if it differs from `event`. */
@@ -34,10 +34,10 @@ struct span ledger_bytes(const struct store *s, uint32_t serial);
 /* Stores `bytes`, the encoding of `entry`, after the newest entry. The new entry is not part of the
  * ledger until ledger_link() adds it. Returns false if out of memory. */
 bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes);
-/* Adds the entry from ledger_stage() to the ledger if `present` is true, and otherwise removes the
- * newest entry. `slot` is the slot of the entry's order or 0, and `previous` is the serial of that
- * order's previous entry. `owing` is true if a refund is outstanding after the entry. It never
- * allocates, so undo can use it. */
+/* If `present` is true, adds the entry that ledger_stage() prepared to the ledger. Otherwise
+ * removes the newest entry. `slot` is the slot of the entry's order, or 0 if the order is no longer
+ * stored. `previous` is the serial number of that order's previous entry. `owing` is true if a
+ * refund is outstanding after the entry. The function never allocates, so undo can use it. */
 void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, bool present);
 /* Adds an entry from a snapshot. Returns ERR_CORRUPT or ERR_NOMEM on failure. */
 int ledger_load(struct store *s, struct span bytes, struct error *e);
@@ -48,7 +48,8 @@ uint64_t ledger_digest_sum(const struct store *s);
 /* ---- Rules (ledger_rules.c) ---- */
 
 /* Validates an entry against the order's earlier entries, and computes entry->account except for
- * `kept` and `elsewhere`. Returns ERR_BADARG or ERR_CONFLICT if the entry breaks an invariant. */
+ * its fields `kept` and `elsewhere`. Returns ERR_BADARG or ERR_CONFLICT if the entry breaks an
+ * invariant. */
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e);
 /* Verifies every ledger entry against the invariants listed in ledger.h. */
 int ledger_check(const struct store *s, struct error *e);

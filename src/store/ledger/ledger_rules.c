@@ -73,8 +73,8 @@ static int withdraw(const struct store *s, struct ledger_entry *entry, struct er
     return 0;
 }
 
-/* Updates an entry's account totals when a refund is no longer owed, so that its amount counts as
- * paid again. */
+/* Updates an entry's account totals when a refund is no longer owed. The refund's amount then
+ * counts as paid again. */
 static int owe_less(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     int64_t owed = ledger_share(s, entry->previous, entry->payment).owed;

@@ -1,9 +1,10 @@
 /* Stores events and charts.
  *
- * An event object exists for the event's whole life. `set-event` replaces its body, which is
- * immutable except for the seat and area arrays. A body with a new chart has its own arrays, and
- * any other body shares those of its predecessor. The seat counts and seat hash of the current body
- * are kept in the event object. They are saved in the body when another one replaces it.
+ * An event object exists for the event's whole life. `set-event` replaces the event's body, which
+ * is one version of its settings and seat states. A body is immutable except for the seat and area
+ * arrays. A new body shares the arrays of the previous body, unless the chart changed. The seat
+ * counts and seat hash of the current body are kept in the event object. They are copied into the
+ * body when that body is replaced.
  *
  * A chart cell is reference counted. The references come from the chart tree (or the undo record
  * that removed the chart), from event bodies and from a snapshot in progress. `used` counts only
@@ -136,8 +137,8 @@ static size_t body_bytes(const struct body *b)
     return sizeof *b + b->attributes_len + b->ruleset_len + b->currency_len;
 }
 
-/* Allocates a version of an event's settings, which takes a reference to `chart`. It has no seat
- * state yet. Returns NULL if out of memory. */
+/* Allocates a version of an event's settings. The new version holds a reference to `chart`, and has
+ * no seat state yet. Returns NULL if out of memory. */
 struct body *body_make(struct store *s, struct chart_cell *chart, struct span attributes,
                        struct span ruleset, struct span currency, bool open)
 {
@@ -222,9 +223,9 @@ static uint64_t body_hash(const struct event_object *ev)
                            (uint64_t)b->currency_len << 8 | b->open);
 }
 
-/* Returns the digest contribution of the event's fields that orders change: the log index of its
- * last change, and whether it has had an order. They are hashed separately from the event's
- * settings, so that the update on every booking is cheap. */
+/* Returns the digest contribution of the two event fields that a booking updates: the log index of
+ * the event's last change, and whether the event has had an order. These fields are hashed
+ * separately from the event's settings, so that the update on every booking is cheap. */
 uint64_t event_touch_hash(const struct event_object *ev)
 {
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));
@@ -353,8 +354,8 @@ const struct event *store_event_number(const struct store *s, uint32_t number)
 
 uint32_t store_next_event(const struct store *s) { return s->next_event; }
 
-/* Returns the event that was created next after `after`, or the first event if `after` is NULL.
- * Returns NULL at the end. */
+/* Returns the event that follows the event `after` in order of creation, or the first event if
+ * `after` is NULL. Returns NULL at the end. */
 const struct event *store_event_next(const struct store *s, const struct event *after)
 {
     uint32_t n =

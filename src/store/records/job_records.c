@@ -32,7 +32,7 @@ static const uint8_t digit_values[256] = {
     ['P'] = 23, 24, 25, 26, 27, ['V'] = 28, 29, 30,         31, 32,
 };
 
-/* Writes `value` as `count` base-32 digits, most significant first. */
+/* Writes `value` in base 32, most significant digit first. `count` is the number of digits. */
 static void put_digits(char *out, size_t count, uint64_t value)
 {
     for (; count > 0; value >>= 5) {
@@ -40,7 +40,8 @@ static void put_digits(char *out, size_t count, uint64_t value)
     }
 }
 
-/* Returns the value of `count` base-32 digits, which must be valid. */
+/* Returns the value of a base-32 number. `count` is its number of digits, and all digits must be
+ * valid. */
 static uint64_t read_digits(const char *text, size_t count)
 {
     uint64_t value = 0;
@@ -53,7 +54,8 @@ static uint64_t read_digits(const char *text, size_t count)
 void job_id_make(uint64_t due_ms, uint64_t index, uint32_t sequence, char out[JOB_ID_BYTES])
 {
     /* The ID has 10 base-32 digits for the time, 10 for the log index and 6 for `sequence`. The two
-     * highest bits of `sequence` do not fit, so they share the digits of the 48-bit log index. */
+     * highest bits of `sequence` do not fit into 6 digits, so they are stored together with the
+     * 48-bit log index. */
     put_digits(out, TIME_DIGITS, due_ms);
     put_digits(out + TIME_DIGITS, 10, index << 2 | sequence >> 30);
     put_digits(out + TIME_DIGITS + 10, 6, sequence);
@@ -144,7 +146,7 @@ struct span job_schedule_key(struct job_key *k, const struct job *job)
     return append(k, job->id);
 }
 
-/* Builds in `k` the store key that detects duplicates of a job, and returns that key. */
+/* Builds in `k` the store key by which duplicates of a job are detected, and returns that key. */
 struct span job_deduplication_key(struct job_key *k, const struct job *job)
 {
     (void)begin_range(k, job->owner, job->name, RANGE_DEDUPLICATION);
@@ -228,8 +230,8 @@ bool job_queue_read(struct reader *r, struct job_queue *q)
 
 /* ---- Reading ---- */
 
-/* Reads the first key-value entry that sorts after `after`. Returns false if there is none or its
- * key does not start with `prefix`. */
+/* Reads the first key-value entry whose key is greater than `after`. Returns false if there is none
+ * or its key does not start with `prefix`. */
 static bool entry_after(const struct store *s, struct span prefix, struct span after,
                         struct kv *out)
 {
@@ -345,8 +347,9 @@ bool jobs_next(const struct store *s, const struct job_queue *q, enum job_state 
     return false;
 }
 
-/* Reads the job in `state` that is due next after the job `after`, or the first one if `after` is
- * NULL. Waiting jobs are sorted by their IDs, and failing jobs by separate schedule keys. */
+/* Iterates over the jobs in `state`, in the order in which they are due. `after` is the previous
+ * job, or NULL to get the first job. Waiting jobs are sorted by their IDs, and failing jobs by
+ * separate schedule keys. */
 bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_state state,
                    const struct job *after, struct job *out)
 {
@@ -380,8 +383,8 @@ uint64_t jobs_first_due_ms(const struct store *s, const struct job_queue *q)
 
 /* ---- JSON ---- */
 
-/* Starts a JSON object whose first member is "queue":"OWNER/NAME". The caller closes it. Valid
- * names need no escaping. */
+/* Starts a JSON object whose first member is "queue":"OWNER/NAME". The caller closes the object.
+ * Valid owner and queue names need no JSON escaping. */
 static void begin_object(struct buf *out, struct span owner, struct span name)
 {
     json_put_comma(out);
@@ -431,8 +434,8 @@ static const char *queue_state(const struct queue_listing *l, const struct job_q
     return q->counts[JOB_FAILING] + q->counts[JOB_DEAD] > 0 ? "failing" : "ok";
 }
 
-/* Appends a JSON object with a job queue's status and counts and, if a job has failed, one such
- * job's error. Returns true to continue the listing. */
+/* Appends a JSON object with a job queue's status and counts. If jobs have failed, the object also
+ * has the error of one of them. Returns true to continue the listing. */
 static bool put_queue_json(void *arg, const struct job_queue *q)
 {
     const struct queue_listing *l = arg;

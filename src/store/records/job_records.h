@@ -11,7 +11,8 @@ struct job_key {
     char text[KV_KEY_BYTES_MAX];
 };
 
-/* The job_*_key() functions build a key of the key-value data in `k`, and return that key. */
+/* The job_*_key() functions use the buffer `k` to build a key for the key-value data, and return
+ * that key. */
 struct span job_record_key(struct job_key *k, const struct job *job);
 /* Builds the key that records when a failing job is attempted again. */
 struct span job_schedule_key(struct job_key *k, const struct job *job);
@@ -23,8 +24,9 @@ struct span job_owner_key(struct job_key *k, struct span owner);
 struct span job_pause_key(struct job_key *k, struct span owner, struct span name);
 
 void job_record_put(struct buf *out, const struct job *job);
-/* These encode and decode the job counts of one queue. The value of an owner's key is a sequence of
- * such records. job_queue_read() returns false at the end, and does not set q->owner. */
+/* These functions encode and decode a record with the job counts of one queue. The value that is
+ * stored under an owner's key is a sequence of such records. job_queue_read() returns false at the
+ * end, and does not set q->owner. */
 void job_queue_put(struct buf *out, const struct job_queue *q);
 bool job_queue_read(struct reader *r, struct job_queue *q);
 

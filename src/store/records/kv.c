@@ -110,7 +110,7 @@ void store_prefetch_keys(const struct store *s, const struct span *keys, size_t 
     }
 }
 
-/* Calls `cb` for each key that starts with `prefix` and sorts after `after`, until `cb` returns
+/* Calls `cb` for each key that starts with `prefix` and is greater than `after`, until `cb` returns
  * false. */
 void store_keys(const struct store *s, struct span prefix, struct span after,
                 bool (*cb)(void *arg, const struct kv *kv), void *arg)

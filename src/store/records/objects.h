@@ -7,7 +7,8 @@
 #include "store/store.h"
 #include "store/tables/tables.h"
 
-/* Order serials have 48 bits, which is enough for a million orders per second for nine years. */
+/* Order serial numbers have 48 bits, which is enough for a million orders per second for nine
+ * years. */
 #define SERIAL_MAX (((uint64_t)1 << 48) - 1)
 
 /* The slot that holds an order. An order keeps its slot number when a new version of it replaces
@@ -22,17 +23,18 @@ struct order_record {
     uint32_t customer_next, customer_prev; /* List of the customer's orders. */
     uint32_t all_next, all_prev;           /* List of all orders. */
     uint32_t chain;  /* Next slot in the overflow chain of the hash table of order IDs. */
-    uint32_t ledger; /* Serial of the order's newest ledger entry, or 0. */
+    uint32_t ledger; /* Serial number of the order's newest ledger entry, or 0. */
     /* Padding that puts `pos` in the last four bytes, where the pool keeps its free-list link. */
     uint32_t unused;
-    /* Position in the heap of held or ended orders. In a free slot, it links the free list. */
+    /* Position in the heap of held or ended orders. In a free slot, it holds the link to the next
+     * free slot. */
     uint32_t pos;
 };
 
 struct customer {
     uint64_t hash;
     uint32_t number, refs; /* `refs` counts order versions, including those in undo records. */
-    uint32_t first, last;  /* List of the customer's orders, sorted by serial. */
+    uint32_t first, last;  /* List of the customer's orders, oldest first. */
     /* The number of the first event at which the customer had places, or 0. The customer's counts
      * for that event are stored in `home_use` instead of a `struct pair`. Once set, `home` never
      * changes. */
@@ -94,9 +96,9 @@ struct event_object {
     uint64_t seat_sum;
     uint64_t hash;        /* Hash of the event's ID, chart and settings. */
     bool sold;            /* The event has had an order, so its currency is fixed. */
-    uint32_t first, last; /* List of orders whose first place is at this event, by serial. */
+    uint32_t first, last; /* List of orders whose first place is at this event, oldest first. */
     /* Slots of the orders that have places at this event but whose first place is at another event,
-     * sorted by serial. */
+     * oldest order first. */
     uint32_t *extra;
     uint32_t extra_len, extra_cap;
     uint32_t next, prev; /* List of all events, by number. */
@@ -112,7 +114,8 @@ struct event_object {
 struct kv_node {
     struct tree_node node; /* Node in store.kv. */
     /* The number (epoch) of the last snapshot that has handled this key. That snapshot skips the
-     * key, because it has already written it or began before the key was set. */
+     * key, either because it already contains the key or because it began before the key was
+     * set. */
     uint32_t epoch;
     uint32_t value_len;
     char text[]; /* The key, followed by the value. */
@@ -125,8 +128,8 @@ struct result_entry {
     uint32_t args[2], index_low, time_low;
     uint16_t index_high, time_high;
     uint16_t code, spare;
-    /* The slots and serials of up to two orders that the request affected. Slots are reused, so the
-     * serial is needed to check that a slot still holds the same order. */
+    /* The slots and serial numbers of up to two orders that the request affected. Slots are reused,
+     * so the serial number is needed to check that a slot still holds the same order. */
     uint32_t slot[2], serial[2];
     uint32_t chain;
 }; /* 60 bytes, because no field needs more than 4-byte alignment. */
@@ -136,7 +139,9 @@ struct ring {
     struct result_entry **pages; /* Circular array of pages. Its size is a power of two. */
     uint32_t pages_cap;
     uint64_t head, tail; /* The current results are at positions [head, tail). */
-    uint64_t committed;  /* The position of the oldest result if uncommitted drops are ignored. */
+    /* The position of the oldest result in the committed state. Uncommitted log entries may have
+     * dropped that result. */
+    uint64_t committed;
     /* The position of the oldest result that is still in memory. A dropped result stays in memory
      * while a snapshot still needs it. */
     uint64_t keep;

@@ -1,5 +1,5 @@
-/* Stores the newest POLICIES_KEPT policy versions and the cluster records. There are few of both,
- * and they are rarely read. */
+/* Stores the newest POLICIES_KEPT policy versions and the cluster records. Both are few in number
+ * and rarely read. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -41,7 +41,8 @@ void policy_unref(struct store *s, struct policy_object *p)
     }
 }
 
-/* Appends policy p. `evicted` is the oldest policy if it must be evicted to make space, or NULL. */
+/* Adds `p` as the newest policy version. If the oldest version must be removed to make space, pass
+ * it as `evicted`. Otherwise pass NULL. */
 void policy_push(struct store *s, struct policy_object *p, struct policy_object *evicted)
 {
     if (evicted != NULL) {
@@ -55,8 +56,8 @@ void policy_push(struct store *s, struct policy_object *p, struct policy_object 
     s->sum += p->hash;
 }
 
-/* Undoes policy_push(): removes the newest policy `p`, and restores `evicted` as the oldest unless
- * it is NULL. */
+/* Undoes policy_push(): removes the newest policy version, `p`. If `evicted` is not NULL, it is
+ * restored as the oldest version. */
 void policy_pop(struct store *s, struct policy_object *p, struct policy_object *evicted)
 {
     s->policies_len--;

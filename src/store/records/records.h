@@ -7,8 +7,9 @@
 
 #include "store/store_impl.h"
 
-/* Seats (seats.c). Each seat is one 32-bit word. It is 0 if the seat is free. Otherwise it is
- * status << 30, combined with the order's slot or the name ID of the block reason. */
+/* Seats (seats.c). Each seat is one 32-bit word. It is 0 if the seat is free. Otherwise the top 2
+ * bits hold the seat's status. The other 30 bits hold the order's slot, or for a blocked seat the
+ * ID of the interned reason. */
 #define WORD_SHIFT 30
 #define WORD_MASK  ((1u << WORD_SHIFT) - 1)
 static inline enum seat_status word_status(uint32_t word)
@@ -65,13 +66,15 @@ struct order *order_make(struct store *s, const struct order *head, struct span 
 struct order *order_make_with_fields(struct store *s, const struct order *head, struct span id,
                                      struct customer *customer, const struct place *places,
                                      uint32_t count, struct span metadata, struct span fields);
-/* Returns whether the order uses a member that was added with feature level 3. Without such a
- * member, the order has the same digest and snapshot encoding as in older versions of Usher. */
+/* Returns whether the order uses any struct member that was added with feature level 3. An order
+ * that uses none of them has the same digest and snapshot encoding as in older versions of
+ * Usher. */
 static inline bool order_extended(const struct order *o)
 {
     return o->flags != 0 || o->booked_ms != 0 || o->fields_len != 0;
 }
-/* Allocates a slot with the next serial for a new order. Returns 0 if out of memory. */
+/* Allocates a slot for a new order, and assigns the order the next serial number. Returns 0 if out
+ * of memory. */
 uint32_t order_slot(struct store *s);
 void order_free(struct store *s, struct order *o);
 size_t order_bytes(const struct order *o);
@@ -79,9 +82,9 @@ uint64_t order_hash(const struct order *o, uint64_t serial);
 /* Reserves the memory that order_swap() needs to install version `to`. Returns false if out of
  * memory. */
 bool order_reserve(struct store *s, const struct order *to);
-/* Replaces version `from` of an order with `to`, either of which may be NULL. It is used both to
- * apply and to undo changes, and cannot fail. `first` is true for a new change. Otherwise a
- * restored order reuses its previous list links. */
+/* Replaces version `from` of an order with `to`, either of which may be NULL. The function both
+ * applies and undoes changes, and cannot fail. `first` is true for a new change. It is false for an
+ * undo or a replay, in which case a restored order reuses its previous list links. */
 void order_swap(struct store *s, uint32_t slot, struct order *from, struct order *to, bool first);
 void order_renumber(struct store *s, uint32_t slot, struct order *from, struct order *to);
 
@@ -95,8 +98,8 @@ static inline void mark_slot_changed(struct store *s, uint32_t slot)
 }
 
 /* ---- Lists of all orders, by event and by customer (order_links.c) ---- */
-/* Returns the position at which an order with this serial belongs in ev->extra, the sorted array of
- * the event's orders whose first place is at another event. */
+/* Returns the position at which an order with this serial number belongs in ev->extra, the sorted
+ * array of the event's orders whose first place is at another event. */
 uint32_t extra_position(const struct store *s, const struct event_object *ev, uint64_t serial);
 bool lists_reserve(struct store *s, const struct order *to);
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first);
@@ -128,7 +131,8 @@ struct kv_node *kv_make(struct store *s, struct span key, struct span value);
 void kv_link(struct store *s, struct kv_node *n, bool present);
 /* Replaces the entry `from` with `to`, which must have the same key. */
 void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to);
-/* XORs the eight bytes at `offset` in the node's value with `mask`. A second call reverts it. */
+/* XORs the eight bytes at `offset` in the node's value with `mask`. A second call reverts the
+ * change. */
 void kv_patch(struct store *s, struct kv_node *n, uint32_t offset, uint64_t mask);
 /* Returns the entry with this key, or NULL if there is none. */
 struct kv_node *kv_find(const struct store *s, struct span key);

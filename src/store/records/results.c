@@ -3,8 +3,8 @@
  *
  * There can be up to RESULTS_MAX results, so they are kept small: 60 bytes for the entry and 11 for
  * its share of the hash table. An entry does not store order IDs. It refers to an order by its slot
- * and the low 32 bits of its serial, which show whether the slot still holds that order. The digest
- * covers the serials instead of the IDs.
+ * and the low 32 bits of its serial number. Those bits show whether the slot still holds that
+ * order. The digest covers the serial numbers instead of the IDs.
  *
  * Dropping results only advances `head`. The entries stay in memory until the drop has committed
  * and no snapshot needs them (`keep`), so an undo just moves `head` back.
@@ -146,8 +146,8 @@ uint64_t result_hash(const struct result_entry *r)
     return hash64_seed(&plain, sizeof plain, SEED_RESULT);
 }
 
-/* Returns the zeroed next entry of the result ring, which must have been reserved. The caller fills
- * it in and adds it with results_link(). */
+/* Returns the next entry of the ring buffer of request results, zeroed. Space for it must have been
+ * reserved. The caller fills the entry in and adds it with results_link(). */
 struct result_entry *result_push(struct store *s)
 {
     struct result_entry *r = result_at(s, s->results.tail);
@@ -199,7 +199,8 @@ void results_restore(struct store *s, uint64_t count)
     }
 }
 
-/* Frees the pages of dropped results that neither an undo nor a snapshot can still need. */
+/* Frees the memory pages of dropped request results, once neither an undo nor a snapshot can need
+ * those results. */
 void results_free_dropped(struct store *s)
 {
     struct ring *r = &s->results;

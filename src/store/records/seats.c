@@ -56,9 +56,9 @@ int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word,
                      SPAN_ARG(ev->pub.id), seat_status_name(word_status(word)));
 }
 
-/* Checks that the seat in p is free or belongs to the order in `slot`. It then temporarily sets the
- * seat's state to WORD_MARK, so that a duplicate is detected, and saves the previous state in
- * s->scratch[i] for the caller to restore. */
+/* Checks that the seat in p is free or belongs to the order in `slot`. It then sets the seat's
+ * state to WORD_MARK, which reveals a seat that is listed twice. The previous state is saved in
+ * s->scratch[i], and the caller must restore it. */
 static int check_seat(struct store *s, struct event_object *ev, const struct place *p, uint32_t i,
                       uint32_t slot, struct error *e)
 {
@@ -86,7 +86,7 @@ static int check_seat(struct store *s, struct event_object *ev, const struct pla
     return 0;
 }
 
-/* Sums the standing places that the items before places[i] have in the same area as places[i]. An
+/* Counts the standing places in the area of places[i] that are listed before index i. An
  * order lists an area more than once if it uses several ticket types there. */
 static uint32_t count_earlier_in_area(const struct place *places, uint32_t i)
 {
@@ -144,8 +144,8 @@ static void exclude_own_area_places(struct store *s, uint32_t slot, bool out)
 }
 
 /* Checks that seats and standing places are available to the order in `slot`, or to a new order if
- * `slot` is 0. It marks each one temporarily to detect duplicates, and restores them all before it
- * returns. */
+ * `slot` is 0. To detect duplicates, the function temporarily marks each place, and removes the
+ * marks before it returns. */
 int places_check(struct store *s, uint32_t slot, const struct place *places, uint32_t count,
                  bool overbook, struct error *e)
 {
@@ -191,8 +191,8 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
     return rc;
 }
 
-/* Occupies a live order's places if `take` is true, and otherwise frees them. This updates the seat
- * states and the counts by area, customer and ticket type. */
+/* Marks a live order's places as taken if `take` is true, and otherwise as free. It updates the
+ * seat states and the counts by area, customer and ticket type. */
 void places_apply(struct store *s, uint32_t slot, const struct order *o, bool take)
 {
     bool booked = o->status == ORDER_BOOKED;

@@ -26,8 +26,8 @@
 #define SNAPSHOT_FRAME_BYTES 13 /* Overhead of a block: its type, length and checksum. */
 /* A block is closed when it reaches this size. */
 #define SNAPSHOT_BLOCK_BYTES (64 * 1024)
-/* Upper limit for a block, which can exceed SNAPSHOT_BLOCK_BYTES by one item, such as an order with
- * its metadata. */
+/* The maximum size of a snapshot block. A block can exceed SNAPSHOT_BLOCK_BYTES by one item, such
+ * as an order with its metadata. */
 #define SNAPSHOT_BLOCK_MAX   (1024 * 1024)
 /* Each ITEM_BLOCKED covers a range of at most this many seats. */
 #define SNAPSHOT_SEATS_PAGE  8192
@@ -35,7 +35,9 @@
 enum block_type { BLOCK_META = 1, BLOCK_ITEMS, BLOCK_BLOB, BLOCK_DATA, BLOCK_END };
 
 enum item_kind {
-    ITEM_CHART, /* Too large for an item, so it is written as a BLOCK_BLOB and BLOCK_DATA blocks. */
+    /* A chart is too large for an item, so it is written as one BLOCK_BLOB block and then
+     * BLOCK_DATA blocks. */
+    ITEM_CHART,
     ITEM_POLICY, /* Written in separate blocks, like ITEM_CHART. */
     ITEM_NAME,
     ITEM_RECORD,
@@ -91,8 +93,8 @@ struct order_item {
     struct span id, customer, metadata, fields;
     uint64_t booked_ms;
 };
-/* Decodes an order except for its places. Then call place_get() places_count times to read the
- * places. */
+/* Decodes an order except for its places. To read the places, call place_get() once for each of
+ * them. Their number is in out->places_count. */
 bool item_get_order(struct reader *r, struct order_item *out);
 bool place_get(struct reader *r, struct place *p);
 bool item_get_result(struct reader *r, struct result_entry *out);
@@ -118,15 +120,15 @@ struct store_loader {
     enum item_kind blob_kind;
     uint64_t blob_bytes;
     struct buf blob, blob_head;
-    /* Objects that are staged until the end, because events depend on charts, and blocked seats and
-     * orders depend on events. */
+    /* These objects are added to the store only after the whole snapshot has been read. Events need
+     * their charts, and blocked seats and orders need their events. */
     struct buf events, blocked;
     struct staged_order *orders;
     size_t orders_len, orders_cap;
 };
 
-/* Adds the staged objects to the store, and verifies the digest and all invariants
- * (snapshot_link.c). */
+/* Adds the objects that the loader has buffered to the store, and verifies the digest and all
+ * invariants (snapshot_link.c). */
 int loader_link(struct store_loader *l, struct error *e);
 /* Adds the completely read chart or policy to the store. */
 int loader_add_blob(struct store_loader *l, struct error *e);

@@ -4,7 +4,8 @@
 #include "store/order_fields.h"
 #include "store/snapshot/snapshot.h"
 
-/* Returns the checksum of a snapshot block, chained to the previous checksum `before`. */
+/* Returns the checksum of a snapshot block, which also depends on `before`, the checksum of the
+ * previous block. */
 uint64_t snapshot_checksum(const void *data, size_t len, uint64_t before)
 {
     return hash64_seed(data, len, before);
@@ -71,7 +72,8 @@ void item_put_event(struct buf *out, const struct event_object *ev)
     buf_put_span(out, ev->pub.currency);
 }
 
-/* Decodes an event's snapshot item after its type byte. Returns false if the item is malformed. */
+/* Decodes an event's snapshot item whose type byte has already been read. Returns false if the item
+ * is malformed. */
 bool item_get_event(struct reader *r, struct event_item *out)
 {
     uint64_t number = reader_varint(r);
@@ -218,8 +220,8 @@ void item_put_result(struct buf *out, const struct result_entry *r)
     buf_put_varint(out, r->serial[1]);
 }
 
-/* Decodes a request result's snapshot item after its type byte. Returns false if it is
- * malformed. */
+/* Decodes a request result's snapshot item whose type byte has already been read. Returns false if
+ * the item is malformed. */
 bool item_get_result(struct reader *r, struct result_entry *out)
 {
     memset(out, 0, sizeof *out);

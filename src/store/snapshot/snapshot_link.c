@@ -1,7 +1,7 @@
 /* Adds the objects of a snapshot to the new store in dependency order. Charts and policies are
- * added as soon as they are complete. At the end come the events, the blocked seats, the orders
- * (sorted by serial) and the references from results to orders. Finally the digest and all
- * invariants are verified. */
+ * added as soon as they are complete. After the last block, the loader adds the events, the blocked
+ * seats and the orders (oldest first), and links request results to their orders. Finally the
+ * digest and all invariants are verified. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -103,8 +103,7 @@ static int compare_numbers(const void *a, const void *b)
     return (x->number > y->number) - (x->number < y->number);
 }
 
-/* Adds the events that were buffered while the snapshot was read to the store, in the order of
- * their numbers. */
+/* Adds the snapshot's buffered events to the store, in the order of their numbers. */
 static int link_events(struct store_loader *l, struct error *e)
 {
     struct store *s = l->store;
@@ -134,7 +133,8 @@ static int link_events(struct store_loader *l, struct error *e)
     return rc;
 }
 
-/* Applies the blocked seats that were buffered while the snapshot was read to their events. */
+/* Blocks the seats that the snapshot lists as blocked. The lists were buffered until their events
+ * were loaded. */
 static int link_blocked(struct store_loader *l, struct error *e)
 {
     struct store *s = l->store;
@@ -178,7 +178,8 @@ static bool places_are_valid(const struct store_loader *l, const struct order *o
     return true;
 }
 
-/* Validates a staged order, and moves it into the store with its original serial. */
+/* Validates an order that was read from the snapshot, and moves it into the store with its original
+ * serial number. */
 static int link_order(struct store_loader *l, struct staged_order *staged, struct error *e)
 {
     struct store *s = l->store;
@@ -205,8 +206,8 @@ static int compare_serials(const void *a, const void *b)
     return (x->serial > y->serial) - (x->serial < y->serial);
 }
 
-/* Returns the first slot whose order has a serial of at least `serial`. It relies on the slots
- * being in serial order, as they are right after loading. */
+/* Returns the first slot whose order has a serial number of at least `serial`. The slots must be
+ * sorted by serial number, as they are right after loading. */
 static uint32_t first_slot_from_serial(const struct store *s, uint64_t serial)
 {
     uint32_t low = 1, high = s->records.next;
@@ -252,7 +253,7 @@ static void sort_orders(struct store_loader *l)
     }
 }
 
-/* Finishes loading a snapshot. It adds the staged events, blocked seats and orders to the store,
+/* Finishes loading a snapshot. It adds the buffered events, blocked seats and orders to the store,
  * and verifies the digest and all invariants. */
 int loader_link(struct store_loader *l, struct error *e)
 {

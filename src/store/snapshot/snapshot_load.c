@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "store/snapshot/snapshot.h"
 
-/* Sets `e` to describe the damage `what` in a snapshot, and returns ERR_CORRUPT. */
+/* Reports a damaged snapshot in `e`, and returns ERR_CORRUPT. `what` describes the damage. */
 int loader_corrupt(struct error *e, const char *what)
 {
     return error_set(e, ERR_CORRUPT, "snapshot: %s", what);
@@ -120,8 +120,8 @@ static int load_result(struct store_loader *l, struct reader *r, struct error *e
     return 0;
 }
 
-/* Copies the encoded item between two reader positions to a staging buffer. It is decoded again
- * once all charts have been loaded. */
+/* Copies one encoded snapshot item to the buffer `to`. `before` and `after` mark where the item
+ * starts and ends. The item is decoded again once all charts have been loaded. */
 static int stage_bytes(struct buf *to, const struct reader *before, const struct reader *after,
                        struct error *e)
 {
@@ -140,7 +140,8 @@ static int load_event(struct store_loader *l, struct reader *r, struct error *e)
     return stage_bytes(&l->events, &before, r, e);
 }
 
-/* Checks the encoding of a list of blocked seats, and stages it until its event has been loaded. */
+/* Checks the encoding of a list of blocked seats, and keeps the list until its event has been
+ * loaded. */
 static int load_blocked(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct reader before = *r;
@@ -173,7 +174,7 @@ static int stage_order(struct store_loader *l, struct order *o, uint64_t serial,
     return 0;
 }
 
-/* Decodes and validates an order, and stages it until the events have been loaded. */
+/* Decodes and validates an order, and keeps it in the loader until the events have been loaded. */
 static int load_order(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct store *s = l->store;

@@ -60,7 +60,8 @@ struct snapshot {
     bool failed;
     struct buf items;  /* The ITEMS block that is being filled. */
     struct buf sealed; /* Finished blocks that store_snapshot_next() passes to its caller. */
-    /* Bytes of `sealed` that store_snapshot_next() has already passed to its caller. */
+    /* The number of bytes in the buffer `sealed` that store_snapshot_next() has already passed to
+     * its caller. */
     size_t returned;
     uint64_t checksum;
     uint64_t counts[ITEM_KINDS];
@@ -73,7 +74,7 @@ struct snapshot {
     size_t blob_at; /* How many bytes of the current chart or policy have been written. */
     bool blob_open;
     uint32_t event, seat;
-    uint64_t *written; /* One bit per order slot. */
+    uint64_t *written; /* One bit per order slot, set once the slot needs no more writing. */
     uint32_t slot, slots_end;
     char key[KV_KEY_BYTES_MAX];
     size_t key_len;
@@ -148,7 +149,7 @@ void snapshot_before_order(struct store *s, uint32_t slot)
 }
 
 /* Writes an event's settings to the snapshot in progress, unless that has already been done. Call
- * it before they change. */
+ * it before the settings change. */
 void snapshot_before_event(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
@@ -159,8 +160,8 @@ void snapshot_before_event(struct store *s, struct event_object *ev)
     }
 }
 
-/* Writes the blocked seats among the event's next SNAPSHOT_SEATS_PAGE seats, starting at *seat, and
- * advances *seat. Returns true if more seats remain. */
+/* Examines the event's next SNAPSHOT_SEATS_PAGE seats, starting at *seat, and writes those that are
+ * blocked. It then advances *seat. Returns true if more seats remain. */
 static bool write_blocked(struct snapshot *n, struct event_object *ev, uint32_t *seat)
 {
     uint32_t seats = chart_seats(ev->pub.chart);
@@ -240,7 +241,7 @@ static bool reference_shared_objects(struct snapshot *n)
     return true;
 }
 
-/* Writes the committed version of each object that an uncommitted group has changed. The caller
+/* Writes the committed version of each object that an uncommitted log entry has changed. The caller
  * must have called store_rewind(), which makes the committed versions visible. */
 static void write_in_flight_objects(struct store *s)
 {
@@ -263,8 +264,8 @@ static void write_records(struct snapshot *n)
 }
 
 /* Starts a snapshot of the store's current state. It writes the header, the cluster records and the
- * objects that uncommitted groups have changed. The store must be rewound. Returns false if out of
- * memory. */
+ * objects that uncommitted log entries have changed. Call store_rewind() first. Returns false if
+ * out of memory. */
 static bool start_snapshot(struct snapshot *n)
 {
     struct store *s = n->store;
@@ -355,7 +356,8 @@ static void step_names(struct snapshot *n)
     }
 }
 
-/* Writes the next piece of a chart or policy. Returns true when it is complete. */
+/* Writes the next piece of a chart or policy. Returns true when the whole chart or policy has been
+ * written. */
 static bool step_blob(struct snapshot *n, struct span bytes)
 {
     size_t left = bytes.len - n->blob_at;

@@ -21,10 +21,11 @@
 #define PAGE_SHIFT   6
 #define PAGE_BUCKETS (1u << PAGE_SHIFT)
 /* The maximum number of buckets. With this limit, the top four bits of a hash never select the
- * bucket, so they are free for the filter of its overflow chain (see mark_of()). */
+ * bucket, so they are free for the filter that tells which hashes are in a bucket's overflow chain
+ * (see mark_of()). */
 #define BUCKETS_MAX  (1u << 27)
 
-/* A bucket fills two cache lines. A lookup of an absent key reads only the first. */
+/* A bucket fills two cache lines. A lookup of an absent key reads only the first line. */
 struct table_bucket {
     uint32_t hashes[BUCKET_SLOTS];
     uint16_t used; /* Number of slots in use, counted from the first. */
@@ -53,7 +54,7 @@ static struct table_bucket *bucket_of(const struct table *t, uint32_t hash)
 {
     uint32_t m = top_bit(t->buckets);
     uint32_t b = hash & (2 * m - 1);
-    /* Branchless, because this branch would be unpredictable. */
+    /* This avoids an `if`, because the CPU could not predict the branch. */
     return bucket_at(t, b - (b >= t->buckets) * m);
 }
 
@@ -82,9 +83,9 @@ static bool add_page(struct table *t)
     return true;
 }
 
-/* Initializes a hash table of element numbers. `load` is the average bucket size at which the table
- * grows. The callbacks return an element's hash and the address of its chain link. Returns false if
- * memory runs out. */
+/* Initializes a hash table of element numbers. The table grows when the average number of elements
+ * per bucket reaches `load`. The callbacks return an element's hash and the address of its chain
+ * link. Returns false if memory runs out. */
 bool table_init(struct table *t, struct slab *memory, uint32_t load,
                 uint64_t (*hash)(const void *, uint32_t), uint32_t *(*next)(const void *, uint32_t),
                 const void *arg)
@@ -175,8 +176,8 @@ static void put_element(const struct table *t, struct table_bucket *b, uint32_t 
     b->marks |= mark_of(hash);
 }
 
-/* Splits bucket halves[0] by moving the elements whose hash has `bit` set to the empty bucket
- * halves[1]. */
+/* Splits the bucket halves[0]. Each element that has `bit` set in its hash moves to halves[1],
+ * which must be empty. */
 static void split_bucket(const struct table *t, struct table_bucket *const halves[2], uint32_t bit)
 {
     const struct table_bucket old = *halves[0];
@@ -216,8 +217,8 @@ void table_reserve(struct table *t, uint32_t count)
     }
 }
 
-/* Inserts the element number `n`, which must not be 0. It cannot fail, because growing the table is
- * optional. */
+/* Inserts the element number `n`, which must not be 0. It cannot fail, because the element is
+ * inserted even if the table cannot grow. */
 void table_insert(struct table *t, uint64_t hash, uint32_t n)
 {
     ASSERT(n != 0);

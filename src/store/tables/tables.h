@@ -42,7 +42,8 @@ void slab_close(struct slab *m);
 struct pool {
     uint8_t **pages;
     uint32_t pages_len, pages_cap;
-    uint32_t size;  /* Element size. The last 4 bytes of a free element link the free list. */
+    /* Element size. The last 4 bytes of a free element link to the next free one. */
+    uint32_t size;
     uint32_t next;  /* Lowest number that has never been used. Number 0 means no element. */
     uint32_t first; /* Head of the free list. */
     uint32_t free;  /* Length of the free list. */
@@ -53,7 +54,7 @@ void pool_init(struct pool *p, struct slab *memory, size_t size);
 void pool_close(struct pool *p);
 /* Ensures that the next `count` calls of pool_get() succeed. Returns false if out of memory. */
 bool pool_reserve(struct pool *p, uint32_t count);
-/* Returns the number of a zeroed element, which must have been reserved. */
+/* Allocates a zeroed element and returns its number. Call pool_reserve() first. */
 uint32_t pool_get(struct pool *p);
 void pool_put(struct pool *p, uint32_t n);
 static inline void *pool_at(const struct pool *p, uint32_t n)

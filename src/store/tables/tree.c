@@ -64,8 +64,8 @@ static void split_tree(struct tree_node *t, struct span key, struct tree_node **
 
 static uint32_t size_of(const struct tree_node *t) { return t != NULL ? t->size : 0; }
 
-/* Recomputes the subtree sizes along a tree's rightmost path if `right` is true, or else along its
- * leftmost path, after a split has changed them. Returns the tree's size. */
+/* Recomputes the subtree sizes that a split has changed. It follows the tree's rightmost path if
+ * `right` is true, and otherwise the leftmost path. Returns the tree's size. */
 static uint32_t recount_edge(struct tree_node *t, bool right)
 {
     uint32_t total = 0;
@@ -166,7 +166,7 @@ void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t
             const struct tree_node *at = paths[i].at;
             int c = span_compare(at->key, paths[i].key);
             const struct tree_node *const children[] = { at->left, at->right };
-            at = children[c < 0]; /* Branchless, because this branch would be unpredictable. */
+            at = children[c < 0]; /* No `if`, because the CPU could not predict the branch. */
             if (c != 0 && at != NULL) {
                 prefetch_add(&list, at);
                 prefetch_add(&list, (const void *)((uintptr_t)at + NODE_PREFETCH_BYTES - 1));
@@ -196,8 +196,9 @@ struct tree_node *tree_after(struct tree_node *root, struct span after, bool equ
     return best;
 }
 
-/* Returns the node that is `skip` positions after the first key that is not less than `from`, or
- * NULL. The first loop computes that node's position in the tree, and the second finds the node. */
+/* Finds the first key that is not less than `from`, advances by `skip` nodes, and returns the node
+ * there, or NULL. The first loop computes that node's position in the tree, and the second loop
+ * finds the node. */
 struct tree_node *tree_skip(struct tree_node *root, struct span from, uint64_t skip)
 {
     uint64_t position = skip;

@@ -136,8 +136,8 @@ uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
 }
 
 /* Returns how many places a customer holds and has booked at an event, or zeros if there is no
- * counter for them. It does not cover the customer's first event, whose counts are in
- * customer.home_use. */
+ * counter for that customer and event. The function does not cover the customer's first event,
+ * whose counts are in customer.home_use. */
 static struct customer_use pair_use(const struct store *s, uint32_t event, uint32_t customer)
 {
     uint32_t n = pair_number(s, event, customer);
@@ -145,8 +145,9 @@ static struct customer_use pair_use(const struct store *s, uint32_t event, uint3
     return p != NULL ? (struct customer_use){ p->held, p->booked } : (struct customer_use){ 0, 0 };
 }
 
-/* Adds `places`, which may be negative, to a customer's booked or held count at an event. The
- * counter is created from reserved memory if needed, and is removed when both counts are 0. */
+/* Adds the number `places`, which may be negative, to a customer's booked or held count at an
+ * event. The counter is created from reserved memory if needed, and is removed when both counts are
+ * 0. */
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places)
 {
     uint32_t n = pair_number(s, event, customer);

@@ -230,8 +230,9 @@ struct span order_fields_find(struct span fields, enum order_field tag)
     return found == (unsigned)tag ? value : SPAN_EMPTY;
 }
 
-/* Returns whether the bytes encode exactly one record of the order field `def` or, if `many` is
- * true, any number of records. The code calls a record, such as one charge, a "row". */
+/* Returns whether the bytes are valid rows of the order field `def`. A row is one record, such as
+ * one charge. If `many` is true, any number of rows is allowed. Otherwise there must be exactly
+ * one. */
 static bool are_rows(const struct order_field_def *def, struct span bytes, bool many)
 {
     struct reader r = reader_of(bytes);
@@ -285,12 +286,12 @@ bool order_fields_valid(struct span fields, bool patch)
 size_t order_field_begin(struct buf *out, enum order_field tag)
 {
     buf_put_u8(out, (uint8_t)tag);
-    buf_put_u8(out, 0); /* Most values are short enough for a length of one byte. */
+    buf_put_u8(out, 0); /* Reserve one byte for the length, which suffices for most values. */
     return out->len;
 }
 
 /* Completes an encoded order field whose value begins at offset `start`, by writing the value's
- * length in front of it. The value is moved if the length needs more than one byte. */
+ * length in front of it. The value's bytes are shifted if the length needs more than one byte. */
 void order_field_end(struct buf *out, size_t start)
 {
     size_t len = out->len - start, extra = 0;

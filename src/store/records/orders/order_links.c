@@ -1,9 +1,9 @@
 /* Maintains the lists of all orders, of orders by event and of orders by customer, each in order of
  * creation.
  *
- * Each order is in the list of all orders, in its customer's list and in the list of the event of
- * its first place. If it has places at other events, such as the legs of a train journey, those
- * events keep its slot in a sorted array (`extra`).
+ * Each order is in the list of all orders, in its customer's list and in one event's list. That
+ * event is the one of the order's first place. If it has places at other events, such as the legs
+ * of a train journey, those events keep its slot in a sorted array (`extra`).
  *
  * A removed order keeps its links. Undo runs in exact reverse order, so when the order is restored,
  * its old neighbors are adjacent again and it is reinserted without a search ("dancing links",
@@ -60,8 +60,8 @@ static struct list list_of_all(struct store *s)
     return (struct list){ &s->order_first, &s->order_last, LIST_OF_ALL };
 }
 
-/* Makes the orders in slots a and b neighbors in the list. Slot 0 means the list's start or
- * end. */
+/* Makes the orders in slots a and b neighbors in the list. If `a` is 0, `b` becomes the first
+ * order. If `b` is 0, `a` becomes the last. */
 static void join_slots(struct store *s, const struct list *l, uint32_t a, uint32_t b)
 {
     if (a != 0) {
@@ -131,8 +131,8 @@ static bool is_first_of_extra_event(const struct order *o, uint32_t i)
     return true;
 }
 
-/* Returns the position at which an order with this serial belongs in ev->extra. That sorted array
- * lists the event's orders whose first place is at another event. */
+/* Returns the position at which an order with this serial number belongs in ev->extra. That sorted
+ * array lists the event's orders whose first place is at another event. */
 uint32_t extra_position(const struct store *s, const struct event_object *ev, uint64_t serial)
 {
     uint32_t low = 0, high = ev->extra_len;
@@ -147,9 +147,9 @@ uint32_t extra_position(const struct store *s, const struct event_object *ev, ui
     return low;
 }
 
-/* Adds an order to the `extra` array of each of its events except the first, or removes it if `add`
- * is false. An event's `extra` array lists the orders that have places there but whose first place
- * is at another event. */
+/* Adds an order to the `extra` arrays of its second and later events. If `add` is false, it removes
+ * the order from them. An event's `extra` array lists the orders that have places there but whose
+ * first place is at another event. */
 static void update_extra_arrays(struct store *s, uint32_t slot, const struct order *o, bool add)
 {
     for (uint32_t i = 1; i < o->places_count; i++) {
@@ -173,8 +173,8 @@ static void update_extra_arrays(struct store *s, uint32_t slot, const struct ord
     }
 }
 
-/* Reserves the memory for adding an order that spans several events to the `extra` array of each
- * event except its first. Returns false if out of memory. */
+/* An order that spans several events is listed in the `extra` arrays of its second and later
+ * events. This function reserves the memory for that. Returns false if out of memory. */
 bool lists_reserve(struct store *s, const struct order *to)
 {
     for (uint32_t i = 1; i < to->places_count; i++) {
@@ -200,8 +200,9 @@ bool lists_reserve(struct store *s, const struct order *to)
 
 /* ---- Adding, removing and moving orders ---- */
 
-/* Adds an order to the lists by event, by customer and of all orders. `first` is true for a new
- * order. Otherwise an undo or replay is restoring it, and it returns to its old positions. */
+/* Adds an order to its event's list, its customer's list and the list of all orders. `first` is
+ * true for a new order. It is false if an undo or a replay is restoring the order, which then
+ * returns to its old positions. */
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first)
 {
     struct list by_event = event_list(s, o), by_customer = customer_list(o), all = list_of_all(s);

@@ -2,7 +2,8 @@
  *
  * An order in the old format keeps its charges, codes, refunds, check-ins and booking time in its
  * note, a JSON object in the key-value data. This file converts between notes and typed fields, so
- * that no other code depends on the JSON form. The leader does the conversion and logs the result.
+ * that no other code depends on the JSON form. The leader does the conversion and writes the result
+ * to the Raft log.
  *
  * Policies can write to a note. Members that are unknown or malformed are therefore kept in the
  * field ORDER_NOTE_REST. */
@@ -25,7 +26,8 @@ static const char *const member_names[ORDER_NOTE_REST] = {
     [ORDER_CHECK_INS] = "admitted",
 };
 
-/* Builds in `out` the store key of the JSON note in which an unmigrated order keeps its fields. */
+/* An unmigrated order keeps its fields in a JSON note in the key-value data. This function builds
+ * the note's key in `out`. */
 struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES])
 {
     size_t prefix = sizeof ORDER_NOTE_PREFIX - 1;
@@ -133,8 +135,8 @@ static bool read_element(struct json_scan *scan, enum json_token first, struct p
     if (first != JSON_KEY) {
         return false;
     }
-    /* In the note, codes and check-ins are JSON objects, and each key is the first column of a
-     * row. */
+    /* The legacy note stores codes and check-ins as JSON objects. Each member of such an object
+     * becomes one row, and the member's key becomes the row's first column. */
     set_text(p, 0, scan->text);
     return p->tag == ORDER_CODES ? json_next(scan) == JSON_TRUE
                                  : json_next(scan) == JSON_OBJECT && read_named_columns(scan, p);
@@ -165,7 +167,8 @@ static bool convert_member(struct span json, enum order_field tag, struct buf *o
  * field tags. */
 struct parsed_note {
     struct buf values[ORDER_NOTE_REST];
-    struct buf rest; /* The other members as JSON, without the closing brace. */
+    /* The note's unrecognized members as a JSON object, without its closing brace. */
+    struct buf rest;
     uint64_t booked_ms;
 };
 
@@ -325,7 +328,8 @@ bool order_put_guest_contact(struct buf *out, struct span customer, struct span 
  * fields, and stores those in s->converted. Returns the booking time in the note, or 0. */
 static uint64_t convert_order(const struct store *s, const struct order *o)
 {
-    /* The buffer is a cache, and not a part of the state. */
+    /* Casting away const is safe, because this buffer is only a cache and not part of the store's
+     * state. */
     struct buf *out = &((struct store *)(uintptr_t)s)->converted;
     char key[ORDER_NOTE_KEY_BYTES];
     struct span note;
@@ -338,9 +342,9 @@ static uint64_t convert_order(const struct store *s, const struct order *o)
     return booked_ms;
 }
 
-/* Returns the order's newest version if it has been migrated to typed fields, and otherwise `o`.
- * Webhooks read older versions of an order, whose JSON note the migration may already have
- * deleted. */
+/* If the order has been migrated to typed fields, returns its newest version. Otherwise returns
+ * `o`. This is needed because webhooks read older versions of an order, and the migration may
+ * already have deleted the JSON note that those versions need. */
 static const struct order *migrated_version(const struct store *s, const struct order *o)
 {
     const struct order *newest = store_order(s, order_id(o));
@@ -379,8 +383,8 @@ static uint64_t untyped_booked_ms(const struct order *o, uint64_t noted_ms)
     return o->status == ORDER_CANCELLED ? noted_ms : 0;
 }
 
-/* Returns when an order was booked, or 0 if it never was or the time is unknown. An unmigrated
- * order has no `booked_ms`, so its time is derived. */
+/* Returns when an order was booked, or 0 if it was never booked or the time is unknown. An
+ * unmigrated order has no `booked_ms`, so the time is derived from its other data. */
 uint64_t store_order_booked_ms(const struct store *s, const struct order *o)
 {
     if (order_typed(o)) {

@@ -115,8 +115,8 @@ static void list_all(const struct listing *l)
     }
 }
 
-/* Calls `cb` for each order that matches the filter, until `cb` returns false. It lists nothing if
- * the order f->after no longer exists. */
+/* Calls `cb` for each order that matches the filter, until `cb` returns false. If f->after names an
+ * order that no longer exists, nothing is listed. */
 void store_orders(const struct store *s, const struct order_filter *f,
                   bool (*cb)(void *arg, const struct order *o), void *arg)
 {

@@ -53,7 +53,7 @@ bool store_claim_changes(struct store *s)
     return first;
 }
 
-/* Returns the lowest order slot, starting at `from`, that is marked as changed, or 0 if there is
+/* Returns the first order slot at or after `from` that is marked as changed, or 0 if there is
  * none. */
 uint32_t store_next_changed_slot(const struct store *s, uint32_t from)
 {

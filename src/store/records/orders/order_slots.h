@@ -1,15 +1,16 @@
 /* Gives local indexes, such as the search index, access to orders by slot number, and reports which
  * slots have changed.
  *
- * A slot identifies an order on this node for the order's whole life, and is reused afterwards.
- * Slot numbers differ between nodes. Recording a change sets one bit, so an index can do its work
- * later, outside the booking path. A store reports its changes to only one index. */
+ * A slot identifies an order on this node for the order's whole life, and is then reused for
+ * another order. Slot numbers differ between nodes. Recording a change sets one bit, so an index
+ * can do its work later, outside the booking path. A store reports its changes to only one
+ * index. */
 #ifndef USHER_STORE_ORDER_SLOTS_H
 #define USHER_STORE_ORDER_SLOTS_H
 
 #include "store/store.h"
 
-/* Returns a number that is greater than every slot in use. */
+/* Returns a number that is greater than every order slot number in use. */
 uint32_t store_slot_end(const struct store *s);
 /* Returns the order in a slot, and sets *serial to its creation sequence number, which is at least
  * 1. For a free slot, it returns NULL and sets *serial to 0. */
@@ -17,9 +18,10 @@ const struct order *store_slot_order(const struct store *s, uint32_t slot, uint6
 /* Returns the creation sequence number of the order with this ID, or 0 if it does not exist. */
 uint64_t store_order_serial(const struct store *s, struct span id);
 
-/* Registers the caller as the index that follows this store's changes, and returns true only on the
- * first call for a store. The caller must then discard what it has indexed, because this store has
- * replaced the previous one. All of its orders count as changed. */
+/* Registers the caller as the index (such as the search index) that follows this store's changes.
+ * Returns true on the first call for a store, and false afterwards. If the result is true, the
+ * caller must discard what it has indexed, because this store has replaced the previous one. All
+ * orders of the new store count as changed. */
 bool store_claim_changes(struct store *s);
 /* Returns the first changed slot at or after `from`, or 0 if there is none. A slot is changed if
  * its order was created, modified or removed since store_acknowledge_slot() was last called for

@@ -2,7 +2,8 @@
  *
  * Heap entries take 8 bytes. The key is the time in units of 1024 ms, so most comparisons do not
  * need to read the order. Times after the year 2109 all get the same key. Ties are resolved by the
- * exact time and then by the serial, so orders expire in the same sequence on every replica.
+ * exact time and then by the order's serial number, so orders expire in the same sequence on every
+ * replica.
  *
  * Invariant: for every order in a heap, order_record.pos is the position of its entry. */
 #include <string.h>

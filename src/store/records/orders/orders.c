@@ -3,7 +3,8 @@
  *
  * Every change creates a new version. order_swap() removes the old version from the seats, areas,
  * counts, heaps, lists and digest, and adds the new one. Undo is the same swap in the other
- * direction, so there is only one code path. NULL on one side creates or drops the order.
+ * direction, so there is only one code path. If the old version is NULL, the swap creates the
+ * order. If the new version is NULL, it drops the order.
  *
  * Invariants
  *   1 The seats of a live order store its slot, and no seat refers to an ended order.
@@ -143,7 +144,8 @@ struct order *order_make_with_fields(struct store *s, const struct order *head, 
     return o;
 }
 
-/* Allocates a slot with the next serial for a new order. Returns 0 if out of memory. */
+/* Allocates a slot for a new order, and assigns the order the next serial number. Returns 0 if out
+ * of memory. */
 uint32_t order_slot(struct store *s)
 {
     if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s)) {
@@ -174,7 +176,7 @@ uint64_t order_hash(const struct order *o, uint64_t serial)
 }
 
 /* Returns the heap that sorts this order by time: s->held for a hold, or s->ended for an ended
- * order. Returns NULL if `o` is booked or NULL. */
+ * order. Returns NULL for a booked order, or if `o` is NULL. */
 static struct heap *heap_of(struct store *s, const struct order *o)
 {
     if (o == NULL || o->status == ORDER_BOOKED) {
