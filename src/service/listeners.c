@@ -10,7 +10,7 @@ struct listeners {
     unsigned count;
 };
 
-/* Calls the `event` callback of every listener that has one. */
+/* Calls one callback on every listener that has it. `event` is the name of the callback. */
 #define NOTIFY(s, event, ...)                                                                      \
     do {                                                                                           \
         const struct listeners *all_ = (s)->listeners;                                             \

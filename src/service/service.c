@@ -45,9 +45,9 @@ static void respond_to_client(struct pending *p, const struct answer *a)
 
 static const struct pending_origin from_client = { .respond = respond_to_client };
 
-/* Delivers the response to a transaction. If a leader of an older version rejects a retried
- * transaction as unsupported, the previous leader may still have run it, so the client gets
- * UNKNOWN. */
+/* Delivers the response to a transaction. A retried transaction may reach a new leader whose
+ * version does not support transactions. The client then gets UNKNOWN, because the previous leader
+ * may have run the transaction. */
 static void respond_to_transaction(struct pending *p, const struct answer *a)
 {
     static const struct error unknown = { .code = ERR_UNKNOWN,
@@ -114,8 +114,8 @@ static void retry_if_policy_pending(const struct pending *p, struct error *e)
     }
 }
 
-/* Looks up a request's command. A node command runs immediately on this node, and any other command
- * is queued. */
+/* Looks up a request's command. A node command (one that a script executes on this node) runs
+ * immediately, and any other command is queued. */
 static int accept_request(struct pending *p, struct error *e)
 {
     const struct command_def *def = pending_find_command(p, e);
@@ -162,7 +162,7 @@ static void submit(struct service *s, struct request *r, bool transaction)
         return;
     }
     p->r = r;
-    p->begun_ns = s->env->ops->mono_ns(s->env); /* The deadline reuses this reading of the clock. */
+    p->begun_ns = s->env->ops->mono_ns(s->env); /* The deadline is computed from this time too. */
     p->argv = r->argv;
     p->argc = r->argc;
     p->user = r->user;

@@ -25,17 +25,20 @@ typedef void (*service_node_cb)(void *arg, struct request *r, const struct call 
 
 struct service_options {
     struct env *env;
-    struct cluster *cluster; /* May be NULL and set later with service_attach(). */
+    struct cluster *cluster; /* May be NULL, in which case service_attach() sets it later. */
     struct policy *policy;
     struct registry *registry;
     /* Runs a command as a script on this node. If it is NULL, such commands are rejected. */
     service_node_cb node_command;
-    /* Asks a node command to stop because its client has disconnected. May be NULL. The command
-     * must still call service_answer(), and its `request` and `call` stay valid until then. */
+    /* Asks a node command to stop because its client has disconnected. This callback may be NULL.
+     * The command must still call service_answer(), and its `request` and `call` stay valid until
+     * then. */
     void (*node_cancel)(void *arg, struct request *r);
     void *arg;
-    struct span first_policy;      /* Policy bundle for a new cluster. Copied; may be empty. */
-    const char *first_policy_path; /* The bundle's path, for messages. Copied; may be NULL. */
+    /* The policy bundle for a new cluster. It may be empty. The service makes a copy. */
+    struct span first_policy;
+    /* The path of `first_policy`, for use in messages. It may be NULL. The service makes a copy. */
+    const char *first_policy_path;
     /* Directory in which rejected requests are recorded, or NULL to record none. */
     const char *dir;
     uint64_t keep_ended_ms; /* How long ended orders are kept, or 0 for ENDED_KEEP_MS. */
@@ -52,7 +55,8 @@ void service_free(struct service *s);
 /* Connects the service to its cluster and schedules loading the stored policy. Call it before the
  * event loop runs. */
 void service_attach(struct service *s, struct cluster *c);
-/* Fills in the callbacks for cluster_options.on. Their argument must be the service. */
+/* Fills in the callbacks for cluster_options.on. The callbacks must be given the service as their
+ * argument. */
 void service_cluster_events(struct cluster_events *on);
 
 /* Callbacks through which the node, the metrics and the script hooks observe the service. Any
@@ -68,7 +72,8 @@ struct service_events {
     void (*policy)(void *arg, uint32_t version);
     void (*fatal)(void *arg, const struct error *e, bool stop_process);
     /* A request from a local client or script finished with `code` (0 for success). `command` is
-     * the command's name, or "" if the request was not parsed. It is valid only during the call. */
+     * the command's name, or "" if the request was not parsed. That string is valid only during the
+     * call. */
     void (*answered)(void *arg, const char *command, int code, uint64_t took_ns);
     /* A log entry that this node proposed as leader has committed. */
     void (*entry_committed)(void *arg, uint64_t took_ns);
@@ -87,13 +92,13 @@ void service_submit_transaction(struct service *s, struct request *r);
 /* Cancels a request, so that its callback is never called. A write that is already in the log still
  * takes effect. */
 void service_cancel(struct service *s, struct request *r);
-/* Sends the response to a node command. */
+/* Sends a script's result to the client that requested the node command. */
 void service_answer(struct service *s, struct request *r, int code, const struct error *e,
                     struct span json);
 
 /* A watch reports the committed seat changes of an event as JSON, in log order (see
- * docs/reference/resp.md). A call with index 0 and no JSON means that a snapshot replaced the state
- * and changes were missed, so the watcher must read `seats` again. */
+ * docs/reference/resp.md). A callback with index 0 and no JSON means that a snapshot replaced the
+ * state and changes were missed, so the watcher must read `seats` again. */
 struct watch;
 typedef void (*watch_cb)(void *arg, struct span event, uint64_t index, struct span json);
 struct watch *service_watch(struct service *s, struct span event /* empty for all events */,

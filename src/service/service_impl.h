@@ -4,7 +4,7 @@
  * service_turn() processes all of them once per event loop iteration.
  *
  * Each submodule keeps its state in a private struct, and `struct service` ends with the pointers
- * to those. State that several submodules share is in `struct service` itself. */
+ * to those structs. State that several submodules share is in `struct service` itself. */
 #ifndef USHER_SERVICE_SERVICE_IMPL_H
 #define USHER_SERVICE_SERVICE_IMPL_H
 
@@ -39,7 +39,8 @@ struct service {
      * role changes or service_tick() runs, because immediate retries could loop forever. */
     bool leadership_check_failed;
 
-    struct env_defer turn;    /* Runs service_turn() at the end of the current iteration. */
+    /* Runs service_turn() at the end of the current event loop iteration. */
+    struct env_defer turn;
     struct env_timer *resume; /* Continues the work after an iteration used up its time budget. */
     struct env_timer *tick;   /* Checks deadlines and resends forwarded requests. */
     bool ticking, in_turn;
@@ -50,8 +51,9 @@ struct service {
 
     struct pending_list queue;    /* Requests to evaluate as leader, or to forward to the leader. */
     struct pending_list reads;    /* Reads to evaluate in the next pass of read_window_run(). */
-    struct response_groups ready; /* Responses to send in this iteration. */
-    uint64_t responding_ns;       /* When sending of the current response group began, or 0. */
+    struct response_groups ready; /* Responses to send in this event loop iteration. */
+    /* When the node began to send the current group of responses, or 0. */
+    uint64_t responding_ns;
     struct service_counters counters;
 
     struct pending_pool *pool;                /* requests/pending.c */

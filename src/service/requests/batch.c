@@ -1,6 +1,6 @@
 /* The leader's write path. The requests of one event loop iteration become one log entry: the
- * leader opens the entry, adds housekeeping, evaluates the requests (batch_fill.c), proposes the
- * entry, and responds when it commits.
+ * leader opens the entry, adds any background work that is due, evaluates the requests
+ * (batch_fill.c), proposes the entry, and responds when it commits.
  *
  * An evaluated request changes the speculative store immediately, while its response waits in the
  * entry's group. A batch that wrote nothing proposes no entry. Its responses still depend on
@@ -35,7 +35,8 @@
 #define TURN_TIME_NS    (2 * BATCH_TIME_NS)
 /* The fixed cost of a log entry is about as high as the cost of twenty bookings, so larger batches
  * are cheaper. While the previous entry is uncommitted, the leader therefore waits until
- * GATHER_REQUESTS requests are queued, but for at most GATHER_NS after it proposed that entry. */
+ * GATHER_REQUESTS requests are queued, or until GATHER_NS has passed since it proposed that
+ * entry. */
 #define GATHER_REQUESTS 32
 #define GATHER_NS       (2ull * 1000 * 1000)
 /* If commits take less than QUICK_COMMIT_NS, the leader polls instead of sleeping, because waking
@@ -147,7 +148,7 @@ static void on_round_confirmed(void *group, int status)
 }
 
 /* Starts a leadership check for a group of requests that wrote nothing. Their responses wait until
- * it succeeds. */
+ * the check succeeds. */
 static void start_round(struct service *s, struct response_group *g)
 {
     g->kind = GROUP_ROUND;
@@ -257,8 +258,8 @@ static bool run_one_batch(struct service *s)
         if (rc == ERR_NOSPACE) {
             reject_queued_writes(s, &e);
         }
-        /* The leader tries again when the cluster reports that it is ready or has changed its
-         * role. */
+        /* The leader tries again when the cluster module reports that this node is ready or has a
+         * new Raft role. */
         return false;
     }
     b.evaluated = response_group_new(s, GROUP_ENTRY);
@@ -267,7 +268,8 @@ static bool run_one_batch(struct service *s)
     entry_begin(b.entry, b.time_ms, cluster_batch_digest(s->cluster),
                 cluster_feature_level(s->cluster));
     b.transactions = housekeeping_run(s, b.entry, b.index, b.time_ms);
-    /* Requests get their own time budget, so slow expiries cannot starve them. */
+    /* Requests get their own time budget, so that slow background work, such as expiring holds,
+     * cannot starve them. */
     b.stop_ns = s->env->ops->mono_ns(s->env) + BATCH_TIME_NS;
     enum stage before = stage_enter(STAGE_POLICY);
     batch_fill(s, &b);
@@ -309,8 +311,8 @@ static bool should_wait_for_more(const struct service *s)
     return p == NULL;
 }
 
-/* Turns the leader's queued requests and due housekeeping into log entries, until none is left or
- * this event loop iteration has used up its time. */
+/* Builds log entries from the leader's queued requests and from background work that is due. It
+ * stops when nothing is left or this event loop iteration has used up its time. */
 void batch_run(struct service *s)
 {
     move_reads(s);
@@ -355,9 +357,9 @@ void batch_committed(struct service *s, uint64_t index)
     release_ready_rounds(s);
 }
 
-/* Handles a request whose entry was in flight when leadership was lost. The entry may still commit
- * under another leader, so a write can be retried only if it has an ID. A request that wrote
- * nothing is evaluated again. */
+/* Handles a request whose log entry was still uncommitted when leadership was lost. The entry may
+ * still commit under another leader, so a write can be retried only if it has an ID. A request that
+ * wrote nothing is evaluated again. */
 static void retry_or_fail(struct pending *p)
 {
     if (!p->wrote && !p->responded) {
@@ -387,8 +389,8 @@ static void retry_or_fail_group(struct response_group *g)
     }
 }
 
-/* Handles the loss of leadership for the log entries from index `first` on, by retrying or failing
- * their requests. */
+/* Retries or fails the requests of the log entries that were undone when this node lost leadership.
+ * `first` is the index of the oldest such entry. */
 void batch_undone(struct service *s, uint64_t first)
 {
     struct response_groups old = s->batches->flight;

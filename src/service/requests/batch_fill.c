@@ -24,8 +24,8 @@ static void set_rejection(struct policy_response *a, int code, const char *messa
     a->wrote = false;
 }
 
-/* Returns whether a result with this code is final and may be replayed to a retry. Transient
- * failures are not. */
+/* Returns whether a result with this code is final and may be replayed to a retry. A transient
+ * failure is not final. */
 static bool is_final_result(int code)
 {
     switch (code) {
@@ -42,8 +42,8 @@ static bool is_final_result(int code)
 }
 
 /* Stores a request's outcome under its ID, so that a retry gets the same result. Some client
- * libraries retry without an ID (see resend.h). For those, a success is also stored under a second
- * ID that is derived from the request's arguments. */
+ * libraries retry without an ID (see resend.h). For such clients, a successful result is also
+ * stored under a second ID that is derived from the request's arguments. */
 static int store_request_result(struct service *s, const struct batch *b, const struct pending *p,
                                 struct span id, struct error *e)
 {
@@ -69,8 +69,8 @@ static int store_request_result(struct service *s, const struct batch *b, const 
 }
 
 /* Rebuilds the error of a retried request. Only the error code is stored, so the request is
- * evaluated again, without effect, to get the message. If it now gives a different code, the
- * response is built from the stored code alone. */
+ * evaluated again, without changing the store, to get the message. If that evaluation gives a
+ * different code, the response is built from the stored code alone. */
 static void rebuild_rejection(struct service *s, const struct batch *b, const struct pending *p,
                               const struct result *known)
 {
@@ -121,7 +121,8 @@ static bool replay_resent_result(struct service *s, const struct batch *b, const
 }
 
 /* Adds the store's open transaction to the log entry that is being built. If the entry is too full,
- * it undoes the transaction and returns false, and the request must wait for the next entry. */
+ * the function undoes the transaction and returns false. The request must then wait for the next
+ * entry. */
 static bool add_transaction(struct service *s, struct batch *b, struct pending *p, struct span id)
 {
     struct store *store = cluster_store(s->cluster);
@@ -155,7 +156,7 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
     return true;
 }
 
-/* Saves a request that was rejected without storing a result in the log, so that the request can be
+/* Saves a rejected request that left no trace in the log. The request can then be
  * replayed later when a new policy is tested against past requests. */
 static void record_rejection(struct service *s, const struct batch *b, const struct pending *p)
 {

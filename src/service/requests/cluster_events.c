@@ -11,7 +11,8 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-/* Records the new role and leader. If either has changed, forwarded requests are queued again. */
+/* Records this node's new Raft role and the new leader. If either has changed, forwarded requests
+ * are queued again. */
 static void on_role(void *arg, int role, const char *leader, uint64_t term)
 {
     struct service *s = arg;
@@ -58,7 +59,8 @@ static void on_committed(void *arg, uint64_t index, uint64_t term, struct span e
     service_wake(s);
 }
 
-/* Handles the loss of this node's uncommitted entries from index `first` on. */
+/* Called when this node's uncommitted log entries have been undone. `first` is the index of the
+ * oldest of them. */
 static void on_undone(void *arg, uint64_t first)
 {
     struct service *s = arg;

@@ -35,7 +35,7 @@ static void fail_at_deadline(struct pending *p)
 }
 
 /* Fails a forwarded request during a one-way partition: this node receives the leader's messages,
- * but the leader does not receive this node's, so waiting would not help. */
+ * but the leader does not receive this node's messages, so waiting would not help. */
 static void fail_unheard_by_leader(struct pending *p)
 {
     struct service *s = p->service;
@@ -67,10 +67,10 @@ static void reject_without_leader(struct pending *p)
 struct sweep {
     uint64_t now;
     bool leaderless; /* There has been no leader for LEADERLESS_MS. */
-    bool deaf;       /* The leader does not receive this node's messages. */
+    bool deaf;       /* True if the leader does not receive this node's messages. */
 };
 
-/* Returns true if a request should fail now, because of its deadline or because no leader
+/* Returns true if a request should fail now, because its deadline has passed or because no leader
  * responds. */
 static bool is_overdue(const struct sweep *w, const struct pending *p)
 {

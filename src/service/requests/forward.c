@@ -10,9 +10,10 @@
  *       OUTCOME_ERROR code message hint fields
  *       OUTCOME_NOT_LEADER
  *
- * The leader puts the facts of each response (command/answer_facts.h) in front of it, as an
- * OUTCOME_OK record for FACTS_NUMBER. An old follower ignores that record, because it has no such
- * request. A response without that record is from an old leader: see old_leader.c.
+ * Before each response, the leader sends that response's metadata (command/answer_facts.h) as an
+ * OUTCOME_OK record with the request number FACTS_NUMBER. An old follower ignores that record,
+ * because it has no request with that number. A response without that record is from an old leader:
+ * see old_leader.c.
  *
  * Failures:
  * - If the connection is down, the frame is dropped and service_tick() sends its requests again.
@@ -30,8 +31,8 @@
 #include "base/mem.h"
 #include "service/requests/requests.h"
 
-/* The number of low bits in a forwarded request's number that give its slot in the table. This
- * allows more slots than QUEUE_REQUESTS_MAX. */
+/* The lowest SLOT_BITS bits of a forwarded request's number select its slot in the table. That
+ * gives more slots than QUEUE_REQUESTS_MAX. */
 #define SLOT_BITS 17
 #define SLOTS_MAX (1u << SLOT_BITS)
 #define SLOT_MASK (SLOTS_MAX - 1)
@@ -42,7 +43,8 @@ struct forwarding {
     /* A counter that supplies the high bits of request numbers, so that a reused slot gets a new
      * number. */
     uint64_t generation;
-    struct buf out; /* The frame of requests that is sent at the end of this iteration. */
+    /* The frame of requests that is sent at the end of this event loop iteration. */
+    struct buf out;
     uint64_t frame; /* Sequence number of the frame in `out`. */
 };
 
@@ -334,8 +336,8 @@ static bool read_response(struct reader *r, struct leader_response *a)
     return !r->failed;
 }
 
-/* Passes the leader's response to the client. The metadata that an older leader omits is recovered
- * from the response's text. */
+/* Passes the leader's response to the client. An older leader sends no metadata, so in that case
+ * the metadata is recovered from the response's text. */
 static void deliver_response(struct pending *p, const struct leader_response *a, int code)
 {
     struct buf recovered = BUF_INIT;
@@ -367,8 +369,8 @@ static void deliver_response(struct pending *p, const struct leader_response *a,
     buf_free(&recovered);
 }
 
-/* Completes the forwarded request that a response refers to. If the receiver was not the leader or
- * the outcome is unknown, the request is kept and sent again. */
+/* Completes the forwarded request that a response refers to. If the responding node was not the
+ * leader or the outcome is unknown, the request is kept and sent again. */
 static void handle_response(struct service *s, const struct leader_response *a)
 {
     struct pending *p = find_slot(s->forwarding, a->number);

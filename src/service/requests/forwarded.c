@@ -60,7 +60,7 @@ void forwarded_free(struct service *s)
 
 /* ---- Responses ---------------------------------------------------------------------- */
 
-/* The largest response that can be forwarded. It leaves space for responses already in the
+/* The largest response that can be forwarded. The limit leaves space for responses already in the
  * frame. */
 #define RESPONSE_BYTES_MAX (FRAME_BYTES_MAX - 2 * FORWARD_BYTES_SOFT)
 
@@ -101,7 +101,8 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
 }
 
 /* Returns the error's JSON fields without the seat suggestions `free_nearby` and `possible`. A
- * follower of an older version builds those from the hint and would otherwise show them twice. */
+ * follower of an older version builds these fields from the error's hint, and would otherwise show
+ * them twice. */
 static struct span fields_without_offers(const struct answer *a)
 {
     uint64_t skipped = facts_read(a->facts).offer_bytes;
@@ -180,7 +181,7 @@ struct forwarded_request {
 };
 
 /* Reads one request record. Stores its arguments in `argv` and its roles in `roles`, unless those
- * are NULL. Returns false if the record is malformed. */
+ * pointers are NULL. Returns false if the record is malformed. */
 static bool read_request(struct reader *r, struct forwarded_request *in, struct span *argv,
                          const char **roles, size_t *roles_count)
 {

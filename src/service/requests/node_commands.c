@@ -43,8 +43,9 @@ static void node_run_free(struct node_run *run)
     mem_free(run);
 }
 
-/* Creates the state of a running node command. The state has its own copy of the request, because
- * the command may outlive the client's connection. Returns NULL if memory runs out. */
+/* Creates the state of a command that runs as a script on this node. The state has its own copy of
+ * the request, because the command may outlive the client's connection. Returns NULL if memory runs
+ * out. */
 static struct node_run *node_run_new(const struct request *r)
 {
     struct node_run *run = mem_zalloc(sizeof *run);
@@ -159,8 +160,8 @@ static struct request *streaming_client(struct request *r)
     return to != NULL && to->output != NULL ? to : NULL;
 }
 
-/* Sends a node command's intermediate output to its client. Returns false if the command should
- * wait because the client is not keeping up. */
+/* Sends the intermediate output of a command that runs as a script to the command's client. Returns
+ * false if the command should wait because the client is not keeping up. */
 bool node_command_output(struct service *s, struct request *r, const char *kind, struct span text)
 {
     struct request *to = streaming_client(r);

@@ -53,8 +53,8 @@ static void put_order(struct buf *facts, struct span json)
     facts_put_number(facts, FACT_SEATS, count_seats(json));
 }
 
-/* Appends the response's log index to its metadata in `facts`. Only an "index" that is the last
- * member of the JSON object counts, because that is where the leader puts it. */
+/* Appends the response's log index to its metadata in `facts`. The member "index" is used only if
+ * it is the last member of the JSON object, because that is where the leader puts the log index. */
 static void put_index(struct buf *facts, struct span json)
 {
     struct span raw;
@@ -67,8 +67,8 @@ static void put_index(struct buf *facts, struct span json)
     }
 }
 
-/* Appends to `facts` the metadata of a successful response, recovered from the JSON that a leader
- * before version 0.3.0 sent. */
+/* Appends to `facts` the metadata of a successful response, which is recovered from the response's
+ * JSON. A leader older than version 0.3.0 sends no separate metadata. */
 void old_leader_result(struct buf *facts, struct span json)
 {
     char next[NEXT_BYTES_MAX];

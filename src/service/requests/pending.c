@@ -335,8 +335,8 @@ void pending_make_id(struct pending *p)
 
 /* ---- Copied arguments ----------------------------------------------------------------- */
 
-/* Creates a reference-counted copy of a request's encoded arguments, with arrays for `spans`
- * arguments and `roles` roles. Returns NULL if memory runs out. */
+/* Creates a reference-counted copy of a request's encoded arguments, with space for the given
+ * numbers of argument spans and user roles. Returns NULL if memory runs out. */
 struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t spans, size_t roles)
 {
     struct shared_args *w = mem_zalloc(sizeof *w);

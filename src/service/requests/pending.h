@@ -38,8 +38,9 @@ struct shared_args {
     struct span *spans;
     const char **roles;
 };
-/* Copies `data` and allocates arrays for the given numbers of spans and roles. Returns the copy
- * with one reference, or NULL if memory runs out. */
+/* Makes a shared copy of a request's arguments (`data`), with space for the given numbers of
+ * argument spans and user roles. Returns the copy with one reference, or NULL if memory runs
+ * out. */
 struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t spans, size_t roles);
 void shared_args_unref(struct shared_args *w);
 
@@ -74,8 +75,8 @@ struct pending {
     uint64_t min_index;
     /* In state PENDING_NODE: the node command that a script is running for this request. */
     struct node_run *run;
-    /* The transaction that contains this command, or NULL. If it is set, `number` is the command's
-     * position in the transaction. */
+    /* The transaction that contains this command, or NULL. If there is a transaction, the field
+     * `number` is the command's position in the transaction. */
     struct transaction *transaction;
 
     /* In state PENDING_FLIGHT: the response that is waiting to be sent. The offset and lengths

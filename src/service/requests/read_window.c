@@ -23,8 +23,9 @@
 /* A pass over the waiting reads ends once their buffered responses exceed this size. */
 #define WINDOW_BYTES_MAX ((size_t)64 * 1024 * 1024)
 /* A client with a connection pool may write on one connection and read on another. A read therefore
- * waits until this node has applied every write that it has confirmed to any client, which normally
- * takes a few milliseconds. After this timeout, the read is served anyway. */
+ * waits until this node has applied every write for which it has sent a success response to any
+ * client, which normally takes a few milliseconds. After this timeout, the read is served
+ * anyway. */
 #define OTHERS_WAIT_MS   1000
 #define AHEAD_HINT                                                                                 \
     "use another node, or read this node's current state with --local and no --min-index"
@@ -109,8 +110,8 @@ static void reject_read(struct window *w, struct pending *p, const struct error 
 }
 
 /* Routes a linearizable read. The leader adds it to the group that waits for a leadership check. A
- * follower forwards it to the leader, unless another node forwarded it here, in which case that
- * node must retry. Without a usable leader, the read is queued. */
+ * follower forwards the read to the leader. If the read came from another node, the follower tells
+ * that node to retry instead. Without a usable leader, the read is queued. */
 static void read_linearizable(struct service *s, struct window *w, struct pending *p)
 {
     if (service_leads(s) && !s->leadership_check_failed) {
@@ -151,8 +152,8 @@ static uint64_t read_time_ms(const struct service *s, const struct store *store)
     return wall > newest ? wall : newest;
 }
 
-/* Runs a read against the committed state. If it finds nothing, this node may be behind, so
- * confirm_missing() repeats it on the leader's state. */
+/* Runs a read against the committed state. If the read finds nothing, this node may be behind, so
+ * confirm_missing() repeats the read on the leader's state. */
 static void evaluate_read(struct service *s, struct window *w, struct pending *p)
 {
     open_window(w);
@@ -177,9 +178,9 @@ static uint64_t required_index(const struct pending *p)
     return *seen;
 }
 
-/* Returns the log index that a read should wait for so that it sees other clients' writes: the
- * newest index that this node has sent to any client. Returns 0 if the read does not have to wait
- * for those writes. */
+/* Returns the log index that a read must wait for in order to see other clients' writes. That is
+ * the newest index that this node has sent to any client. Returns 0 if the read does not have to
+ * wait for those writes. */
 static uint64_t other_sessions_index(const struct service *s, const struct pending *p)
 {
     bool session = p->r != NULL && p->r->seen_index != NULL;
@@ -187,7 +188,7 @@ static uint64_t other_sessions_index(const struct service *s, const struct pendi
     return any ? 0 : s->responded_index;
 }
 
-/* If this node has not reached the index that the read needs, adds the read to w->waiting and
+/* If this node has not reached the log index that the read needs, adds the read to w->waiting and
  * returns true. */
 static bool waits_for_index(struct service *s, struct window *w, struct pending *p)
 {
@@ -207,8 +208,8 @@ static bool waits_for_index(struct service *s, struct window *w, struct pending 
     return true;
 }
 
-/* Parses a read and evaluates it, unless it must first be confirmed by the leader or wait for a log
- * index. */
+/* Parses a read and evaluates it, unless the read must first wait for a leadership check or for a
+ * log index. */
 static void run_read(struct service *s, struct window *w, struct pending *p)
 {
     struct error e;

@@ -24,8 +24,8 @@ void batches_free(struct batches *b);
 /* Evaluates the requests in s->queue until the time budget is used up or the cluster accepts no
  * more entries. */
 void batch_run(struct service *s);
-/* Lets the responses that were waiting for the log entry at `index` be sent. This node proposed
- * that entry, and it has just committed. */
+/* Releases the responses that were waiting for the log entry at `index`, so that they are sent.
+ * This node proposed that entry, and it has just committed. */
 void batch_committed(struct service *s, uint64_t index);
 /* Handles a loss of leadership: this node will not commit the entries from index `first` onward. */
 void batch_undone(struct service *s, uint64_t first);
@@ -97,7 +97,7 @@ bool forward_receive_responses(struct service *s, const uint8_t *data, size_t le
 /* Processes the body of a FRAME_REQUESTS frame from the node at `address`. Returns false if it is
  * malformed. */
 bool forwarded_receive(struct service *s, const char *address, const uint8_t *data, size_t len);
-void forwarded_flush(struct service *s); /* Sends the responses of this iteration. */
+void forwarded_flush(struct service *s); /* Sends the buffered responses to the other nodes. */
 void forwarded_free(struct service *s);
 
 /* ---- Responses from an old leader (old_leader.c) ---------------------------------------- */
@@ -136,8 +136,8 @@ struct node_commands *node_commands_new(const struct service_options *o);
 int node_command_run(struct pending *p, struct error *e);
 /* Asks the script to stop because its client has disconnected. */
 void node_command_cancel(struct pending *p);
-/* Frees a running command without a response. Called at shutdown, after the scripts have
- * stopped. */
+/* Frees a running node command without sending a response. Called at shutdown, after the scripts
+ * have stopped. */
 void node_command_drop(struct pending *p);
 
 /* These functions let a script stream output to its client, and check whether the client is still

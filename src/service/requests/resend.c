@@ -1,9 +1,10 @@
 /* Finds the earlier write that an automatic retry repeats (see resend.h).
  *
  * For a user whose profile entry sets a retry window (`resends`), each successful write stores a
- * second result in the log under a derived ID. That ID consists of a hash of the arguments, a time
- * slice as long as the retry window, and the number of identical writes before it in that slice.
- * Any leader can therefore find the last identical write by looking up IDs, even after a restart.
+ * second result in the log under a derived ID. Time is divided into slices that are as long as the
+ * retry window. The derived ID consists of a hash of the arguments, the number of the slice, and
+ * the number of earlier identical writes in that slice. Any leader can therefore find the last
+ * identical write by looking up IDs, even after a restart.
  *
  * Only the leader does this lookup, against the speculative state. An earlier write that has not
  * committed yet is found too, and the response waits for it. */
@@ -44,8 +45,8 @@ bool resend_read(struct span id, struct resend *out)
 }
 
 /* Formats the ID under which a write's result is stored, so that a retry without a request ID can
- * find it. `slice` is the number of the time interval in which the write ran, and `n` counts the
- * identical writes before it in that interval. */
+ * find it. `slice` is the number of the time interval in which the write ran, and `n` is the number
+ * of earlier identical writes in that interval. */
 static struct span result_id(const struct resend *r, uint64_t args_digest, uint64_t slice,
                              uint64_t n, char out[RESEND_ID_BYTES])
 {
@@ -54,8 +55,8 @@ static struct span result_id(const struct resend *r, uint64_t args_digest, uint6
     return span_make(out, (size_t)len);
 }
 
-/* Returns true if the store has a result for repetition number `n` (counted from 0) of this write
- * in the time interval number `slice`. */
+/* Returns true if the store has a result for the n-th identical write in one time interval. `n`
+ * counts from 0, and `slice` is the number of the interval. */
 static bool has_result(const struct store *store, struct span user, const struct resend *r,
                        uint64_t args_digest, uint64_t slice, uint64_t n)
 {
@@ -64,8 +65,9 @@ static bool has_result(const struct store *store, struct span user, const struct
     return store_result(store, user, result_id(r, args_digest, slice, n, id), &known);
 }
 
-/* Returns how many writes with these arguments the user made in the time interval number `slice`.
- * Their results are numbered from 0 without gaps, so an exponential search finds the count. */
+/* Returns how many writes with these arguments the user made in one time interval. `slice` is the
+ * number of that interval. The writes' results are numbered from 0 without gaps, so an exponential
+ * search finds the count. */
 static uint64_t count_identical(const struct store *store, struct span user, const struct resend *r,
                                 uint64_t args_digest, uint64_t slice)
 {
@@ -92,8 +94,8 @@ struct span resend_of(const struct store *store, struct span user, const struct 
 {
     struct result known;
     uint64_t slice = time_ms / r->window_ms, back = r->back;
-    /* A time interval (`slice`) is as long as the retry window, so the earlier write can only be in
-     * the current or the previous interval. */
+    /* Time is divided into intervals (slices) that are as long as the retry window, so the earlier
+     * write can only be in the current or the previous interval. */
     for (int i = 0; i < 2 && back > 0; i++, slice--) {
         uint64_t n = count_identical(store, user, r, args_digest, slice);
         if (n >= back) {

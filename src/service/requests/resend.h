@@ -27,8 +27,8 @@ bool resend_read(struct span id, struct resend *out);
 
 /* The leader calls the next two functions. `args_digest` is a hash of the command and its
  * arguments. The returned ID points into `out`. */
-/* Returns the ID under which the result of an earlier write is stored, if the write `r` is a retry
- * of that write. Otherwise returns an empty span. */
+/* If the write `r` is a retry of an earlier write, returns the ID under which the earlier result is
+ * stored. Otherwise returns an empty span. */
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES]);
 /* Returns the ID under which to store the result of `r`, so that a later retry finds it. */

@@ -23,8 +23,8 @@ struct response_group {
     enum response_group_kind kind;
     bool confirming; /* True while the cluster_read() callback is outstanding. */
     bool confirmed;
-    /* The group's requests were queued again during a leadership check. The callback of that check
-     * frees the group. */
+    /* True if the group's requests were queued again while a leadership check was running. The
+     * callback of that check then frees the group. */
     bool dead;
 };
 

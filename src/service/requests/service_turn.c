@@ -1,8 +1,8 @@
 /* Processes pending requests at the end of each event loop iteration in which something happened.
  *
- * It sends the responses of committed entries. The leader then evaluates its queue in batches,
- * while a follower packs its queue into one frame. Finally, reads are evaluated in one window and
- * the frames are sent.
+ * It sends the responses of committed entries. The leader then evaluates its queue in batches. A
+ * follower instead packs its queue into one frame for the leader. Finally, all waiting reads are
+ * evaluated together and the frames are sent.
  *
  * Client callbacks run only before and after the evaluation, never while a batch is open or the
  * store is rewound to the committed state. */
@@ -12,7 +12,7 @@
 #include "service/service_impl.h"
 #include "service/upkeep/upkeep.h"
 
-/* Forwards a follower's queued requests to the leader, or keeps them queued if there is none.
+/* Forwards a follower's queued requests to the leader, or keeps them queued if there is no leader.
  * Requests that other nodes forwarded while this node was the leader are returned to their senders,
  * which find the new leader themselves. */
 static void forward_queue(struct service *s)

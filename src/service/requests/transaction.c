@@ -4,8 +4,8 @@
  *
  * A guard requires that an event is unchanged since the client's WATCH. If leadership is lost, the
  * whole transaction is sent to the next leader. By then, the transaction's own writes may have
- * changed the watched events. A stored result of a part therefore counts as proof that the guards
- * held. */
+ * changed the watched events. If one of its commands already has a stored result, the events
+ * therefore count as unchanged. */
 #include "service/requests/transaction.h"
 
 #include <stdio.h>
@@ -40,8 +40,8 @@ bool event_guard_holds(struct event_guard guard, const struct store *store, stru
     return ev != NULL ? ev->index <= guard.index : !guard.exists;
 }
 
-/* Appends a watched event to an encoded transaction, which then runs only if the event is
- * unchanged. */
+/* Appends a watched event to an encoded transaction, so that the transaction runs only if the event
+ * is unchanged. */
 void transaction_put_guard(struct buf *b, struct span event, struct event_guard guard)
 {
     buf_put_u8(b, RECORD_GUARD);
@@ -124,7 +124,7 @@ static void on_part_response(struct pending *part, const struct answer *a)
     finish_part(t);
 }
 
-/* Called for a command of a transaction that was not evaluated because leadership was lost. It
+/* Called when leadership was lost before one of a transaction's commands could be evaluated. It
  * marks the transaction as interrupted and counts the command as finished. */
 static void on_part_lost(struct pending *part)
 {
@@ -273,8 +273,8 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
     return 0;
 }
 
-/* Evaluates a WATCH or EXEC on the leader. If the watched events are unchanged, it queues the
- * transaction's commands. If it queues none, it adds the response to the batch. */
+/* Evaluates a WATCH or EXEC on the leader. If the watched events are unchanged, the transaction's
+ * commands are queued. If no commands are queued, the response is added to the batch at once. */
 void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
 {
     const struct store *store = cluster_store(s->cluster);

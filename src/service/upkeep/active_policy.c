@@ -14,13 +14,13 @@
 
 struct active_policy {
     struct buf first;   /* Policy bundle for a new cluster, or empty. */
-    char *first_path;   /* The bundle's path, or NULL if unknown. */
+    char *first_path;   /* The path of the policy bundle in `first`, or NULL if unknown. */
     bool first_checked; /* The bundle in `first` is known to compile. */
     /* The version of the active policy when it was last compared with the policy from this node's
      * profile, whose source is in `first`. */
     uint32_t compared_version;
 
-    bool stale;                /* The committed version may be newer than the loaded one. */
+    bool stale;                /* The committed policy may be newer than the loaded one. */
     uint32_t failed_version;   /* A policy version that failed to load on this node, or 0. */
     uint32_t reported_version; /* The policy version last reported to the listeners. */
 
@@ -61,7 +61,8 @@ void active_policy_free(struct active_policy *a)
 }
 
 /* Returns the name of a plugin that cannot be loaded or has recently raised an error, or NULL if
- * there is none. Sets PLUGIN_REFUSED or PLUGIN_FAILED, respectively, in *state. */
+ * there is none. In *state, it sets PLUGIN_REFUSED if the plugin cannot be loaded, or PLUGIN_FAILED
+ * if it raised an error. */
 static const char *troubled_plugin(const struct service *s, uint64_t *state)
 {
     const struct error *why;
@@ -212,7 +213,8 @@ bool active_policy_is_pending(const struct service *s)
 
 void active_policy_mark_stale(struct service *s) { s->active->stale = true; }
 
-/* Marks the loaded policy as stale if the store has another policy version or other plugins. */
+/* Marks the loaded policy as stale if the store has a different policy version or different
+ * plugins. */
 void active_policy_note_commit(struct service *s)
 {
     struct policy_record rec;
@@ -284,7 +286,7 @@ bool active_policy_update(struct service *s)
             "their variables",
             (unsigned)policy_version(s->policy));
     }
-    /* Use the committed state, because a version that is still in flight may be undone. */
+    /* Use the committed state, because a policy version that is not committed yet may be undone. */
     store_rewind(store);
     if (store_policy(store, 0, &rec) && (reload || rec.version != policy_version(s->policy)) &&
         rec.version != a->failed_version) {

@@ -2,8 +2,8 @@
  * to typed fields, and deploying the first policy of a new cluster.
  *
  * Each action is a transaction at the start of the open batch, so a request never sees a hold that
- * is past its expiry. A timer opens a batch when no request does. The work per batch is limited,
- * and any remainder makes the next batch due immediately.
+ * is past its expiry. If no requests arrive, a timer opens a batch. The work per batch is limited.
+ * If work is left over, the next batch is opened immediately.
  *
  * If the store rejects an action, the error is logged and the next attempt is delayed. */
 #include <string.h>
@@ -37,7 +37,7 @@ struct housekeeping {
     struct buf *entry;         /* The log entry of the open batch. */
     uint32_t added;            /* Number of transactions that housekeeping added to `entry`. */
     uint64_t stop_ns;          /* Monotonic time at which this batch stops expiring holds. */
-    uint64_t tick;             /* The minute of cluster time in which policy_tick() last ran. */
+    uint64_t tick;             /* When policy_tick() last ran, in minutes of cluster time. */
     bool ticking;              /* policy_tick() ran out of time and must continue. */
     uint32_t migration_cursor; /* Where the search for orders to migrate continues. */
 };
@@ -75,7 +75,8 @@ void housekeeping_free(struct housekeeping *h)
     }
 }
 
-/* Stops the housekeeping timer and cancels a run that is already due. */
+/* Stops the timer for the leader's background work, and cancels any such work that is already
+ * due. */
 void housekeeping_stop(struct service *s)
 {
     s->env->ops->timer_stop(s->housekeeping->timer);
@@ -143,8 +144,8 @@ static bool ended_orders_due(const struct service *s, const struct store *store,
     return o != NULL && o->changed_ms + s->housekeeping->keep_ended_ms < time_ms;
 }
 
-/* Adds the deployment of the profile's policy to the open log entry, as the cluster's first policy.
- * It does nothing if that policy does not compile. */
+/* Deploys the policy from this node's profile as the cluster's first policy, by adding an effect to
+ * the open log entry. It does nothing if that policy does not compile. */
 static void put_first_policy(struct service *s)
 {
     struct effect f;
@@ -193,9 +194,9 @@ static bool migration_due(const struct store *store)
            store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
 }
 
-/* Converts the next orders that were stored before feature level 3 to the current format, in one
- * transaction. Each order records that it has been migrated, so a new leader continues without any
- * other state. */
+/* Converts some of the remaining legacy orders (from before feature level 3) to the current format,
+ * in one transaction. Each order records that it has been migrated, so a new leader continues
+ * without any other state. */
 static void migrate_orders(struct housekeeping *h, struct store *store)
 {
     struct error e;
@@ -238,8 +239,8 @@ static void expire_holds(struct service *s, struct store *store, uint64_t index,
     struct housekeeping *h = s->housekeeping;
     struct error e;
     if (active_policy_missing(s)) {
-        /* Try again later. Without the policy, seats would be offered to waiting customers without
-         * checking the venue's rules. */
+        /* Try again later. While the policy is not loaded, seats would be offered to waiting
+         * customers with no check of the venue's rules. */
         h->failed = true;
         return;
     }
@@ -272,8 +273,8 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     h->tick = time_ms / POLICY_TICK_MS;
     if (active_policy_missing(s)) {
         h->ticking = false;
-        /* Without the policy, seats would be offered to waiting customers without checking the
-         * venue's rules. */
+        /* While the policy is not loaded, seats would be offered to waiting customers with no check
+         * of the venue's rules. */
         return;
     }
     h->ticking = !policy_tick(s->policy, store, time_ms, index, !h->ticking, on_expired, s);

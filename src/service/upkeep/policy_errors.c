@@ -40,8 +40,8 @@ static struct span find_location(const char *message)
     return span_make(NULL, 0);
 }
 
-/* Stores the FILE:LINE of an error. If it is too long, its beginning is cut off, so that the file
- * name and the line are kept. */
+/* Stores the FILE:LINE of an error. If that text is too long, its beginning is cut off, so that the
+ * file name and the line are kept. */
 void policy_errors_set_location(struct policy_errors *all, const struct error *e)
 {
     struct span location = find_location(e->message);

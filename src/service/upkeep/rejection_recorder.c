@@ -1,4 +1,5 @@
-/* Records rejected requests on disk and collects them from all nodes for policy rehearsals.
+/* Records rejected requests on disk and collects them from all nodes when a new policy is tested
+ * against past requests.
  *
  * Records are buffered. After one second or 64 KiB, a background job appends them to DIR/refused. A
  * full file is renamed to refused.1, replacing the previous one, so about twice `file_bytes` is
@@ -28,8 +29,8 @@
 #define FLUSH_MS           1000
 #define FLUSH_LEN          (64 * 1024)
 #define COLLECT_TIMEOUT_MS 2000
-/* The limit for one record file. The current and the rotated file must together fit into one
- * network frame. */
+/* The maximum size of one file of rejected requests. The current and the rotated file must together
+ * fit into one network frame. */
 #define FILE_BYTES_MAX     (16ull * 1024 * 1024)
 #define PATH_LEN           4200
 
@@ -49,8 +50,8 @@ struct recorder {
     bool ticking, due;
     uint64_t dropped;
     bool error_logged;
-    /* The log indexes of the last `purge` command that was requested, and of the last `purge` that
-     * has deleted the record files. */
+    /* `purge_index` is the log index of the newest `purge` command. `purged_index` is the log index
+     * of the newest `purge` for which the record files have been deleted. */
     uint64_t purge_index, purged_index;
     /* While `busy` is true, the background job owns `bytes`, `status` and `error`. */
     struct env_job job;
@@ -65,7 +66,8 @@ struct recorder {
     void *arg;
     struct buf all;
     uint64_t number;
-    /* The numbers of members that may still respond, and of members that are unreachable. */
+    /* `waiting` is the number of cluster members that may still respond. `missing` is the number of
+     * unreachable members. */
     unsigned waiting, missing;
     struct env_timer *deadline;
 };
@@ -184,7 +186,8 @@ void recorder_add(struct recorder *r, const struct rejection_record *one)
 
 /* ---- On the background thread ------------------------------------------------------------- */
 
-/* Appends the buffered records to the file at `path`, first renaming a full file to PATH.1. */
+/* Appends the buffered records to the file at `path`, but first renames that file to PATH.1 if it
+ * is full. */
 static int append_records(struct recorder *r, const char *path)
 {
     const struct env_ops *ops = r->env->ops;
@@ -267,8 +270,8 @@ static void run_purge(struct env_job *job)
 
 /* ---- On the event loop ----------------------------------------------------------------------- */
 
-/* Delivers the records that were read to the node that requested them. An empty address means this
- * node. */
+/* Sends this node's recorded rejections to the node that requested them. An empty address means
+ * that this node made the request itself. */
 static void send_records(struct recorder *r, const struct record_request *w)
 {
     if (w->address[0] == 0) {
@@ -331,7 +334,8 @@ static void start_job(struct recorder *r)
         r->serving = r->requests;
         r->requests = NULL;
     }
-    /* Size the files in proportion to the amount of log that is kept for replaying requests. */
+    /* Make the size limit of the record files proportional to how much of the Raft log is kept for
+     * replaying requests. */
     if (r->service->cluster != NULL) {
         uint64_t share = cluster_replay_bytes(r->service->cluster) / 8;
         share = share < FILE_BYTES_MAX ? share : FILE_BYTES_MAX;
@@ -351,7 +355,7 @@ static void end_purge(struct env_job *job)
 }
 
 /* Starts deleting this node's files of rejected requests for the `purge` command at log index
- * `index`. Returns true once they are deleted, so call it until then. */
+ * `index`. Call it repeatedly until it returns true, which means that the files are deleted. */
 bool service_purge(struct service *s, uint64_t index)
 {
     struct recorder *r = s->recorder;
@@ -386,7 +390,8 @@ static void add_record_request(struct recorder *r, const char *address, uint64_t
 }
 
 /* Requests the recorded rejections of every node, and later passes them to `cb`. If recording is
- * off or another collection is running, `cb` gets no records and one missing node. */
+ * off or another collection is running, `cb` receives no records and is told that one node did not
+ * respond. */
 void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
 {
     struct recorder *r = s->recorder;

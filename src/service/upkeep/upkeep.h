@@ -10,8 +10,9 @@
 
 /* ---- The policy that this node runs (active_policy.c) ---------------------------------------- */
 
-/* Creates the policy state. `first` is the bundle for a new cluster and may be empty. `first_path`
- * is its path, for messages, and may be NULL. Both are copied. Returns NULL if memory runs out. */
+/* Creates the policy state. `first` is the policy bundle for a new cluster, and may be empty.
+ * `first_path` is the bundle's path, which is used in messages and may be NULL. Both are copied.
+ * Returns NULL if memory runs out. */
 struct active_policy *active_policy_new(struct span first, const char *first_path);
 void active_policy_free(struct active_policy *a);
 
@@ -24,9 +25,9 @@ void active_policy_note_commit(struct service *s);
  * not call it while a batch is open. Returns whether the active version changed since the last
  * call. */
 bool active_policy_update(struct service *s);
-/* Returns whether a new policy has been proposed but is not loaded yet. The leader evaluates
- * nothing in that time, so that a policy applies to every request after the log entry that deploys
- * it. */
+/* Returns whether a new policy has been proposed but is not loaded yet. The leader evaluates no
+ * requests until the policy is loaded, so that a policy applies to every request after the log
+ * entry that deploys it. */
 bool active_policy_is_pending(const struct service *s);
 
 /* Returns the committed policy version that failed to load on this node, or 0. */
@@ -40,8 +41,8 @@ void active_policy_report_error(struct service *s, const struct error *e);
 
 /* Returns whether the cluster is new and has no policy, and this node's profile provides one. */
 bool first_policy_is_due(const struct service *s, const struct store *store);
-/* Builds the effect that deploys the first policy. Its spans point into the service and into `sha`.
- * Returns false if the policy does not compile, which is logged once. */
+/* Builds the effect that deploys the first policy. The effect's spans point into the service and
+ * into `sha`. Returns false if the policy does not compile, which is logged once. */
 bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HEX_BYTES]);
 
 /* ---- The leader's background work (housekeeping.c) ------------------------------------------- */
@@ -51,8 +52,8 @@ bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HE
 struct housekeeping *housekeeping_new(struct service *s, uint64_t keep_ended_ms);
 void housekeeping_free(struct housekeeping *h);
 
-/* Sets the timer for the next housekeeping action, or stops the timer if this node is not the
- * leader. */
+/* Sets the timer for the next background work, such as expiring a hold, or stops the timer if this
+ * node is not the leader. */
 void housekeeping_schedule(struct service *s);
 void housekeeping_stop(struct service *s);
 /* Returns whether a batch must be opened even if no request is queued. */
@@ -64,8 +65,9 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
 /* ---- Rejected requests (rejection_recorder.c) --------------------------------------------------
  */
 
-/* The leader saves the rejected requests that are not in the log, so that they can be replayed when
- * a new policy is tested against past requests (policy/trial/rejection_record.h). */
+/* A recorder runs on the leader and saves rejected requests that never reach the log. These
+ * requests can be replayed when a new policy is tested against past requests
+ * (policy/trial/rejection_record.h). */
 
 struct recorder;
 struct transport_peer;

@@ -1,8 +1,8 @@
 /* Stores recent seat changes in memory.
  *
- * Each change is in two lists. One has all changes in log order and is used to drop the oldest. The
- * other is the hash bucket of the change's event. Buckets are searched from the newest change
- * backward, because a reader is usually only a few changes behind. */
+ * Each change is in two lists. The first list has all changes in log order, and is used to drop the
+ * oldest changes. The second list is the hash bucket of the change's event. Buckets are searched
+ * from the newest change backward, because a reader is usually only a few changes behind. */
 #include "service/watching/change_history.h"
 
 #include <string.h>
@@ -183,7 +183,7 @@ bool history_range(const struct change_history *h, uint64_t *from, uint64_t *rea
     return h->known;
 }
 
-/* Returns the next newer change of `event` after `at`, or NULL. */
+/* Returns the first change to `event` that is newer than the change `at`, or NULL. */
 static struct stored_change *next_of_event(const struct stored_change *at, struct span event)
 {
     struct stored_change *k = at->bucket_newer;
@@ -249,8 +249,8 @@ bool history_next(struct change_history *h, struct span event, uint64_t after,
     return true;
 }
 
-/* Returns the next change of any event whose log index is above `after`, or NULL at the end. `k` is
- * the previous result, or NULL to start. */
+/* Returns the next change, to any event, that has a log index greater than `after`, or NULL at the
+ * end. `k` is the previous result, or NULL to start. */
 struct stored_change *history_next_of_all(struct change_history *h, struct stored_change *k,
                                           uint64_t after, struct change_view *out)
 {
@@ -267,8 +267,8 @@ bool history_has(const struct change_history *h, struct span event, uint64_t aft
     return find_first_after(h, event, after) != NULL;
 }
 
-/* Returns true if the changes of `event` above log index `after` amount to more than roughly
- * `bytes` bytes of JSON. */
+/* Returns true if the changes to `event` since log index `after` would be larger than `bytes` when
+ * encoded as JSON. The size is an estimate. */
 bool history_exceeds(const struct change_history *h, struct span event, uint64_t after,
                      size_t bytes)
 {

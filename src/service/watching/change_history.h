@@ -33,8 +33,8 @@ void history_put(struct change_history *h, const struct event_change *c);
 void history_advance(struct change_history *h, uint64_t index);
 /* Discards the history up to and including `index`. */
 void history_discard_through(struct change_history *h, uint64_t index);
-/* Discards the whole history after a snapshot has replaced the state. It starts again with the next
- * entry. */
+/* Discards the whole history after a snapshot has replaced the state. The history starts again with
+ * the next log entry. */
 void history_reset(struct change_history *h);
 
 /* Gets the range of log indexes, (from, reached], for which the history has every change. Returns
@@ -46,14 +46,14 @@ struct history_cursor {
     const struct stored_change *at;
     uint64_t drops;
 };
-/* Gets the oldest change of `event` with a log index above `after`. Returns false if there is none.
- * If memory for the JSON runs out, it also returns false, and history_range() then reports an empty
- * range, so that readers reload the full state. */
+/* Gets the first change to `event` that has a log index greater than `after`. Returns false if
+ * there is none. If memory for the JSON runs out, it also returns false, and history_range() then
+ * reports an empty range, so that readers reload the full state. */
 bool history_next(struct change_history *h, struct span event, uint64_t after,
                   struct history_cursor *cursor, struct change_view *out);
-/* Iterates over the changes of all events with an index above `after`. Pass NULL as `k` to start,
- * and then the previous result. Returns NULL at the end. It scans the whole history, so use it to
- * catch up after a reconnect and not for each new change. */
+/* Iterates over all changes, to any event, that have a log index greater than `after`. Pass NULL as
+ * `k` to start, and then the previous result. Returns NULL at the end. It scans the whole history,
+ * so use it to catch up after a reconnect and not for each new change. */
 struct stored_change *history_next_of_all(struct change_history *h, struct stored_change *k,
                                           uint64_t after, struct change_view *out);
 bool history_has(const struct change_history *h, struct span event, uint64_t after);

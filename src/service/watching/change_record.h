@@ -17,7 +17,7 @@ void change_record_put(struct buf *record, const struct place_change *c);
 /* Appends the record as JSON: {"event":"1","index":42,"changes":[...]} */
 void change_record_json(struct buf *out, struct span event, uint64_t index, struct span record,
                         bool removed);
-/* Estimates how many bytes of JSON a binary change record of `record_bytes` bytes becomes. */
+/* Estimates the size of a change record as JSON, given the size of its binary encoding. */
 size_t change_text_bytes(size_t record_bytes);
 
 #endif

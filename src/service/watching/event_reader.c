@@ -5,8 +5,8 @@
  * gets the full state instead.
  *
  * A client that reconnects from a more up-to-date node may have an index that this node has not
- * reached. Its reader waits for newer changes. If the leader has not reached that index either, the
- * index is not from this cluster, and the reader gets the full state. */
+ * reached. That client's reader waits for newer changes. If the leader has not reached that index
+ * either, the index is not from this cluster, and the reader gets the full state. */
 #include "service/watching/event_reader.h"
 
 #include <string.h>
@@ -24,7 +24,8 @@ struct event_reader {
     void *arg;
     uint64_t after;
     struct history_cursor cursor;
-    /* The event's full state that is delivered next. It may still be loading. */
+    /* The full state of the event that the reader will return next. The state may still be
+     * loading. */
     struct event_state *state;
     /* The full state of the event that the reader most recently returned. It stays allocated until
      * the next event_reader_next(). */
@@ -37,8 +38,8 @@ struct event_reader {
     uint64_t backlog_checked;
     /* The client's user, with only the access level and the staff role set. */
     struct policy_user user;
-    /* The full state was requested only to check that `after` is not ahead of the leader's log
-     * index. */
+    /* True if the event's full state was requested only to check that the reader's log index
+     * (`after`) is not ahead of the leader's. */
     bool validating;
     bool state_shared; /* The state was requested by another reader, so it may be older than
                           `after`. */
@@ -57,7 +58,8 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     (void)event;
     (void)index;
     (void)json;
-    /* Pause until the next event_reader_next(). The history keeps the changes in between. */
+    /* Pause notifications until the next event_reader_next(). Changes that happen meanwhile are
+     * kept in the change history. */
     watch_pause(r->watch, true);
     r->cb(r->arg);
 }
@@ -92,7 +94,7 @@ struct event_reader *event_reader_open(struct service *s, struct span event, uin
 
 /* ---- The full state ------------------------------------------------------------------------- */
 
-/* Adds the reader to those that are waiting for the event's full state to load. */
+/* Adds the reader to the list of readers that are waiting for the event's full state to load. */
 static void start_waiting(struct event_reader *r)
 {
     r->waiting = true;
@@ -151,8 +153,8 @@ static enum event_update_kind deliver_state(struct event_reader *r, struct event
         return is_transient(st->error.code) ? UPDATE_LATER : UPDATE_FAILED;
     }
     bool is_recent_enough = r->after == EVENT_READER_NEW || st->index >= r->after;
-    /* Keep `state_shared` set only if the state that another reader requested is too old for this
-     * reader. The flag then makes this reader request the state itself. */
+    /* If the state was requested by another reader and is too old for this one, `state_shared`
+     * stays set, which makes this reader request a new state. Otherwise the flag is cleared. */
     r->state_shared = r->state_shared && !is_recent_enough;
     if (r->validating && is_recent_enough) {
         r->index_valid = true;
@@ -173,7 +175,7 @@ enum need {
     NEED_NOTHING,
     NEED_STATE,
     NEED_NEWEST, /* The full state, read through the leader. */
-    NEED_CHECK   /* The leader's log index, to check that the reader's `after` is not beyond it. */
+    NEED_CHECK   /* The leader's log index, to check that the reader is not ahead of it. */
 };
 
 /* Returns true if this node's store lacks the reader's event, and the history has no change to that
@@ -246,7 +248,7 @@ static enum event_update_kind deliver_change(struct event_reader *r, struct even
 }
 
 /* Returns whether the event is a draft that the reader may not see. If so, it sets out->error to
- * the error for an event that does not exist. */
+ * the same error as if the event did not exist. */
 static bool is_hidden(struct event_reader *r, struct event_update *out)
 {
     if (user_nearest_level(&r->user) >= ACCESS_OPERATOR ||

@@ -33,8 +33,9 @@ struct event_update {
  * state first. */
 #define EVENT_READER_NEW UINT64_MAX
 
-/* Signals that an update may be available. It may be called during a commit, and it may close the
- * reader. Further changes are not signaled until event_reader_next() has been called. */
+/* A callback that signals that an update may be available. It may run during a commit, and is
+ * allowed to close the reader. Further changes are not signaled until event_reader_next() has been
+ * called. */
 typedef void (*event_reader_cb)(void *arg);
 
 /* Opens a reader. `after` is the newest index that the client has seen, or EVENT_READER_NEW.

@@ -1,7 +1,8 @@
 /* Loads and caches the full state of events.
  *
- * A cached state is reused by later readers as long as the history has all changes since its index.
- * The oldest states are evicted when the cache exceeds its count or size limit. */
+ * A cached state is reused by later readers as long as the change history has all changes since the
+ * state's log index. The oldest states are evicted when the cache exceeds its count or size
+ * limit. */
 #include "service/watching/event_state.h"
 
 #include <string.h>
@@ -61,7 +62,7 @@ static void on_response(struct request *r, const struct answer *a)
         }
     }
     st->loading = false;
-    st->readers++; /* Hold a reference, because the woken readers may release theirs. */
+    st->readers++; /* Hold a reference, because the woken readers may release their references. */
     while (st->waiting != NULL) {
         event_reader_wake(st->waiting);
     }
@@ -99,8 +100,9 @@ static void load_state(struct event_state *st)
     service_submit(st->service, &st->request);
 }
 
-/* Returns true if a cached or loading state can serve a reader that needs `event` at `index` or
- * later. If `newest` is true, only a linearizable read that is still in progress qualifies. */
+/* Returns true if `st`, which may still be loading, can serve a reader that needs the state of
+ * `event` as of log index `index` or later. If `newest` is true, only a linearizable read that is
+ * still in progress qualifies. */
 static bool can_reuse(const struct event_state *st, struct span event, uint64_t index, bool newest)
 {
     uint64_t from, reached;

@@ -1,5 +1,5 @@
-/* The full state of an event, as returned by the `seats` command. One request serves all readers
- * that need it. */
+/* The full state of an event, as returned by the `seats` command. The state is requested once and
+ * shared by all readers that need it. */
 #ifndef USHER_SERVICE_EVENT_STATE_H
 #define USHER_SERVICE_EVENT_STATE_H
 
@@ -27,7 +27,7 @@ struct event_state {
     char id[ID_BYTES_MAX];
 };
 
-/* Returns an event's full state that is at least as new as `index`, or one that is still loading.
+/* Returns an event's full state as of log index `index` or later. The state may still be loading.
  * If `newest` is true, the state is read through the leader. If `shared` is false, no cached or
  * loading state is reused; pass false when a reused state turned out to be too old. Returns NULL if
  * memory runs out. Release the result with event_state_release(). */

@@ -16,8 +16,8 @@
 #define ARGS_SHOWN      64 /* Arguments shown per request, which keeps the line readable. */
 #define ARG_BYTES_SHOWN 256
 
-/* Writes a JSON string with the first `keep` bytes of an argument, followed by `mark`, which must
- * be three characters long. */
+/* Writes a JSON string that holds the beginning of an argument and then `mark`. `keep` is the
+ * number of bytes to take from the argument, and `mark` must be three characters long. */
 static void put_beginning(struct buf *b, struct span argument, size_t keep, const char *mark)
 {
     char text[ARG_BYTES_SHOWN + 3];

@@ -9,8 +9,9 @@
  * state, the individual changes are unknown, so every watcher is called with index 0 and no JSON
  * and must start over.
  *
- * The changes of a draft event are never published, because anyone may watch. They only wake the
- * readers of operators, which then load the full state again.
+ * The changes of a draft event are never published, because anyone may watch. Such a change only
+ * wakes the event readers that belong to operators, and those readers then load the full state
+ * again.
  *
  * A callback may close any watch. The watch is then only marked, and is freed after all watchers
  * have been notified. */
@@ -144,8 +145,8 @@ struct watch *service_watch(struct service *s, struct span event, watch_cb cb, v
     return w;
 }
 
-/* Passes `cb` the changes of all events after index `after`. If some of those changes are no longer
- * in the history, it calls `cb` with index 0 to signal the gap. */
+/* Calls `cb` for each change, to any event, that has a log index greater than `after`. If some of
+ * those changes are no longer in the history, it calls `cb` with index 0 to signal the gap. */
 static void replay_missed(struct service *s, uint64_t after, feed_cb cb, void *arg)
 {
     uint64_t from, reached;
@@ -237,7 +238,7 @@ static void notify_watch(struct watch *w, struct span event, uint64_t index, str
     }
 }
 
-/* Calls every active watch in one list. The callbacks may remove watches. */
+/* Calls the callback of every active watch in one list. The callbacks may remove watches. */
 static void notify_list(struct watching *all, size_t list, uint64_t index, struct span json)
 {
     bool outer = all->notifying;
@@ -276,8 +277,8 @@ bool feed_has_requests(const struct service *s)
     return s->watching->lists[LIST_REQUESTS] != NULL;
 }
 
-/* Resets the history and tells all active watchers that they have missed changes, after a snapshot
- * has replaced the state. */
+/* Called after a snapshot has replaced the state. It resets the change history and tells all active
+ * watchers that they have missed changes. */
 void watch_notify_gap(struct service *s)
 {
     history_reset(s->watching->history);
@@ -437,9 +438,9 @@ static void publish_removal(void *arg, const struct event *ev)
                        .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
 }
 
-/* Publishes `count` seat changes of one event. If there are more than EVENT_CHANGES_MAX and the
- * event has no watcher, the changes are not stored, and the history up to `index` is discarded
- * instead. */
+/* Publishes the seat changes of one event. If `count` exceeds EVENT_CHANGES_MAX and the event has
+ * no watcher, the changes are not stored. The change history up to log index `index` is then
+ * discarded. */
 static void publish_event_changes(struct service *s, uint64_t index, const struct seat_change *t,
                                   size_t count)
 {
