@@ -29,9 +29,10 @@ import { translate } from "./text.js";
  * @property {string[]} [categories] The order in which categories are assigned colors. The default is the chart's order.
  * @property {string} [name] The accessible name of the map. */
 
-const CLICK_PX = 22; // The smallest seat that a finger can hit reliably. Tapping a smaller seat zooms in instead.
+const CLICK_PX = 22; // The smallest seat width that a finger can hit reliably. Tapping a smaller seat zooms in instead.
 const NUMBER_PX = 19; // Seats show their numbers if they are at least this wide. The digits are then 9 px high.
-const ROW_NAME_PX = 8; // A large map shows row names if its seats are at least this wide. Small maps always do.
+// A large map shows row names if its seats are at least this wide. A small map always shows them.
+const ROW_NAME_PX = 8;
 // In a map with at most this many seats, screen readers can reach every seat at any zoom level.
 const SMALL_MAP_SEATS = 1500;
 const ROWS_PER_FRAME = 12; // How many rows of a large map get seat numbers and clickable seats per animation frame.
@@ -172,8 +173,8 @@ class SeatMap {
 
     #scheduleRender() { this.#animationFrame ||= requestAnimationFrame(() => this.#render()); }
 
-    /** Redraws the rows that changed. Rows that are now visible and large enough get seat numbers and clickable
-     * cells. */
+    /** Redraws the rows that changed. Rows that are now in view, and zoomed in far enough, get seat numbers and
+     * clickable cells. */
     #render() {
         const { dirtyRows } = this.#states, visible = this.#visible, seatPx = this.#seatPx;
         this.#animationFrame = 0;
@@ -312,7 +313,7 @@ class SeatMap {
         this.#scheduleRender();
     }
 
-    /** Redraws all seats. Call it when `canSelect` or `describe` would now return something else. */
+    /** Redraws all seats. Call it when the results of the callback `canSelect` or `describe` may have changed. */
     redraw() {
         for (const row of this.#geometry.rows) this.#states.dirtyRows.add(row.index);
         this.#scheduleRender();

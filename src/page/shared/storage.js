@@ -1,5 +1,5 @@
-/* Wraps localStorage and sessionStorage. In an embedded shop, a browser that blocks third-party cookies throws on any access to
- * them. Values are then kept in memory until the next page load. */
+/* Wraps localStorage and sessionStorage. In an embedded shop, any access to these storages throws if the browser blocks
+ * third-party cookies. Values are then kept in memory until the next page load. */
 import { ROOT } from "./paths.js";
 
 /** @typedef {{ getItem(name: string): string|null, setItem(name: string, value: string): void,

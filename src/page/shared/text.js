@@ -43,8 +43,8 @@ export function language() { return current; }
 
 /** Text from a venue: a string, or its translations by language code. @typedef {string|Record<string, string>} Label */
 
-/** Returns a venue's text in the page's language. If that translation is missing, it returns the English one, and
- * failing that the first one.
+/** Returns a venue's text in the page's language. If that translation is missing, it returns the English text. If that
+ * is missing too, it returns the first translation.
  * @param {Label} label */
 export function localized(label) {
     return String(typeof label === "object" ? label[current] ?? label.en ?? Object.values(label)[0] : label);

@@ -1,7 +1,7 @@
-/* Formats times. The server resolves an event's start and its UTC offset, because browsers differ in the date formats
- * that they parse, and their time zone data may be out of date. */
+/* Formats times. An event's start time and its UTC offset are computed by the server, because browsers differ in the
+ * date formats that they parse, and their time zone data may be out of date. */
 
-/** A point in time. If the server supplied `offset`, the time is displayed at that offset from UTC, in ms.
+/** A point in time. If the server supplied `offset` (an offset from UTC in ms), the time is displayed with that offset.
  * @typedef {Date & { offset?: number }} Moment */
 /** @typedef {{ attributes?: Record<string, any>, starts_at?: number, utc_offset_ms?: number }} TimedEvent */
 

@@ -13,8 +13,9 @@ const STORAGE_KEY = "usher-codes";
 const codes = new Map(JSON.parse(tabStore.getItem(STORAGE_KEY) ?? "[]"));
 /** Updates the page's code field. `failure` explains why codes were dropped. @type {(failure?: string) => void} */
 let render = () => {};
-/** Whether the sale requires a presale code. A code then counts as invalid only if the node rejects the request,
- * because some requests, such as removing a seat, succeed without using the code. */
+/** Whether the sale requires a presale code. During such a sale, an unused code is not necessarily invalid, because
+ * some requests, such as removing a seat, succeed without it. The code counts as invalid only if the node rejects the
+ * request. */
 let isPresale = false;
 
 /** Saves the codes for this tab and updates the code field.
@@ -41,7 +42,7 @@ export function adoptLinkedCodes() {
     changed();
 }
 
-/** Returns the `code` argument for a request, as an object to spread. */
+/** Returns the `code` argument for a request, as an object that can be spread into the request's arguments. */
 export const codeArgument = () => codes.size > 0 ? { code: [...codes.keys()] } : {};
 
 /** Returns whether the buyer has entered a code that the node has not evaluated yet. */
@@ -65,8 +66,8 @@ export function recordCodes(response) {
     return response;
 }
 
-/** Marks all of the buyer's codes as ignored. It is called when the sale is still closed to the buyer who has entered
- * them. */
+/** Marks all of the buyer's codes as ignored. It is called if the sale stays closed to the buyer despite these
+ * codes. */
 export function ignoreCodes() {
     for (const code of codes.keys()) codes.set(code, "ignored");
     changed();
@@ -78,7 +79,8 @@ export function ignoreCodes() {
 export function recordRejection(problem) {
     if (problem.rule === "window" || problem.rule === "sale_dates") ignoreCodes();
     if (problem.rule !== "codes" && !(problem.code === "BUSY" && hasPendingCode())) return;
-    // A rejected code would make every further request fail. Remove the unapplied codes, or all if there are none.
+    // A rejected code would make every further request fail. Remove the codes that have not been applied. If every code
+    // has been applied, remove them all.
     if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();
     changed(translate(problem.rule ? "rule-codes" : "code-BUSY"));
 }
@@ -92,7 +94,7 @@ export function createCodeField(apply, forPresale = false) {
     const input = h("input", { id: "code-input", autocomplete: "off", autocapitalize: "none", spellcheck: "false",
         maxlength: 128 });
     const status = h("div", { role: "status", class: "small" });
-    /** Applies the code that the buyer has entered, in place of earlier codes that had no effect.
+    /** Applies the code that the buyer has entered, and discards earlier codes that had no effect.
      * @param {SubmitEvent} submitted */
     async function submit(submitted) {
         submitted.preventDefault();
@@ -108,7 +110,7 @@ export function createCodeField(apply, forPresale = false) {
         const lines = [...codes].map(([code, state]) => [state,
             translate(forPresale && state === "ignored" ? "presale-code-wrong" : `code-is-${state}`, { code })]);
         if (failure) lines.push(["ignored", failure]);
-        if (shown === JSON.stringify(lines)) return; // Screen readers would repeat unchanged text.
+        if (shown === JSON.stringify(lines)) return; // Setting the same text would make screen readers repeat it.
         shown = JSON.stringify(lines);
         fill(status, lines.map(([state, text]) => h("p", { class: `code-${state}` }, text)));
     };

@@ -4,7 +4,9 @@ import { Problem, serverTime } from "../shared/api.js";
 import { announce, h } from "../shared/dom.js";
 import { translate } from "../shared/text.js";
 
-const OFFER_EXTENSION_MS = 120000; // An extension is offered this long before expiry, or in the last third of a shorter hold.
+// The page offers to extend a hold this long before it expires. For a short hold, the offer appears only in its last
+// third.
+const OFFER_EXTENSION_MS = 120000;
 const ANNOUNCE_AT_S = [300, 60];
 
 /** Formats a duration as minutes and seconds, such as "9:05". @param {number} ms */

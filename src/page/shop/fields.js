@@ -12,7 +12,8 @@ import { language, locale, localized, translate } from "../shared/text.js";
  *   help?: Label, required: boolean, default?: Answer, choices?: { value: string, label: Label }[],
  *   min?: any, max?: any }} Question */
 /** @typedef {HTMLInputElement|HTMLSelectElement} Input */
-/** The input for one type of question. `read` returns null if it is empty, and undefined if it is invalid.
+/** The input for one type of question. `read` returns null if the input is empty, and undefined if the input is
+ * invalid.
  * @typedef {{ input: Input, read(): Answer|undefined, fault: string }} Control */
 
 const CONTACT_KEY = "usher-contact"; // The sessionStorage key for the partly filled form.
@@ -73,7 +74,7 @@ export function focusInvalid(form) {
     return invalid !== null;
 }
 
-/** Returns the control for an amount, which buyers type in major units with a point or a comma.
+/** Returns the control for an amount, which buyers type in major currency units, such as "12.50" or "12,50".
  * @param {Question} question @param {Answer} value @param {string|null} currency @returns {Control} */
 function amountControl({ min = 0, max = Number.MAX_SAFE_INTEGER }, value, currency) {
     const digits = currency ? EXPONENTS[currency] ?? 2 : 0;
@@ -130,8 +131,8 @@ function createControl(question, value, currency) {
     };
 }
 
-/** Returns a line that shows the full text of a menu's selected option if that text is long, because a closed menu on a
- * phone cuts it off.
+/** Returns a line that repeats the full text of a menu's selected option. The line is visible only for a long text,
+ * which a closed menu on a phone would cut off.
  * @param {HTMLSelectElement} menu */
 function longChoiceLine(menu) {
     const line = h("span", { class: "small", "aria-hidden": "true", hidden: true });

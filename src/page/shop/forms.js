@@ -6,12 +6,12 @@ import { errorMessage } from "./event/notice.js";
 import { contactFields, focusInvalid, questionField } from "./fields.js";
 
 /** @typedef {import("../shared/text.js").Label} Label */
-/** The form for one guest command, from the response of `guest-forms`. `values` has the arguments that the page sends
- * without prompting the guest.
+/** The form for one custom command that buyers can run, from the response of `guest-forms`. `values` has the arguments
+ * that the page sends without prompting the guest.
  * @typedef {{ route: string, title: Label, text?: Label, button?: Label, done?: Label, contact: boolean,
  *   values: Record<string, string>, fields: import("./fields.js").Question[] }} Form */
 /** The options of createForm(). `done` is called with the confirmation text after the form's command has succeeded.
- * Without it, the form shows that text itself.
+ * Without `done`, the form shows that text itself.
  * @typedef {{ venue: string|null, currency: string|null, done?: (text: string) => Promise<void> }} Options */
 
 /** Fetches the forms with which guests run the venue's custom commands, for an event's page or an order's page.
@@ -22,8 +22,8 @@ export function fetchForms(event, order) {
         .catch(() => []);
 }
 
-/** Returns the message that a guest sees when a venue's command fails. The command's own message is used for input
- * errors, because it is written for guests.
+/** Returns the message that a guest sees when a venue's command fails. For an input error, the command's own message is
+ * used, because such messages are written for guests.
  * @param {Problem} problem */
 function failureText(problem) {
     const own = !problem.rule && ["BADARG", "NOTFOUND", "TAKEN", "EXPIRED"].includes(problem.code);
@@ -76,8 +76,8 @@ export function createForm(definition, { venue, currency, done }) {
     return form;
 }
 
-/** Creates the cards with the forms that run the venue's custom commands on an order. Several forms would crowd the
- * page, so each is then collapsed to its title.
+/** Creates the cards with the forms that run the venue's custom commands on an order. If there are several forms, each
+ * is collapsed to its title, so that they do not crowd the page.
  * @param {Form[]} definitions @param {Options} options @returns {HTMLElement[]} */
 export function createFormCards(definitions, options) {
     if (definitions.length < 2) return definitions.map((one) => h("div", { class: "card no-print" }, createForm(one, options)));

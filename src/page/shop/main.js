@@ -1,5 +1,5 @@
-/* The entry point of the shop, which serves /, /?production=ID, /events/ID, /orders/ID and /t/CODE. Each of them is a full page
- * load, so the Back button, reloading and shared links work as usual. */
+/* The entry point of the shop, which serves /, /?production=ID, /events/ID, /orders/ID and /t/CODE. Moving between
+ * these URLs loads a new page, so the Back button, reloading and shared links work as usual. */
 import { Problem, request } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { translate, loadTranslations } from "../shared/text.js";

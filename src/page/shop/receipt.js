@@ -11,8 +11,8 @@ function lineLabel(line) {
     return `${line.count} × ${[categoryName(line.category ?? ""), line.type && typeName(line.type)].filter(Boolean).join(", ")}`;
 }
 
-/** Returns the receipt of an order: the total, then the tickets and fees, and last the amounts that the prices already include,
- * such as VAT. If the order costs nothing, the receipt only says that it is free of charge.
+/** Returns the receipt of an order. It shows the total, then the tickets and fees, and finally the amounts that the
+ * prices already include, such as VAT. If the order costs nothing, the receipt only says that it is free of charge.
  * @param {import("./what.js").Order} order */
 export function receipt(order) {
     const free = order.price === 0 && order.lines.every((line) => line.total === 0);

@@ -1,4 +1,5 @@
-/* Whether an event is on sale, as the command `programme` reports it, and the texts that tell buyers about it. */
+/* Whether an event is on sale, according to the `programme` command, and the texts that explain the state of the sale
+ * to buyers. */
 import { request, serverTime } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { money } from "../shared/money.js";
@@ -14,7 +15,7 @@ import { formatMoment } from "./what.js";
  * @typedef {PriceRange & { event: string, production?: string, attributes: Record<string, any>, starts_at?: number,
  *   time_zone?: string, utc_offset_ms?: number, free: number, capacity: number, picture?: string, sale: Sale }} Performance */
 
-// The shop shows how many tickets are left once they are fewer than FEW_SEATS, or less than FEW_SHARE of the capacity.
+// The shop shows how many tickets are left once that number is below FEW_SEATS, or below FEW_SHARE of the capacity.
 const FEW_SEATS = 20, FEW_SHARE = 0.1;
 const HALF_YEAR_MS = 183 * 86400 * 1000; // A label shows the year of a date that is further away than this.
 
@@ -36,7 +37,7 @@ export function priceRangeLabel({ price_from: from = 0, price_to: to = from, cur
 }
 
 /** Returns the short label for a sale's state, such as "Sold out", "Only 3 left" or "On sale from 5 Mar, 10:00".
- * @param {{ sale: Sale, time_zone?: string, free?: number, capacity?: number }} entry A date or a production. */
+ * @param {{ sale: Sale, time_zone?: string, free?: number, capacity?: number }} entry A performance or a production. */
 export function saleLabel({ sale, time_zone: zone, free = Infinity, capacity = 0 }) {
     /** Returns a label with the translation of `key`. `tone` is the CSS class that sets its color.
      * @param {string} tone @param {string} key @param {Record<string, string|number>} [values] */
@@ -52,7 +53,7 @@ export function saleLabel({ sale, time_zone: zone, free = Infinity, capacity = 0
     return label("none", { sold_out: "sold-out", over: "over" }[String(sale.state)] ?? `sale-${sale.state}`);
 }
 
-/** Returns the sentences that explain why tickets are not on general sale, or "" if they are.
+/** Returns the sentences that explain why tickets are not on general sale, or "" if the general sale is open.
  * @param {{ sale: Sale, time_zone?: string }} entry A date or a production. */
 export function saleText({ sale: { state, at, presale_at: presaleAt }, time_zone: zone }) {
     if (state === "on_sale" || state === "sold_out") return "";

@@ -1,4 +1,5 @@
-/* The named places in the shop that plugins fill with their own scripts (docs/guides/plugin-pages.md). */
+/* Slots are named positions on the shop's pages, which plugins fill with their own scripts
+ * (docs/guides/plugin-pages.md). */
 import { request } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { publicPath } from "../shared/paths.js";
@@ -20,8 +21,8 @@ async function fillPart(element, plugin, file, data) {
 
 /** Returns one element for each plugin that adds content to the named position (slot) of the page. The elements are
  * empty at first, and the plugins fill them asynchronously.
- * @param {"list"|"event"|"checkout"|"ticket"} name @param {object} [data] What their modules receive, such as the
- * event. */
+ * @param {"list"|"event"|"checkout"|"ticket"} name @param {object} [data] The data that is passed to the plugins'
+ * scripts, such as the event. */
 export function slot(name, data = {}) {
     return slotModules(name).map(({ plugin, file }) => {
         const element = h("div", { class: "stack no-print", "data-slot": name, "data-plugin": plugin });

@@ -44,7 +44,7 @@ export const productionPath = (id) => publicPath(`/?production=${encodeURICompon
 /** @type {Intl.DateTimeFormatOptions} */
 const FULL_TIME = { weekday: "long", day: "numeric", month: "long", year: "numeric", hour: "numeric", minute: "2-digit" };
 
-/** Formats a time in `ownZone`, or in the venue's time zone if that is undefined.
+/** Formats a time in the time zone `ownZone`, which defaults to the venue's time zone.
  * @param {number} ms @param {string} [ownZone] */
 export const formatMoment = (ms, ownZone, format = FULL_TIME) => formatTime(ms, locale(), format, ownZone ?? zone);
 
@@ -54,8 +54,8 @@ export function formatPeriod(from, to, ownZone) {
     return dateFormat(locale(), { day: "numeric", month: "long", year: "numeric" }, ownZone ?? zone).formatRange(from, to);
 }
 
-/** Formats an event's start in the event's time zone, or in the venue's if the event has none. The default format is
- * "Friday, 8 January 2027 at 19:30".
+/** Formats an event's start in the event's time zone, or in the venue's time zone if the event has none. The default
+ * format is "Friday, 8 January 2027 at 19:30".
  * @param {import("../shared/time.js").TimedEvent} event */
 export function timeOf(event, format = FULL_TIME) {
     const start = startOf(event), { time, start: written, zone: eventZone } = event.attributes ?? {};
@@ -63,7 +63,7 @@ export function timeOf(event, format = FULL_TIME) {
     return formatTime(start, locale(), format, event.starts_at === undefined ? eventZone ?? zone : zone);
 }
 
-const DEFAULT_DURATION_MS = 3 * 3600 * 1000; // The assumed length of an event that has no `duration` attribute (in minutes).
+const DEFAULT_DURATION_MS = 3 * 3600 * 1000; // The assumed length of an event that has no `duration` attribute.
 
 /** Returns whether an event has ended. @param {ShopEvent} event */
 export function isOver(event) {
@@ -102,7 +102,7 @@ export function priceOf(prices, category, type = null) {
     return entry?.all_in ?? entry?.price;
 }
 
-/** Returns the ticket types of a category. Full price (null) comes first.
+/** Returns the ticket types of a category. The first is null, which means full price.
  * @param {Prices|undefined} prices @param {string} category */
 export function typesOf(prices, category) {
     return prices?.prices.filter((one) => one.category === category).map((one) => one.type) ?? [];

@@ -1,12 +1,13 @@
-/* Shows a plugin's page for staff. A browser cannot add the staff login to a link or a form, so the node responds to a
- * request without a login with this script. The script repeats the request with the login and displays the response. */
+/* Shows a plugin's page for staff. A browser cannot add the staff login to a link or a form, so a request for such a
+ * page arrives without a login. The node responds by serving this script. The script repeats the request with the login
+ * and displays the response. */
 import { publicPath } from "../shared/paths.js";
 import { loginForm, storedLogin } from "./login.js";
 import { assetsLoaded, useWords } from "./parts/assets.js";
 
 const t = useWords("common");
 
-/** Saves a response that is not a page, such as a CSV file. @param {Response} response */
+/** Downloads a response that is not an HTML page, such as a CSV file. @param {Response} response */
 async function download(response) {
     const link = document.createElement("a");
     link.href = URL.createObjectURL(await response.blob());
@@ -16,7 +17,7 @@ async function download(response) {
     if (!document.querySelector("main")) document.body.append(t("downloaded", { name: link.download }));
 }
 
-/** Submits a form that posts to a plugin, and adds the staff login. Other forms are left to the browser.
+/** Submits a form that posts to a plugin, and adds the staff login to the request. Other forms are left to the browser.
  * @param {SubmitEvent} event */
 function submit(event) {
     const form = /** @type {HTMLFormElement} */ (event.target);

@@ -24,7 +24,7 @@ const main = h("main", { id: "main", tabindex: -1 });
 /** @type {View|null} */
 let current = null;
 let generation = 0;
-/** The history entry of the current view, which is restored if the user decides not to leave it. */
+/** The history entry of the current view, which is restored if the user decides to stay in that view. */
 let shown = { address: location.href, state: history.state };
 
 /** Returns the navigation links to the views that the user may open. */
@@ -44,7 +44,8 @@ function languagePicker() {
     return picker;
 }
 
-/** Appends the links of plugins to the navigation. The box office works without them, for example on an older node.
+/** Appends the links of plugins to the navigation. The box office also works without these links, for example on an
+ * older node.
  * @param {HTMLElement} nav */
 async function addPluginLinks(nav) {
     /** @type {{ label: string, path: string }[]} */

@@ -18,7 +18,7 @@ import { levelsOf } from "./levels.js";
 /** @typedef {Box & { flipped: boolean }} Stage */
 
 const ROW_PITCH = 1.2; // The distance between rows if the chart has no coordinates.
-const SECTION_GAP = 2.4; // The distance between two levels, which are lines of sections placed one behind the other.
+const SECTION_GAP = 2.4; // The distance between one line of side-by-side sections and the line behind it.
 const BLOCK_GAP = 2.2; // The distance between sections that are side by side. It leaves space for the row names.
 const CURVATURE = 0.055; // How far the ends of a row curve toward the stage, as a fraction of half the row's width.
 
@@ -95,8 +95,9 @@ function placeBlocks(blocks, top) {
     if (blocks.length === 1 && blocks[0].every((row) => row.seats.every((seat) => seat.table))) {
         return placeTables(blocks[0], top);
     }
-    // A row is aligned with the row of the same name in the section that has the most rows. If that section lacks any
-    // of a section's row names, the rows are aligned by position instead.
+    // The section with the most rows is the reference. Each row of another section is aligned with the reference row of
+    // the same name. If a section has a row name that the reference lacks, that section's rows are aligned by position
+    // instead.
     const deepest = blocks.reduce((a, b) => b.length > a.length ? b : a);
     const lines = new Map(deepest.map((row, at) => [row.name, at]));
     const widths = blocks.map((rows) => {
@@ -167,7 +168,8 @@ function rotateSeats(row) {
     });
 }
 
-/** Returns a stage in the middle of the venue if there are no seats there, as in an arena. Otherwise returns null.
+/** If the middle of the venue has no seats, as in an arena, returns the position of a stage there. Otherwise returns
+ * null.
  * @param {Seat[]} seats @param {Box} box */
 function centerStage(seats, box) {
     const x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;

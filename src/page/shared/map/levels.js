@@ -40,7 +40,8 @@ function guessLevels(sections) {
     const levels = [];
     for (const [name, rows] of sections) {
         const section = { name, rows, ...parseName(name) }, level = levels.at(-1) ?? [];
-        // A section named just "Right" goes beside the previous section, and one named just "Left" beside the next.
+        // A section named just "Right" goes beside the previous section, and a section named just "Left" goes beside
+        // the next section.
         const isRelated = level.some((one) => one.stem === section.stem) || (!section.stem && section.side > 0)
             || level.every((one) => !one.stem && one.side < 0);
         const width = level.reduce((sum, one) => sum + one.rows[0].seats.length, 0);
@@ -50,8 +51,8 @@ function guessLevels(sections) {
     return levels.map((level) => level.sort((a, b) => a.side - b.side).map((one) => one.name));
 }
 
-/** Returns the sections grouped into levels, each a list of sections that lie side by side. `chosen` is the
- * arrangement that staff have saved. It is used if it lists exactly these sections. Otherwise the arrangement is
+/** Returns the sections grouped into levels, each a list of sections that lie side by side. `chosen` is the arrangement
+ * that staff have saved. That arrangement is used if it lists exactly these sections. Otherwise the arrangement is
  * guessed.
  * @param {Map<string, Rows>} sections The rows of each section, in chart order. @param {string[][]} [chosen] */
 export function levelsOf(sections, chosen = []) {

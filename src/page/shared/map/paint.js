@@ -11,7 +11,7 @@ import { translate } from "../text.js";
 
 export const UNIT = 20; // SVG units per seat width.
 const COLOR_COUNT = 8;
-const ROW_NAME_PX = 11; // The font size of row names on the screen, as long as they fit between the rows.
+const ROW_NAME_PX = 11; // The on-screen font size of row names, unless the rows are too close together for that size.
 
 /** Formats a coordinate with at most one decimal place, to keep paths short. @param {number} n */
 const rounded = (n) => String(Math.round(n * 10) / 10);
@@ -55,7 +55,8 @@ const WHEELCHAIR = "m-1.4-5.4h.01m-.01 2.6v3.5h3.6l1.6 3.2m-5.2-4.8h2.8m-4-.9a3 
  * @param {Row} row @param {Appearance} appearance @returns {Map<string, string>} */
 function pathDataOf(row, appearance) {
     const data = new Map();
-    /** Appends path commands to the SVG path with the CSS classes `name`. @param {string} name @param {string} path */
+    /** Appends path commands to one of the row's SVG paths. `name` holds that path's CSS classes.
+     * @param {string} name @param {string} path */
     const add = (name, path) => data.set(name, (data.get(name) ?? "") + path);
     for (const seat of row.seats) {
         const at = `M${rounded(seat.x * UNIT)} ${rounded(seat.y * UNIT)}`;
@@ -112,7 +113,7 @@ function namePositions(row, visible, fontSize) {
     return [{ x: visible.left + 0.2 + halfWidth, y: shown.reduce((a, b) => b.x < a.x ? b : a).y, pinned: true }];
 }
 
-/** Draws the names of some rows. They keep a readable size when the seats are small.
+/** Draws the names of some rows. The names keep a readable size when the seats are small.
  * @param {SVGGElement} layer @param {Row[]} rows @param {Box} visible @param {number} seatPx */
 function drawRowNames(layer, rows, visible, seatPx) {
     const fontSize = Math.min(Math.max(ROW_NAME_PX / seatPx, 0.47), 0.95);

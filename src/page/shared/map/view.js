@@ -29,7 +29,8 @@ export class Viewport {
     dragged = false;
     /** The time at which a gesture last reported the visible area, as a performance.now() timestamp. */
     reportedAt = 0;
-    /** The position of the frame in the window. It is measured only when a gesture starts, because that forces a layout. */
+    /** The position of the frame in the window. It is measured only when a gesture starts, because measuring forces a
+     * layout. */
     origin = { x: 0, y: 0 };
     #frameWidth = 0;
     #frameHeight = 0;
@@ -63,7 +64,8 @@ export class Viewport {
             right: bounds.left + (this.#frameWidth - x) / scale, bottom: bounds.top + (this.#frameHeight - y) / scale };
     }
 
-    /** Adapts to a new frame size and keeps the same point in the center. A fully zoomed-out map stays that way.
+    /** Adapts to a new frame size and keeps the same point in the center. A fully zoomed-out map stays fully zoomed
+     * out.
      * @param {DOMRectReadOnly} size */
     #resize({ width, height }) {
         const zoomedOut = !this.#renderedScale || this.scale <= this.#minScale * 1.01;

@@ -1,6 +1,7 @@
-/* The buyer's basket for one event. It is a single held order that changes with each click. The page shows the buyer's selection
- * immediately, while the basket sends one request at a time, always for the latest selection. If the node rejects a request, the
- * selection reverts to the seats that are held. The buyer's other tabs adopt each change. */
+/* The buyer's basket for one event. It is a single held order that changes with each click. The page shows the buyer's
+ * selection immediately. The basket then sends the latest selection to the node, with one request at a time. If the
+ * node rejects a request, the selection reverts to the seats that are held. The buyer's other tabs adopt each
+ * change. */
 import { Problem, request, serverTime } from "../../shared/api.js";
 import { codeArgument, recordCodes, recordRejection } from "../codes.js";
 import { onBasketChange, shareBasket } from "../tabs.js";
@@ -64,7 +65,7 @@ export class Basket {
     }
 
     /** Replaces the basket's order with a version that was changed elsewhere, such as in another tab. Selection changes
-     * that the node has not confirmed yet are applied on top of it.
+     * that the node has not confirmed yet are applied on top of the new version.
      * @param {Order|null} order */
     adopt(order) {
         const before = this.#heldPlaces().map(toArgument), wanted = this.#selection.map(toArgument);
@@ -151,7 +152,7 @@ export class Basket {
         return keyOf(this.#heldPlaces()) === expected ? this.#order : null;
     }
 
-    /** Makes an order the basket's current order, and selects its seats and standing places.
+    /** Makes an order the basket's current order, and selects the order's seats and standing places.
      * @param {Order|null} order */
     setOrder(order) {
         this.#order = order && isHeld(order) ? order : null;

@@ -48,7 +48,8 @@ class Availability {
         this.free = availableCount(event);
     }
 
-    /** Applies a status change of a seat or a standing area. Returns true if it made an available seat unavailable.
+    /** Applies a status change of a seat or a standing area. Returns true if the change made an available seat
+     * unavailable.
      * @param {Change} change */
     apply({ seat, area, status, was, count = 0 }) {
         if (area) {
@@ -188,15 +189,15 @@ class EventPage {
         return typesOf(this.event.prices, category).includes("wheelchair") ? "wheelchair" : null;
     }
 
-    /** Hides the notice for rejected selections and moves it into `parent`, so that the next rejection appears beside
-     * the control that the buyer is using.
+    /** Hides the notice that explains a rejected selection, and moves its element into `parent`, so that the next
+     * rejection appears beside the control that the buyer is using.
      * @param {Element} parent */
     #moveNotice(parent) {
         this.notice.hide();
         parent.append(this.notice.element);
     }
 
-    /** Adds places to the selection. Resolves to whether they are now held. @param {Place[]} places */
+    /** Adds places to the selection. Resolves to true if those places are now held. @param {Place[]} places */
     async addPlaces(places) {
         if (!this.notice.element.isConnected) this.#moveNotice(this.mapBox);
         const selection = this.basket.selection();
@@ -217,8 +218,8 @@ class EventPage {
         else this.notice.showMessage(this.sale.isPresale() ? translate("presale-rejected") : this.sale.text());
     }
 
-    /** Shows the field for presale and discount codes. During a presale, it is part of the note that explains the
-     * presale. Otherwise it is below the basket. */
+    /** Shows the field for presale and discount codes. During a presale, the field is part of the note that explains
+     * the presale. Otherwise the field is below the basket. */
     #renderCodeField() {
         const forPresale = this.sale.isPresale();
         this.#codeSlot.hidden = !this.sale.isGeneral();
@@ -295,7 +296,7 @@ class EventPage {
     }
 
     /** Reports the held order to screen readers and to the embedding site, and makes the buyer's private link point to
-     * it.
+     * that order.
      * @param {string[]} labels The selected seats. */
     #reportOrder(labels) {
         const order = this.basket.order();

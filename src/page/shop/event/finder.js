@@ -1,4 +1,5 @@
-/* A form that finds seats by number, ticket type and category, so that buyers can book without using the map. */
+/* A form that finds seats from a number of tickets, their types and a category, so that buyers can book without using
+ * the map. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { translate } from "../../shared/text.js";
@@ -35,8 +36,8 @@ function priceLabel(prices, type) {
     return priceRangeLabel({ price_from: Math.min(...all), price_to: Math.max(...all), currency: prices?.currency });
 }
 
-/** Creates the form that finds seats without the map. `find` is called when the buyer submits it. `accessible` adds
- * a field for wheelchair spaces.
+/** Creates the form that finds seats without the map. The callback `find` is called when the buyer submits the form. If
+ * `accessible` is true, the form has a field for wheelchair spaces.
  * @param {{ prices: Prices|undefined, categories: string[], accessible: boolean,
  *   find(criteria: { count: number, types: Record<string, number>, wheelchairs: number, category: string|null }):
  *   Promise<void> }} options */

@@ -41,7 +41,8 @@ export function heading(event, performance) {
         production && dateChoice(production, event.event));
 }
 
-/** Returns a note that says that the prices include all fees and lists those fees. Returns null if there are no fees.
+/** Returns a note that lists the fees and tells the buyer that the prices include them. Returns null if there are no
+ * fees.
  * @param {Prices|undefined} prices */
 function feeNote(prices) {
     const full = prices?.prices.filter((one) => one.type === null && (one.all_in ?? one.price) > one.price) ?? [];

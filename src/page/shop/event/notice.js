@@ -6,8 +6,8 @@ import { parsePlace } from "./basket.js";
 const CODES_WITH_USER_MESSAGE = new Set(["DENIED", "LIMIT", "CONFLICT", "TAKEN"]);
 
 /** Returns the message of a venue's rule, followed by its hint, as full sentences. Three parts of the hint are not
- * meant for buyers and are removed: the rule's name, command line options, and suggested seats, which get a button
- * instead.
+ * meant for buyers and are removed: the rule's name, command line options, and suggested seats. The page offers the
+ * suggested seats with a button instead.
  * @param {import("../../shared/api.js").Problem} problem */
 function withHint({ detail, hint = "", rule }) {
     const parts = hint.split("; ").slice(0, rule ? -1 : undefined)

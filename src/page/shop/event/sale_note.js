@@ -5,7 +5,9 @@ import { codeArgument, hasUsableCode, ignoreCodes, recordRejection } from "../co
 import { fetchPerformance, saleText } from "../sale.js";
 import { isOver } from "../what.js";
 
-const SPREAD_MS = 2000; // Waiting browsers check the sale at random times within this period, not all at once.
+// When a sale opens, each waiting browser checks it after a random delay of up to this long, so that they do not all
+// check at once.
+const SPREAD_MS = 2000;
 const TIMER_MAX_MS = 3600 * 1000;
 
 export class SaleNote {
@@ -34,7 +36,7 @@ export class SaleNote {
     /** Returns whether this buyer may select seats. */
     isOpen() { return this.isGeneral() || (this.isPresale() && hasUsableCode()); }
 
-    /** Returns the text that explains why tickets are not on general sale, or "" if they are. */
+    /** Returns the text that explains why tickets are not on general sale, or "" if the general sale is open. */
     text() { return saleText(this.#entry); }
 
     /** Updates the note, and schedules a check for the time when the presale or the sale opens. */

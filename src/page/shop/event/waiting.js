@@ -1,5 +1,5 @@
-/* The waiting list of a sold-out event. When seats become available, the node holds them for the first customer on the list whose
- * request they satisfy. */
+/* The waiting list of a sold-out event. When seats become available, the node holds them for the first customer on the
+ * list whose request can be met with these seats. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { language, translate } from "../../shared/text.js";
@@ -20,7 +20,7 @@ const STORAGE_KEY = "usher-waits";
  * @returns {Record<string, Criteria>} */
 function savedRequests() { return JSON.parse(browserStore.getItem(STORAGE_KEY) ?? "{}"); }
 
-/** Saves the buyer's waiting list request for an event, or deletes it if it is null.
+/** Saves the buyer's waiting list request for an event, or deletes the saved request if `criteria` is null.
  * @param {string} event @param {Criteria|null} criteria */
 function saveRequest(event, criteria) {
     const all = savedRequests();
@@ -28,7 +28,7 @@ function saveRequest(event, criteria) {
     browserStore.setItem(STORAGE_KEY, JSON.stringify(all));
 }
 
-/** Creates the waiting list section. `offered` is called with the order once seats are held for the buyer.
+/** Creates the waiting list section. The callback `offered` is called with the order once seats are held for the buyer.
  * @param {string} event @param {string[]} categories @param {(order: import("../what.js").Order) => void} offered */
 export function createWaiting(event, categories, offered) {
     const element = h("section", { class: "waiting stack", "aria-labelledby": "waiting" });

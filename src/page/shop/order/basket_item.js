@@ -11,7 +11,8 @@ import { loadSeatNames } from "./seats.js";
 /** @typedef {import("../what.js").Order} Order */
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
 
-/** Fetches the event of an order's first seat, and the names of the order's seats. An event that was removed has only its ID.
+/** Fetches the event of an order's first seat, and the names of the order's seats. If the event was removed, the result
+ * contains only the event's ID.
  * @param {Order} order @returns {Promise<ShopEvent>} */
 export async function fetchEventOf(order) {
     const id = order.seats[0]?.event;
@@ -21,7 +22,8 @@ export async function fetchEventOf(order) {
     return event;
 }
 
-/** Returns the buyer's other holds that one payment can cover together with this order. @param {Order} order */
+/** Returns the buyer's other holds that can be paid together with this order in a single payment.
+ * @param {Order} order */
 export async function fetchOtherHolds(order) {
     /** @type {Order[]} */
     const orders = await request("GET", "/shop/orders");

@@ -41,7 +41,7 @@ const offersProviders = (settings, order) => !settings.checkout && Boolean(order
 const usesProvider = (settings, order) => offersProviders(settings, order) && amountDue([order]) > 0;
 
 /** Returns the checkout's heading. For one order, it has the event's title and time and a link back to the seat map.
- * For several orders, it is a generic title.
+ * For several orders, the heading is a generic title.
  * @param {BasketItem[]} items */
 function heading([{ event }, ...others]) {
     if (others.length > 0) return h("header", { class: "event-heading" }, h("h1", { tabindex: -1 }, translate("your-basket")));
@@ -165,8 +165,8 @@ class Checkout {
     /** Returns the text that tells the buyer the current total. */
     #totalText() { return translate("new-total", { price: this.#price() }); }
 
-    /** Runs `send`, which changes an order, after all earlier changes have finished, and then shows the new price.
-     * Resolves to whether the change succeeded.
+    /** Changes an order by calling the function `send`, and then shows the new price. The call waits until all earlier
+     * changes have finished. Resolves to true if the change succeeded.
      * @param {() => Promise<unknown>} send */
     #change(send) {
         this.#changes = this.#changes.then(async () => {
@@ -189,7 +189,7 @@ class Checkout {
 
     applyCodes() { return this.#change(async () => this.items[0].setOrder(await applyCodes(this.items[0].order))); }
 
-    /** Sends the answers that have changed. Resolves to whether the node accepted them. */
+    /** Sends the answers that have changed. Resolves to true if the node accepted them. */
     #saveAnswers() {
         clearTimeout(this.#typingTimer);
         return this.#change(async () => {

@@ -1,6 +1,6 @@
-/* The page of one order. It shows the checkout while the order is held, the payment while one is open, and the ticket once it is
- * booked. Anyone with the URL can view the order. Changing it requires the buyer's cookie, or the guest key from the buyer's
- * private link. */
+/* The page of one order. It shows the checkout while the order is held, the payment's status while a payment is in
+ * progress, and the ticket once the order is booked. Anyone with the URL can view the order. Changing it requires the
+ * buyer's cookie, or the guest key from the buyer's private link. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
@@ -62,7 +62,8 @@ class OrderPage {
         this.id = id;
     }
 
-    /** Fetches the order and renders it. @param {string} [message] Why the page shows the order again.
+    /** Fetches the order and renders it.
+     * @param {string} [message] A message that tells the buyer why the order is shown again.
      * @returns {Promise<void>} */
     show = async (message = "") => {
         const order = await fetchOrder(this.id);

@@ -1,5 +1,6 @@
 /* The buyer's private link: an order's URL with the guest key in the fragment. The key identifies the same guest in another
- * browser or on another node. It is fetched in advance, because it cannot be fetched once the node is down. */
+ * browser or on another node. The key is fetched in advance, so that the link is still available if this node goes
+ * down. */
 import { request } from "../../shared/api.js";
 import { publicPath } from "../../shared/paths.js";
 
@@ -13,8 +14,8 @@ export async function rememberOrder(id) {
     if (id && !key) key = await request("GET", "/shop/key").then((response) => response.key, () => "");
 }
 
-/** Returns the link that continues the buyer's session at `origin`. It points to their order if they have one and its
- * key is known, and otherwise to the current page.
+/** Returns the link with which the buyer can continue in another browser, or on the node at `origin`. If the buyer has
+ * an order and the guest key is known, the link points to that order. Otherwise it points to the current page.
  * @param {string} origin */
 export const privateLink = (origin) => origin + (orderPath && key ? `${orderPath}#${key}` : location.pathname + location.hash);
 

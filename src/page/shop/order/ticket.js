@@ -1,5 +1,5 @@
-/* The tickets that a buyer shows at the door, on paper or on a phone. A QR code does not contain the guest key, so a photo of a
- * ticket cannot be used to change the order. */
+/* The tickets that a buyer shows at the door, on paper or on a phone. A QR code does not contain the buyer's secret
+ * guest key, so a photo of a ticket cannot be used to change the order. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
@@ -30,7 +30,8 @@ export function linkBox() {
         h("div", { class: "copy" }, field, copy));
 }
 
-/** On a staff phone in check-in mode, opens the door view for a ticket's code or an order's ID. Returns whether it did.
+/** If this device is a staff phone in check-in mode, redirects to the check-in view for a ticket's code or an order's
+ * ID. Returns true if it redirected.
  * @param {string} scanned */
 export function redirectToDoor(scanned) {
     const atDoor = JSON.parse(browserStore.getItem("usher-door") ?? "null")?.until > Date.now();

@@ -20,8 +20,8 @@ export const PAY_QUERY = "?pay";
 /** Returns the path of an order's page. @param {string} id */
 export const orderPath = (id) => publicPath(`/orders/${encodeURIComponent(id)}`);
 
-/** Sends a request to a payment provider's plugin. The request is not retried, because every failed try to start a
- * payment counts as a payment attempt.
+/** Sends a request to a payment provider's plugin. The request is not retried, because each request to start a payment
+ * counts as a payment attempt, even if it fails.
  * @param {"GET"|"POST"} method @param {string} provider @param {string} path @param {object} [body]
  * @returns {Promise<Attempt>} */
 async function callProvider(method, provider, path, body) {
@@ -31,7 +31,8 @@ async function callProvider(method, provider, path, body) {
 /** Fetches the status of a payment attempt from its provider's plugin. @param {AttemptId} attempt */
 export const fetchAttempt = ({ provider, payment }) => callProvider("GET", provider, `status/${encodeURIComponent(payment)}`);
 
-/** Cancels a payment attempt, unless it turns out to be paid, and returns its new state. @param {AttemptId} attempt */
+/** Cancels a payment attempt and returns its new state. An attempt that turns out to be paid is not cancelled.
+ * @param {AttemptId} attempt */
 export const cancelAttempt = ({ provider, payment }) =>
     callProvider("POST", provider, `cancel/${encodeURIComponent(payment)}`, {});
 
@@ -42,7 +43,7 @@ export async function latestAttempt(order) {
     if (paymentMethods().length === 0) return null;
     const latest = await request("GET", `/shop/usher:latest-payment?order=${encodeURIComponent(order.order)}`).catch((error) => {
         if (error.code !== "NOPERM") throw error;
-        return {}; // The order was made under a guest identity that this browser no longer has.
+        return {}; // The order was made with a guest key that this browser no longer has.
     });
     return paymentMethods().some((method) => method.plugin === latest.provider) ? latest : null;
 }
@@ -50,9 +51,9 @@ export async function latestAttempt(order) {
 /** Returns whether a payment for the buyer's order is in progress. @param {Order} order */
 export const isBeingPaid = async (order) => (await latestAttempt(order))?.status === "open";
 
-/** Navigates the top-level window to a payment page. An iframe's cookie is not valid outside the iframe, so an embedded
- * shop goes through the order's page, which receives the guest key and then redirects. The payment site never sees the
- * key.
+/** Navigates the top-level window to a payment page. An iframe's cookie is not valid outside the iframe. An embedded
+ * shop therefore first opens the order's page with the buyer's guest key, and that page redirects to the payment page.
+ * The payment site never sees the key.
  * @param {string} url The payment page. @param {string} order The ID of the order to pay. */
 export async function goToPayment(url, order) {
     const key = embedded && (await request("GET", "/shop/key")).key;

@@ -7,11 +7,12 @@ import { localized, translate } from "../../shared/text.js";
 import { paymentMethods } from "../features.js";
 import { amountDue, pay, paymentError } from "./attempts.js";
 
-/** The value of the choice to pay at the door. No plugin can have this name. */
+/** The value that stands for "pay at the door" in the choice of payment methods. No plugin can have this name. */
 export const AT_DOOR = "";
 const STORAGE_KEY = "usher-method";
 
-/** Returns the display name of a payment method. The default names of the shipped providers are translated.
+/** Returns the display name of a payment method. The default names of the payment providers that ship with Usher are
+ * translated.
  * @param {import("../../shared/text.js").Label} label */
 function methodName(label) {
     const key = `method-${localized(label)}`;
@@ -19,7 +20,8 @@ function methodName(label) {
 }
 
 /** Creates the radio buttons for the payment methods. The buyer's last choice in this tab is selected.
- * @param {boolean} offerDoor Whether to offer paying at the door, if every provider allows that. */
+ * @param {boolean} offerDoor If true, paying at the door is offered too, provided that every payment provider allows
+ * it. */
 export function createMethodChoice(offerDoor) {
     const methods = paymentMethods(), choices = methods.map((one) => [one.plugin, methodName(one.label)]);
     if (offerDoor && methods.every((one) => one.at_door)) choices.push([AT_DOOR, translate("at-door")]);

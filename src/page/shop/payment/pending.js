@@ -1,4 +1,5 @@
-/* The view of an open payment attempt. It follows the attempt until it has an outcome, and lets the buyer abandon it. */
+/* The view of an open payment attempt. The view polls until the attempt has an outcome, and lets the buyer cancel the
+ * attempt. */
 import { Problem } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
@@ -8,7 +9,7 @@ import { cancelAttempt, fetchAttempt, goToPayment, paymentError } from "./attemp
 
 /** @typedef {import("./attempts.js").Attempt} Attempt */
 
-// Most payments arrive within seconds, and the others take minutes or days, so the interval between polls grows.
+// Most payments arrive within seconds, but some take minutes or days, so the interval between polls grows.
 const FIRST_POLL_MS = 1000, SLOWEST_POLL_MS = 30000;
 
 /** Inserts a space after every fourth character, as banks print numbers. @param {string} text */
@@ -35,8 +36,8 @@ function follow(attempt, element, ended, delayMs = FIRST_POLL_MS) {
     }, delayMs);
 }
 
-/** Creates the card for a payment that is in progress. When the payment has finished, `ended` is called with the
- * attempt and with whether the buyer abandoned it.
+/** Creates the card for a payment that is in progress. When the payment has finished, the callback `ended` receives the
+ * attempt and a flag that is true if the buyer abandoned it.
  * @param {Attempt} attempt @param {boolean} isBooked Whether it pays the balance of an order that is already booked.
  * @param {(attempt: Attempt, abandoned?: boolean) => Promise<void>} ended */
 export function createPending(attempt, isBooked, ended) {

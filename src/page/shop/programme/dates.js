@@ -9,8 +9,8 @@ import { eventPath, timeOf, titleOf } from "../what.js";
 
 /** @typedef {import("../sale.js").Performance} Performance */
 /** The options of a list of dates. `production` limits the list to one production, and `current` is the ID of the
- * event on display. `heading` is the element for the months' headings. With `inUrl`, the chosen month is kept in the
- * address, so that the Back button returns to it.
+ * event on display. `heading` is the tag name for the months' headings. If `inUrl` is true, the chosen month is kept in
+ * the URL, so that the Back button returns to that month.
  * @typedef {{ production?: string, current?: string, heading: "h2"|"h3", inUrl?: boolean }} Options */
 
 const PAGE_SIZE = 24;
@@ -92,7 +92,7 @@ export class DateList {
         return this.#groups.appendChild(h("ul", { class: "events" }));
     }
 
-    /** Creates a button for each month on the first call, and marks the button of the chosen month.
+    /** Marks the button of the chosen month. The first call also creates the buttons, one for each month.
      * @param {string[]} months */
     #showMonths(months) {
         if (!this.#months.firstChild) {

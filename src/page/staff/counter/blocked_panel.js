@@ -1,5 +1,5 @@
-/* The panels that sell or unblock blocked seats, and that set seats aside for the venue's own guests. These "house
- * seats" stay blocked until shortly before each performance. */
+/* The panels for blocked seats. Staff can sell or unblock them, or set seats aside for the venue's own guests. Seats
+ * that are set aside are called "house seats", and stay blocked until shortly before each performance. */
 import { fill, h } from "../../shared/dom.js";
 import { can } from "../data/access.js";
 import { fetchEvents, runCommand } from "../data/ask.js";
@@ -41,8 +41,8 @@ export function blockedPanel(desk, { seats }) {
         can("unblock") && actionButton({ id: "unblock" }, t("unblock", { count }), errorSlot, unblock("unblock")), wholeRun);
 }
 
-/** Returns the confirmation after seats were set aside for the venue's own guests (house seats). It shows the number
- * of dates, and lists the seats that were skipped because they were taken.
+/** Returns the message that confirms that seats were set aside for the venue's own guests (house seats). It shows the
+ * number of performances affected, and lists the seats that were skipped because they were taken.
  * @param {{ dates: number, skipped: { event: string, seats: string[] }[] }} result */
 async function keptNote({ dates, skipped }) {
     const events = await fetchEvents(skipped.map((one) => one.event));
@@ -51,7 +51,7 @@ async function keptNote({ dates, skipped }) {
             date: dateAndTime(startOf(events.get(one.event) ?? {})) })))));
 }
 
-/** Returns the form that blocks the selected seats until a chosen number of hours before the start.
+/** Returns the form that blocks the selected seats until a chosen number of hours before the performance starts.
  * @param {Desk} desk @param {Extract<Task, { kind: "house" }>} task */
 export function housePanel(desk, { seats }) {
     const errorSlot = h("div"), hasRun = desk.event.attributes.production !== undefined;

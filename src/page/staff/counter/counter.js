@@ -55,7 +55,7 @@ function describe(seat) {
         ...marks, t(`count-${seat.state === "booked" ? "sold" : seat.state}`)].filter(Boolean).join(", ");
 }
 
-/** Returns a copy of a list with an item added, or removed if it was already there.
+/** Returns a copy of a list in which an item is toggled: added if it was missing, and removed if it was present.
  * @param {string[]} list @param {string} one */
 const toggle = (list, one) => list.includes(one) ? list.filter((other) => other !== one) : [...list, one];
 
@@ -130,8 +130,8 @@ function revealPanel(panel) {
     if (!matchMedia("(min-width: 901px)").matches) panel.scrollIntoView({ block: "start" });
 }
 
-/** Creates the controller of the counter view. It holds the current task, such as a sale or a move, and updates the
- * seat map, the side panel and the seat counts to match.
+/** Creates the controller of an event's box office view. It holds the current task, such as a sale or a move, and
+ * updates the seat map, the side panel and the seat counts to match.
  * @param {Facts} facts @param {SeatMap} map @param {HTMLElement} panel @param {ReturnType<typeof countsLine>} counts
  * @returns {Desk} */
 function createDesk(facts, map, panel, counts) {
@@ -161,13 +161,14 @@ function createDesk(facts, map, panel, counts) {
             }
         },
         set(next) {
-            // A button that is disabled while its action runs has already lost the focus to the body.
+            // A button is disabled while its action runs, which moves the focus to document.body.
             const hadFocus = panel.contains(document.activeElement) || document.activeElement === document.body;
             const focusedId = next.kind === task.kind && document.activeElement?.id;
             task = next;
             map.select(highlightedSeats(task, event.event));
             fill(panel, panelOf(desk, task));
-            // The focused element was just replaced. Focus the new element with its ID, or else the panel.
+            // The focused element was just replaced. Focus the new element that has the same ID, or the panel if there
+            // is none.
             if (hadFocus) ((focusedId && document.getElementById(focusedId)) || panel).focus({ preventScroll: true });
         },
     };
@@ -204,7 +205,7 @@ function addStandingPlace(desk, area) {
     desk.set({ ...sale, places: new Map(sale.places).set(area, (sale.places.get(area) ?? 0) + 1) });
 }
 
-/** Removes seats that were taken elsewhere from the current sale, and says so in the panel.
+/** If someone else has taken seats that are selected in the current sale, deselects them and shows a note in the panel.
  * @param {Desk} desk @param {HTMLElement} panel @param {import("../../shared/live.js").Change[]} changes */
 function dropTakenSeats(desk, panel, changes) {
     const task = desk.task();
@@ -223,8 +224,8 @@ function resetOnEscape(desk, event) {
     desk.set({ kind: "start" });
 }
 
-/** Starts exchanging an order's tickets from another date to this event, as the URL's query specifies. The same seats
- * are preselected if they are available at this event too.
+/** Starts exchanging an order's tickets for tickets to this event. The URL's query names the order and its current
+ * event. The same seats are preselected if they are available at this event too.
  * @param {Desk} desk @param {URLSearchParams} query @param {(label: string) => boolean} isFree */
 async function startExchange(desk, query, isFree) {
     const [order, from] = await Promise.all([runCommand("order", { order: query.get("exchange") }),

@@ -1,4 +1,4 @@
-/* The panel that corrects an order's contact details, and the deadline of a reservation. */
+/* The panel in which staff correct an order's contact details or change the deadline of a reservation. */
 import { h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
 import { localInput } from "../data/clock.js";

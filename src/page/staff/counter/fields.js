@@ -31,7 +31,8 @@ export function panelForm(submit, ...children) {
     } }, ...children);
 }
 
-/** Creates a labelled input whose error appears below it. `faultOf` returns the error for a value, or "" if it is valid.
+/** Creates a labelled input whose error appears below it. `faultOf` returns the error for a value, or "" if the value
+ * is valid.
  * @param {string} id @param {string} label @param {Record<string, any>} attributes @param {(value: string) => string} faultOf */
 export function textField(id, label, attributes, faultOf) {
     const fault = h("span", { class: "fault", id: `${id}-fault`, hidden: true });
@@ -58,7 +59,7 @@ export function focusFault(form) {
 /** Returns the error message for an invalid phone number, or "" if it is valid or empty. @param {string} text */
 export const phoneFault = (text) => !text || /^[\d +\-./()x]+$/.test(text) && /\d.*\d.*\d/.test(text) ? "" : t("phone-fault");
 
-/** Creates the fields for a customer's name, email address and phone number. They keep `details` up to date.
+/** Creates the fields for a customer's name, email address and phone number. Whatever is typed is stored in `details`.
  * @param {Details} details @param {() => boolean} [needsName] */
 export function contactFields(details, needsName = () => false) {
     /** @param {keyof Details} key @param {Record<string, any>} attributes @param {(value: string) => string} faultOf */

@@ -1,9 +1,9 @@
-/* The price categories of an event, as the counter's map colors them. */
+/* The legend of the box office's seat map, which shows the color of each price category. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { capitalize } from "../data/words.js";
 
-/** The response of the command `prices`, or null if the event has none.
+/** The response of the command `prices`, or null if the event has no prices.
  * @typedef {{ currency: string|null, prices: { category: string, type?: string, type_name?: string, price: number,
  *   all_in?: number }[] }|null} Prices */
 

@@ -21,7 +21,7 @@ import { overrideButton, overrideNote } from "./quote.js";
 
 const t = useWords("counter");
 
-const LATE_EXCHANGE_MS = 3 * 3600000; // Tickets can be exchanged to a date that started at most this long ago.
+const LATE_EXCHANGE_MS = 3 * 3600000; // Tickets can be exchanged for a performance that started at most this long ago.
 
 /** Returns a sentence that describes how an order's price changes. @param {Order} before @param {Order} after */
 function priceChange(before, after) {
@@ -31,14 +31,15 @@ function priceChange(before, after) {
 }
 
 /** Returns the elements that show how much staff must collect or refund for a seat change, with a choice of payment
- * method. `choose` receives the chosen method, or undefined if the difference is not settled now.
+ * method. The callback `choose` receives the chosen method, or undefined if the difference is not settled now.
  * @param {Order} before @param {Order} after @param {(method: string|undefined) => void} choose */
 function settlement(before, after, choose) {
     const due = (after.balance ?? 0) - (before.balance ?? 0), owed = (after.refund_owed ?? 0) - (before.refund_owed ?? 0);
     if (after.status !== "booked" || due <= 0 && owed <= 0) {
         return [after.paid !== before.paid && h("p", { class: "small soft" }, t("difference-as-paid"))];
     }
-    // A refund defaults to the original payment method ("open"). A provider's plugin then pays it automatically.
+    // By default, a refund is left open (the choice "open"). If the order was paid through a provider, the provider's
+    // plugin then refunds it automatically to the original payment method.
     const usual = due > 0 ? usualMethod() : "open", amount = money(Math.max(due, owed), after.currency);
     const select = (/** @type {string} */ one) => choose(one === "open" ? undefined : one);
     select(usual);

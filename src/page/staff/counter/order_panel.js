@@ -77,7 +77,7 @@ function refundOf(before, after) {
     return total(after) - total(before);
 }
 
-/** Returns a note for an order that also has seats at the events `ids`, with a link to each of them.
+/** Returns a note that links to the other events at which an order has seats. `ids` lists those events.
  * @param {Order} order @param {string[]} ids */
 function otherEventsNote(order, ids) {
     const list = h("ul");
@@ -107,7 +107,8 @@ export function placeArgument(event, { seat, count, type }) {
     return `${event}:${seat}${count ? `*${count}${type ? `=${type}` : ""}` : ""}`;
 }
 
-/** Returns the buttons that change a held or booked order. `places` are those that the buttons apply to.
+/** Returns the buttons that change a held or booked order. The buttons act on the seats and standing places in
+ * `places`.
  * @param {Desk} desk @param {OrderTask} task @param {Place[]} places */
 function orderActions(desk, { order, seats }, places) {
     const errorSlot = h("div"), booked = order.status === "booked", { email } = contactOf(order);

@@ -31,8 +31,8 @@ function ledgerList(order) {
     return list;
 }
 
-/** Returns the payment section of an order, or null if no money is involved. Its buttons send the displayed amount with
- * their request, so that the node never records more than staff have collected or refunded.
+/** Returns the payment section of an order, or null if no money is involved. When staff press one of its buttons, the
+ * request includes the displayed amount, so that the node never records more than staff have collected or refunded.
  * @param {Desk} desk @param {Order} order */
 export function paymentPanel(desk, order) {
     const { paid = 0, balance = 0, refund_owed: owed = 0, currency } = order, errorSlot = h("div");

@@ -1,4 +1,5 @@
-/* The venue's questions in a counter sale. They use the shop's fields, which are loaded only if the event has questions. */
+/* The venue's questions, as staff see them during a sale. The form fields come from the shop's code, which is loaded
+ * only if the event has questions. */
 import { h } from "../../shared/dom.js";
 import { loadTranslations } from "../../shared/text.js";
 import { runCommand } from "../data/ask.js";
@@ -6,7 +7,7 @@ import { LANGUAGES, useWords } from "../parts/assets.js";
 
 /** @typedef {import("../../shop/fields.js").Question} Question */
 /** @typedef {import("../../shop/fields.js").Answer} Answer */
-/** An event's questions, and the function that creates the field for one.
+/** An event's questions, and the function that creates the form field for a question.
  * @typedef {{ list: Question[], field: typeof import("../../shop/fields.js").questionField }} Questions */
 
 const t = useWords("counter");
@@ -22,7 +23,7 @@ export async function loadQuestions(event) {
 
 /** Creates the fields for the questions about an order and about each of its tickets.
  * @param {Questions} questions
- * @param {{ key: string, name: string }[]} tickets The key identifies a ticket while the selection changes.
+ * @param {{ key: string, name: string }[]} tickets A ticket keeps its key when the selection changes.
  * @param {Map<string, Answer>} saved The answers so far, which the fields keep up to date.
  * @param {string|null} currency @param {() => void} changed */
 export function questionFields(questions, tickets, saved, currency, changed) {

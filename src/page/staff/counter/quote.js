@@ -1,5 +1,5 @@
-/* What the counter shows about a request before it is sent: its price, or the rule that rejects it. A manager can override
- * that rule. */
+/* The preview that staff see before they send a request: its price, or the rule that would reject it. A manager can
+ * override that rule. */
 import { Problem } from "../../shared/api.js";
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
@@ -51,8 +51,8 @@ function askReason() {
     });
 }
 
-/** Returns the button with which a manager overrides the rule behind a rejection, or null if that is not possible.
- * Managers are recognized by their permission to change events.
+/** Returns the button with which a manager overrides the rule that rejected a request, or null if no override is
+ * possible. Managers are recognized by their permission to change events.
  * @param {unknown} error @param {(reason: string) => void} override */
 export function overrideButton(error, override) {
     if (!(error instanceof Problem) || !error.rule || error.rule === "codes" || !can("set-event")) return null;
@@ -62,6 +62,6 @@ export function overrideButton(error, override) {
     } }, t("override"));
 }
 
-/** Returns the note that a request overrides the rules, or null if `reason` is empty.
+/** Returns a note saying that a request overrides the rules, or null if `reason` is empty.
  * @param {string|undefined} reason */
 export const overrideNote = (reason) => reason ? h("p", { class: "note small" }, t("overridden", { reason })) : null;

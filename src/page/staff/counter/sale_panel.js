@@ -45,7 +45,7 @@ function ticketsOf(desk, task) {
         .flatMap(([area, count]) => Array.from({ length: count }, (_, i) => ({ key: `${area}*${i}`, name: area })))];
 }
 
-/** Returns a menu of ticket types for a seat or an area, or null if its category has only one.
+/** Returns a menu of ticket types for a seat or an area, or null if its category has only one ticket type.
  * @param {Desk} desk @param {string} label @param {string} category @param {() => void} changed */
 function typeChoice(desk, label, category, changed) {
     const kinds = (desk.prices?.prices ?? []).filter((/** @type {any} */ one) => one.category === category);
@@ -117,8 +117,8 @@ function saleFields(desk, task, changed) {
             questions?.validate();
             if (reserving) deadline.validate();
         },
-        /** Returns the command and the arguments of the sale or reservation. For a dry run, `quoted` is undefined, and fields
-         * that may still be incomplete are left out.
+        /** Returns the command and the arguments of the sale or reservation. `quoted` is the total that staff were
+         * shown. For a dry run it is undefined, and fields that may still be incomplete are left out.
          * @param {number} [quoted] @returns {[string, Record<string, any>]} */
         request(quoted) {
             if (!hasLedger) return ["book", plain()];
@@ -194,8 +194,8 @@ export function salePanel(desk, task) {
         timer = setTimeout(fetchQuote, QUOTE_DELAY_MS);
     }
     /** Runs a button's action and marks the panel as busy meanwhile. The live stream may report the seats as taken
-     * before the response arrives. While the panel is busy, the view does not mistake that for another customer's
-     * purchase.
+     * before the response arrives. While the panel is busy, the view does not mistake such a report for another
+     * customer's purchase.
      * @param {HTMLButtonElement} element @param {() => Promise<void>} work */
     const runBusy = (element, work) => runAction(element, errorSlot, async () => {
         submit.dataset.busy = "";

@@ -12,7 +12,8 @@ import { categoryName } from "./legend.js";
 
 const t = useWords("counter");
 
-/** Returns the state of the event's sales, with the buttons that change it. @param {Desk} desk */
+/** Returns the elements that show whether the event is on sale, with buttons that close or reopen sales.
+ * @param {Desk} desk */
 function salesSwitch(desk) {
     const { status, attributes } = desk.event, errorSlot = h("div");
     const state = attributes.cancelled ? "cancelled" : attributes.production_draft ? "draft" : status !== "open" ? "closed"

@@ -49,7 +49,8 @@ export async function fetchEvents(ids) {
     return new Map(events.map((event) => [event.event, event]));
 }
 
-/** Returns an event's numbers of bookings, tickets and admitted guests, and the amount paid in minor units.
+/** Returns an event's totals: the number of bookings, of tickets and of admitted guests, and the amount paid in minor
+ * units.
  * @param {string} event */
 export async function fetchTotals(event) {
     const sums = { bookings: 0, tickets: 0, admitted: 0, paid: 0 };

@@ -7,8 +7,8 @@ export function localInput(when) {
     return formatTime(when, "sv-SE", { dateStyle: "short", timeStyle: "short" }, localStart("").zone).replace(" ", "T");
 }
 
-/** Returns the start of the box office's working day, which is the last midnight at the venue. Until 5 a.m., the
- * previous day still counts as today. */
+/** Returns the start of the box office's working day, which is the last midnight at the venue. Before 5 a.m., it
+ * returns the midnight before that, because the previous working day has not ended yet. */
 export function startOfToday() {
     const earlier = Date.now() - 5 * 3600000, [hours, minutes] = localInput(earlier).slice(-5).split(":").map(Number);
     return earlier - earlier % 60000 - (hours * 60 + minutes) * 60000;

@@ -20,8 +20,8 @@ function cell(value, mark) {
     return `"${(FORMULA.test(text) ? `'${text}` : text).replaceAll('"', '""')}"`;
 }
 
-/** Formats rows as CSV, with a byte order mark so that spreadsheets detect UTF-8. Where numbers have a decimal comma,
- * spreadsheets expect semicolons between the cells.
+/** Formats rows as CSV, with a byte order mark so that spreadsheets detect UTF-8. In regions that use a decimal comma,
+ * the cells are separated by semicolons, as spreadsheets there expect.
  * @param {(string|number|null|undefined)[][]} rows The first row holds the column names. */
 export function csv(rows) {
     const mark = decimalMark(), separator = mark === "," ? ";" : ",";

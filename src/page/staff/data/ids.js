@@ -7,7 +7,8 @@ import { runCommand } from "./ask.js";
 export const idOf = (title) => title.toLowerCase().normalize("NFKD").replace(/\p{M}/gu, "").replaceAll("ß", "ss")
     .replace(/[^a-z0-9]+/g, "-").slice(0, 40).replace(/^-+|-+$/g, "");
 
-/** Runs a lookup command, and resolves to false if it fails with NOTFOUND and to true if it succeeds.
+/** Runs a lookup command, and resolves to whether the object exists: true if the command succeeds, and false if it
+ * fails with NOTFOUND.
  * @param {string} command @param {Record<string, string>} values */
 export function exists(command, values) {
     return runCommand(command, values).then(() => true, (error) => {

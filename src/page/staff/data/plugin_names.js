@@ -5,13 +5,13 @@ import { capitalize } from "./words.js";
 
 const t = useWords("catalog");
 
-/** The settings of the shipped plugins, in the order of their forms. */
+/** The settings of the plugins that ship with Usher, in the order in which the forms show them. */
 const ORDER = ["venue", "reply_to", "language", "remind", "remind_before", "label", "holder", "iban", "bic", "cancel",
     "cancel_fee", "change", "change_fee", "resale", "resale_for", "pass", "deadline", "pay_at_door"];
-/** The settings of the shipped plugins that few venues change. */
+/** The rarely changed settings of the plugins that ship with Usher. */
 const ADVANCED = ["resend_every", "poll", "webhooks", "api", "layout", "texts"];
 
-/** Returns the translation of the first key that has one, or undefined. @param {...string} keys */
+/** Returns the translation for the first of the keys that has a translation, or undefined. @param {...string} keys */
 const translated = (...keys) => keys.map((key) => t(key)).find((text, i) => text !== keys[i]);
 
 /** Returns a plugin's translated title, or its name if there is no translation. @param {string} name */

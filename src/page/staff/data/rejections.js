@@ -1,11 +1,12 @@
-/* Translates the server's rejections. An error code such as CONFLICT has too many causes to choose a message, so the page
- * recognizes the cause by the start of the server's text. */
+/* Translates the server's rejections. An error code such as CONFLICT has many possible causes and is not enough to
+ * choose a message, so the page recognizes the cause by the start of the server's text. */
 import { useWords } from "../parts/assets.js";
 
 const t = useWords("rejections");
 
-/** Each entry is the start of a format string in the server's source, and a key in words/rejections/. The values of its
- * placeholders become {1}, {2} and so on. The first match wins. words_spec.lua checks that the server still has each string.
+/** Maps the server's error messages to translations. Each entry is a pair: the start of a format string in the server's
+ * source, and a key in words/rejections/. The values of the format string's placeholders become {1}, {2} and so on. The
+ * first match wins. words_spec.lua checks that the server still has each string.
  * @type {[string, string][]} */
 const MESSAGES = [
     // Seats

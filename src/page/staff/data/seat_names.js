@@ -4,8 +4,8 @@ import { runCommand } from "./ask.js";
 
 const LABELS_PER_REQUEST = 1000;
 
-/** Returns a function that gives the full name of each of these places, such as "Stalls, Row A, seat 13". A standing area keeps
- * its label.
+/** Returns a function that gives the full name of each of these places, such as "Stalls, Row A, seat 13". For a
+ * standing area, the function returns the label unchanged.
  * @param {string} event @param {{ seat: string }[]} places @returns {Promise<(label: string) => string>} */
 export async function fetchSeatNames(event, places) {
     const labels = [...new Set(places.map((place) => place.seat))], names = new Map();

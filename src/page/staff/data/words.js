@@ -24,7 +24,7 @@ export const formatNumber = (value) => value.toLocaleString(staffLocale());
 const DEVICE_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 let zone = DEVICE_ZONE;
 
-/** Sets the venue's time zone. Without one, the zone of this device is used. @param {string|undefined} timeZone */
+/** Sets the venue's time zone. If none is given, the zone of this device is used. @param {string|undefined} timeZone */
 export function setZone(timeZone) { zone = timeZone ?? DEVICE_ZONE; }
 
 /** Returns the name of the time zone in which the box office shows times. */
@@ -121,7 +121,7 @@ const TICKET = /^.*\b(?:orders|t(?=.[0-9a-z]{20}$))[^\p{L}\p{N}]([0-9a-z]+)/iu;
 /** Returns whether scanned or typed text has the form of a ticket's URL. @param {string} text */
 export const isTicket = (text) => TICKET.test(text);
 
-/** Returns whether the text has the form of a ticket's own code, rather than of an order ID. @param {string} text */
+/** Returns whether the text has the form of a ticket code, as opposed to an order ID. @param {string} text */
 export const isTicketCode = (text) => /^[0-9a-z]{20}$/i.test(text.replace(/[- ]/g, ""));
 
 /** Extracts the ticket's code or the order ID from a scanned ticket URL or from typed text. @param {string} text */

@@ -19,7 +19,8 @@ function answerText(value, question, currency) {
     return localized(question?.choices?.find((choice) => choice.value === value)?.label ?? String(value));
 }
 
-/** Returns the list of an order's answers, or null if it has none. It shows the questions' names until their labels have loaded.
+/** Returns the list of an order's answers, or null if it has none. Each question is shown by its name until its label
+ * has loaded.
  * @param {Order} order @param {string} event */
 export function answerList(order, event) {
     const tickets = order.seats.flatMap((place) => Array.from({ length: place.count ?? 1 }, () => place));

@@ -1,12 +1,12 @@
-/* Loads the translations and the stylesheet of a view on demand. A module declares them at its top level, and
- * staff.js waits for them before it opens the view. Top-level `await` is avoided, because Safari fails when several
- * modules import such a module. */
+/* Loads the translations and the stylesheet of a view on demand. A view's module declares these files at its top level,
+ * and staff.js waits for them before it opens the view. Top-level `await` is avoided, because Safari fails when several
+ * modules import a module that uses it. */
 import { h } from "../../shared/dom.js";
 import { publicPath } from "../../shared/paths.js";
 import { loadTranslations, translate } from "../../shared/text.js";
 
-/** The languages of the box office, each with its name in that language. Every folder in words/ has one file for
- * each. */
+/** The languages of the box office, each with its name in that language. Every folder in words/ has one file per
+ * language. */
 export const LANGUAGES = { en: "English", de: "Deutsch", fr: "Français", es: "Español" };
 
 /** @type {Map<string, Promise<unknown>>} */
@@ -25,9 +25,9 @@ async function loadArea(area) {
     loadedAreas.add(area);
 }
 
-/** Starts loading words/AREA/, and returns a function that translates its keys like translate(). A key that the area lacks is
- * looked up in words/common/, and an unknown key is returned unchanged. The function must not be called at the top level of a
- * module, because the messages arrive later.
+/** Starts loading the messages in words/AREA/, and returns a function that translates their keys like translate(). A
+ * key that is missing there is looked up in words/common/, and an unknown key is returned unchanged. The function must
+ * not be called at the top level of a module, because the messages arrive later.
  * @param {string} area @returns {(key: string, values?: Record<string, string|number>) => string} */
 export function useWords(area) {
     for (const name of ["common", area]) if (!loading.has(name)) loading.set(name, loadArea(name));

@@ -49,7 +49,7 @@ function replacePanel(old, next) {
     if (matchMedia("(hover: hover)").matches) document.getElementById("ticket")?.focus({ preventScroll: true });
 }
 
-/** Returns a paragraph with the name of an order's customer, or null without an order. @param {Order|null} order */
+/** Returns a paragraph with the name of an order's customer, or null if `order` is null. @param {Order|null} order */
 const customerLine = (order) => order && h("p", { class: "who" }, h("bdi", null, nameOf(order)));
 
 /** Resolves to a function that converts seat labels to full names. If the names cannot be fetched, that function
@@ -58,7 +58,7 @@ const customerLine = (order) => order && h("p", { class: "who" }, h("bdi", null,
 const seatNames = (party, places) => fetchSeatNames(party.event, places).catch(() => (/** @type {string} */ label) => label);
 
 /** Returns the panel that tells door staff to collect an order's unpaid balance. Its buttons record the payment, and
- * then replace the panel with the one that `next` returns.
+ * then replace the panel with the result of the callback `next`.
  * @param {{ order: string, balance?: number, currency?: string|null }} due @param {string} text
  * @param {() => HTMLElement|Promise<HTMLElement>} next @param {Child[]} details */
 function collectPanel({ order, balance = 0, currency }, text, next, details) {
@@ -74,7 +74,8 @@ function collectPanel({ order, balance = 0, currency }, text, next, details) {
     return panel;
 }
 
-/** Returns the result panel for people who were checked in. If their order is not fully paid, the panel asks for the money first.
+/** Returns the result panel for people who were checked in. If their order is not fully paid, the panel first tells
+ * staff to collect the amount due.
  * @param {Party} party @param {number} count @param {Child[]} details */
 function successPanel(party, count, details) {
     const admit = () => resultPanel("go", t("admit", { count }), details);

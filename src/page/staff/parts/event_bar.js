@@ -17,7 +17,8 @@ export function totals(event) {
     return { ...now, all: now.sold + now.held + now.free + now.blocked };
 }
 
-/** Creates a bar that shows the sold, held and blocked shares of an event. Call update() to refresh it.
+/** Creates a bar that shows what fractions of an event's places are sold, held and blocked. Call update() to refresh
+ * it.
  * @param {Event} event */
 export function occupancyBar(event) {
     const sold = h("i", { class: "sold" }), held = h("i", { class: "held" }), blocked = h("i", { class: "blocked" });
@@ -63,8 +64,8 @@ export function eventHeader(event, currentTab) {
             "aria-current": part === currentTab ? "page" : null }, t(key)))));
 }
 
-/** Returns the header and counts for views without a seat map. They have the same layout as in the event's seat map
- * view, so that nothing moves when the user switches tabs.
+/** Returns the header and counts for views without a seat map. The header and counts have the same layout as in the
+ * event's seat map view, so that nothing moves when the user switches tabs.
  * @param {Event} event @param {string} currentTab */
 export function eventHeaderWithCounts(event, currentTab) {
     return h("div", { class: "desk-top" }, eventHeader(event, currentTab), countsLine(event).element);

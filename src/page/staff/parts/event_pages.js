@@ -14,7 +14,7 @@ const EVENTS_PER_REQUEST_MAX = 1000;
 /** Creates the controls for a paginated list of events. In the result, `load` fetches the events and passes them to
  * `draw`. `more` is the button for the next page, and `search` is a field that filters by title.
  * @param {{ limit: number, searchLabel?: string, filter: (title: string) => Record<string, any>,
- *   draw: (events: Event[], title: string) => void }} options `filter` returns the options of `agenda`. */
+ *   draw: (events: Event[], title: string) => void }} options `filter` returns the options for the `agenda` command. */
 export function eventPages({ limit, searchLabel, filter, draw }) {
     const errorSlot = h("div"), button = h("button", { type: "button", hidden: true }, t("show-more"));
     const field = h("input", { type: "search", autocomplete: "off" });

@@ -100,7 +100,7 @@ export class PlanPicker {
     /** The uploaded workbook as a data: URL. Typing a plan discards it. */
     #workbook = "";
     #timer = 0;
-    /** Counts preview requests, so that the response to an outdated one can be ignored. */
+    /** The number of the latest preview request. Responses to earlier requests are ignored. */
     #latestRequest = 0;
     #arrangeLink = h("a", { hidden: true }, t("arrange"));
     /** Called whenever the preview has drawn a seating plan. It receives the plan's price categories, and the
@@ -138,8 +138,8 @@ export class PlanPicker {
         this.#importFields.hidden = true;
     }
 
-    /** Returns the first of these that is set: the chosen chart's ID, the uploaded workbook, the typed plan. Returns ""
-     * if none is set. */
+    /** Returns the chosen chart's ID. If no chart is chosen, it returns the uploaded workbook, or else the typed plan,
+     * which may be "". */
     source() { return this.#chart.value || this.#workbook || this.#text.value; }
 
     /** Returns the import options as command arguments. There are none if an existing chart is selected. */

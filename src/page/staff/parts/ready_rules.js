@@ -4,7 +4,8 @@ import { useWords } from "./assets.js";
 
 const t = useWords("admin");
 
-/** The common rules, each as the translation key of its label and its Lua source. @type {[string, string][]} */
+/** The common rules, each as a pair: the translation key of the rule's label, and the rule's Lua source.
+ * @type {[string, string][]} */
 export const COMMON_RULES = [
     ["rule-limit", "rules.online(rules.max_per_customer(6))"],
     ["rule-orphans", "rules.online(rules.no_orphans { aisles = true })"],
@@ -34,7 +35,8 @@ export function withRule(source, rule) {
     return /\blocal rules\b/.test(code) ? text : `local rules = require "usher.rules"\n\n${text}`;
 }
 
-/** Returns a collapsible list of common policy rules. Choosing one passes its Lua code to `onChoose`.
+/** Returns a collapsible list of common policy rules. When the user chooses a rule, its Lua code is passed to
+ * `onChoose`.
  * @param {(rule: string) => void} onChoose */
 export function commonRules(onChoose) {
     return h("details", { class: "ready" }, h("summary", null, t("common-rules")), h("ul", null, COMMON_RULES.map(([key, rule]) =>

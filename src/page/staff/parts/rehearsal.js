@@ -11,8 +11,8 @@ const t = useWords("admin");
 /** The report's fields that count each kind of changed outcome. Each name is also the translation key of its label. */
 const KINDS = ["refused_now", "granted_now", "other_seats", "other_price", "other_hold"];
 
-/** Returns the list item for one way in which a new policy would change past requests, such as rejecting them. It
- * shows the number of requests and seats and the amount of money affected.
+/** Returns the list item for one kind of difference that a new policy would make to past requests, such as rejecting
+ * them. It shows the number of requests and seats and the amount of money affected.
  * @param {string} kind @param {Sum} sum @param {string|null} currency */
 function difference(kind, sum, currency) {
     const key = kind.endsWith("_now") ? "worth" : kind === "other_price" && (sum.money > 0 ? "more-in-total" : "less-in-total");

@@ -1,4 +1,4 @@
-/* The form for a price list. It has no button of its own: the production's form embeds it and calls `save`. */
+/* The form for a price list. It has no Save button of its own: the production's form embeds it and calls `save`. */
 import { Problem } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { EXPONENTS } from "../../shared/currencies.js";
@@ -35,7 +35,7 @@ const NEW_ENTRY = {
 const unsavedList = (definition) => ({ definition, code_uses: {}, productions: [] });
 
 /** Returns a new price list without prices. It copies the currency, fees, taxes and staff-only ticket types from the
- * most recently changed list, because a venue rarely varies those.
+ * most recently changed list, because a venue rarely changes these settings.
  * @param {Summary[]} lists @param {string} [currency] The currency to use if there is no list yet. */
 async function newList(lists, currency = "EUR") {
     const latest = lists.toSorted((a, b) => b.changed_at - a.changed_at)[0];
@@ -61,7 +61,8 @@ function faultText(path, code, currency) {
     if (code === "CONFLICT") return t(key === "code" ? "fault-code-taken" : "fault-currency");
     if (key === "amount") {
         const digits = EXPONENTS[currency] ?? 2;
-        // The server rejects a comma before three decimals, because it looks like a thousands separator.
+        // With three decimal places, the example must use a point. The server rejects a comma there, because it looks
+        // like a thousands separator.
         const example = digits === 0 ? "1200"
             : (12.5).toLocaleString(digits === 2 ? staffLocale() : "en", { minimumFractionDigits: digits });
         return t("fault-amount", { example });
@@ -151,7 +152,8 @@ class PriceForm {
         this.#preview.update();
     }
 
-    /** Replaces the list in the form with a stored one, or with a new one if `id` is empty. @param {string} id */
+    /** Replaces the list in the form with the stored price list `id`, or with a new price list if `id` is empty.
+     * @param {string} id */
     async #choose(id) {
         await runAction(null, this.#errors, async () => {
             if (this.#dirty && !await confirmDiscard()) return;
@@ -247,8 +249,8 @@ class PriceForm {
         }
     }
 
-    /** Returns the form control for a field path such as "fees[1].amount", or, if no control has exactly that path, the
-     * first control whose path starts with it.
+    /** Returns the form control for a field path such as "fees[1].amount". If no control has exactly that path, it
+     * returns the first control whose path starts with `path`.
      * @param {string} path */
     #field(path) {
         const controls = [.../** @type {NodeListOf<HTMLElement>} */ (this.element.querySelectorAll("[data-field]"))];
@@ -262,7 +264,7 @@ class PriceForm {
         for (const name of ["aria-invalid", "aria-describedby"]) this.element.querySelector(`[${name}]`)?.removeAttribute(name);
     }
 
-    /** Shows a message beside a field and focuses it. Returns false if the form has no such field.
+    /** Shows a message beside a field, and moves the focus to that field. Returns false if the form has no such field.
      * @param {string} path @param {string} message */
     #showFault(path, message) {
         const control = this.#field(path);
@@ -287,7 +289,7 @@ class PriceForm {
     }
 }
 
-/** Creates the form for the stored list `id`, or for a new list if there is none.
+/** Creates the form for the stored list `id`, or for a new price list if no such list is given or stored.
  * @param {{ id?: string, chart?: string, categories?: string[], currency?: string, borrowed?: boolean }} options `categories`
  * are those of the production's chart. `currency` is the default if the venue has no price list yet. `borrowed` means that the
  * production does not use the list `id` yet. */

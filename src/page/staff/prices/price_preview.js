@@ -35,7 +35,8 @@ function billTable(order, ticket, currency) {
 
 /** Creates the preview of what a buyer pays for a sample order. Call `update` after every change to the price list.
  * @param {() => Definition} definition Returns the form's current definition.
- * @param {(prices: TicketPrice[]) => void} onPrices Receives the all-in prices, or none while the definition is invalid. */
+ * @param {(prices: TicketPrice[]) => void} onPrices Receives the prices including fees and taxes. The list is empty
+ * while the definition is invalid. */
 export function createPreview(definition, onPrices) {
     const controls = h("div", { class: "cells" }), bill = h("div", { class: "bill", "aria-live": "polite" });
     const chosen = { ticket: "", count: "2", code: "" };

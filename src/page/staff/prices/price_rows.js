@@ -126,7 +126,7 @@ export const taxCells = (tax, path) => [
         tax.included ? "included" : "added", (choice) => { tax.included = choice === "included"; }))];
 
 /** Returns the form cells for a promotion code: the code, its discount, its limits and its period of validity.
- * @param {Entry} code @param {string} path @param {number|undefined} used The code's uses so far. */
+ * @param {Entry} code @param {string} path @param {number|undefined} used How often the code has been used. */
 export function codeCells(code, path, used) {
     const name = labelled(t("codes-one"), textField(code, "code", `${path}.code`,
         { maxlength: 40, autocapitalize: "characters", spellcheck: "false" }), "name");

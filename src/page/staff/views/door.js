@@ -21,7 +21,7 @@ useStyles("counter");
 
 const COUNT_EVERY_MS = 10000, EVENTS_PER_PAGE = 20, MATCHES_MAX = 20, SEATS_PER_MATCH = 4;
 
-/** Returns the list of the orders that a search has found. Each links to its check-in.
+/** Returns the list of the orders that a search has found. Each item is a link that checks in that order.
  * @param {Order[]} orders @param {string} event */
 async function matchList(orders, event) {
     const shown = orders.map((order) => placesOf(order, event).slice(0, SEATS_PER_MATCH));
@@ -75,7 +75,8 @@ function checkInCounter(event) {
     const element = h("p", { class: "inside", role: "status" });
     async function refresh() {
         const text = t("inside", await fetchTotals(event));
-        if (text !== element.textContent) element.textContent = text; // Screen readers would repeat unchanged text.
+        // Setting the same text would make screen readers repeat it.
+        if (text !== element.textContent) element.textContent = text;
     }
     void refresh().catch(() => {});
     return { element, refresh };

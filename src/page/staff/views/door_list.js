@@ -13,7 +13,7 @@ import { staffUrl } from "../parts/go.js";
 import { runAction } from "../parts/problem.js";
 import { tableRow, dataTable } from "../parts/table.js";
 
-/** A row of `guest-list`.
+/** A row in the response of the `guest-list` command.
  * @typedef {{ order: string, status: string, customer: string, name?: string, email?: string, phone?: string,
  *   seats: import("../data/ask.js").Place[], places: number, admitted: number, admitted_at?: number, price: number,
  *   balance: number, currency?: string }} Entry */

@@ -12,11 +12,11 @@ import { runAction } from "../parts/problem.js";
 import { trackEdits } from "../parts/unsaved.js";
 
 const t = useWords("plans");
-/** The keys under which this browser remembers the choices for the next event. */
+/** The keys under which this browser stores the last currency and chart, as defaults for the next new event. */
 const LAST_CURRENCY = "usher-event-currency", LAST_CHART = "usher-event-chart";
 
-/** Returns the default currency for a new event: that of the last event created in this browser, or else that of the
- * next upcoming event, or else EUR. */
+/** Returns the default currency for a new event. It is the currency of the last event that was created in this browser.
+ * Failing that, it is the currency of the next upcoming event, or else EUR. */
 async function usualCurrency() {
     return browserStore.getItem(LAST_CURRENCY)
         ?? (await runCommand("usher:programme", { limit: 1 }).catch(() => null))?.dates[0]?.currency ?? "EUR";

@@ -1,4 +1,5 @@
-/* The shipped plugins that a venue needs to sell online, with buttons that install them. */
+/* A catalog of the plugins that ship with Usher and that a venue needs to sell online. Each has a button that installs
+ * it. */
 import { h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
 import { useStyles, useWords } from "../parts/assets.js";

@@ -1,4 +1,4 @@
-/* The Team view, where a manager gives and revokes staff logins. A login is an API key with a staff role. */
+/* The Team view, where a manager creates and revokes staff logins. A login is an API key with a staff role. */
 import { Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { runCommand } from "../data/ask.js";
@@ -25,7 +25,7 @@ function copyField(label, value) {
     const button = h("button", { "aria-label": t("copy-this", { what: label }) }, t("copy"));
     button.onclick = async () => {
         input.select();
-        // Browsers offer the clipboard only over HTTPS. Elsewhere, the text stays selected for the user to copy.
+        // Browsers offer the clipboard only over HTTPS. Without HTTPS, the text stays selected for the user to copy.
         const copied = await navigator.clipboard?.writeText(value).then(() => true, () => false);
         announce(t(copied ? "copied" : "copy-by-hand"));
         if (copied) button.textContent = t("copied");

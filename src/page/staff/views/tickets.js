@@ -18,10 +18,11 @@ const t = useWords("events");
 
 const CODES_AT_ONCE = 6;
 
-/** The contents of one printed ticket: its places at one event, the URL of its QR code, and the text below that.
+/** The contents of one printed ticket: its places at one event, the URL of its QR code, and the caption below the QR
+ * code.
  * @typedef {{ event: string, places: import("../data/ask.js").Place[], image: string|null, caption: string }} Sheet */
 
-/** Returns one printable ticket. `sheet` has the seats that it covers and its QR code.
+/** Returns one printable ticket. `sheet` holds the ticket's seats and its QR code.
  * @param {Order} order @param {Event} event @param {string} venue @param {Sheet} sheet
  * @param {(label: string) => string} seatName */
 function ticket(order, event, venue, sheet, seatName) {

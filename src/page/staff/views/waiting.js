@@ -1,4 +1,5 @@
-/* An event's waiting list, in queue order. The node automatically offers seats to these customers as they become available. */
+/* An event's waiting list, in queue order. The node automatically offers seats to these customers when seats become
+ * available. */
 import { fill, h } from "../../shared/dom.js";
 import { actionButton, focusFault, phoneFault, textField } from "../counter/fields.js";
 import { runCommand, fetchAll, fetchEvent } from "../data/ask.js";

@@ -1,4 +1,5 @@
-/* The dialog that moves, closes, cancels or removes one date of a production, and the confirmation of a cancellation. */
+/* The dialog that reschedules, closes, cancels or removes one performance of a production, and the dialog that confirms
+ * a cancellation. */
 import { h } from "../../../shared/dom.js";
 import { runCommand } from "../../data/ask.js";
 import { useWords } from "../../parts/assets.js";
@@ -30,8 +31,8 @@ export async function cancelAfterConfirmation(question, verb, command, values) {
         failed > 0 && t("failed-orders", { count: failed })].filter(Boolean).join(" ");
 }
 
-/** Returns the actions for one performance other than rescheduling, such as cancelling it. An action's `run`
- * function resolves to a message if it has changed something.
+/** Returns the actions that staff can take on one performance, such as cancelling it. Rescheduling is not among them.
+ * An action's `run` function resolves to a message if it has changed something.
  * @param {ProgrammeDate} date @returns {{ label: string, danger?: boolean, run: () => Promise<string|undefined> }[]} */
 function actionsFor(date) {
     const { event } = date, when = formatLocal(localStartOf(date));
@@ -51,7 +52,7 @@ function actionsFor(date) {
 }
 
 /** Shows the dialog that reschedules, closes or cancels one performance. Resolves to a message about the change, or
- * to "" if there was none.
+ * to "" if nothing was changed.
  * @param {ProgrammeDate} date @returns {Promise<string>} */
 export async function changeDate(date) {
     const start = h("input", { type: "datetime-local", required: true, value: localStartOf(date) });

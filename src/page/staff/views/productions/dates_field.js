@@ -1,5 +1,6 @@
-/* The fields that choose the dates of a production, by a weekly pattern or one by one, and the view that adds more dates. The
- * dates are local times such as "2027-03-05T19:30", which the server reads in the production's time zone. */
+/* The form fields in which staff choose a production's dates, either as a weekly pattern or one by one. This file also
+ * has the view that adds more dates. The dates are local times such as "2027-03-05T19:30", which the server reads in
+ * the production's time zone. */
 import { fill, h } from "../../../shared/dom.js";
 import { browserStore } from "../../../shared/storage.js";
 import { formatTime } from "../../../shared/time.js";
@@ -14,7 +15,7 @@ import { card, field, formatLocal } from "./parts.js";
 const t = useWords("productions");
 const DAY_MS = 86400000, DATES_MAX = 500, SPAN_DAYS_MAX = 731, A_SUNDAY = Date.UTC(2023, 0, 1);
 const LAST_PATTERN = "usher-dates-pattern";
-/** The weekdays in the order of the form, numbered as by Date.getUTCDay(). */
+/** The weekdays in the order in which the form shows them. The numbers are those of Date.getUTCDay(). */
 const WEEKDAYS = [1, 2, 3, 4, 5, 6, 0];
 
 /** Returns the weekdays and times that were last used in this browser. @returns {{ days: number[], times: string[] }} */
@@ -57,8 +58,8 @@ export class DatesField {
         this.#update();
     }
 
-    /** Returns the chosen dates in ascending order. They include a single date that was typed but not yet added to the
-     * list. */
+    /** Returns the chosen dates in ascending order. If the user has typed an individual date but not yet added it to
+     * the list, that date is included. */
     values() {
         const dates = new Set([...this.#candidates(), this.#single.value]);
         return [...dates].filter((date) => date && !this.#leftOut.has(date)).sort();

@@ -55,7 +55,7 @@ function saleFields(initial, zone) {
             online_until: Number(until.value) }) };
 }
 
-/** Returns a selector of time zones. @param {string} zone The one that is selected. */
+/** Returns a selector of time zones. @param {string} zone The zone that is selected at first. */
 function zoneSelect(zone) {
     return h("select", null, [...new Set([zone, ...Intl.supportedValuesOf("timeZone")])].sort()
         .map((name) => h("option", { value: name, selected: name === zone }, name.replaceAll("_", " "))));
@@ -76,7 +76,7 @@ async function initialValues({ id, copyOf }) {
 }
 
 /** The form for a production. It saves in several steps and remembers which have succeeded, so that the user can submit
- * it again after an error. */
+ * the form again after an error. */
 class ProductionForm {
     #chartName = h("input", { maxlength: 40, autocomplete: "off", placeholder: t("plan-name-example") });
     #errorSlot = h("div");
@@ -123,8 +123,8 @@ class ProductionForm {
         this.unsaved = this.#edits.unsaved;
     }
 
-    /** Returns the form's buttons. The Enter key triggers the first button, which is therefore never the Publish
-     * button. */
+    /** Returns the form's buttons. The Enter key triggers the first button, so the Publish button is never placed
+     * first. */
     #buttons() {
         const back = this.#id ? staffUrl("productions", this.#id) : staffUrl("productions");
         return h("div", { class: "actions" },

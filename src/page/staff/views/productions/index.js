@@ -1,4 +1,4 @@
-/* Shows the list of productions, and routes to their other views. */
+/* Shows the list of productions, or opens the form or the page of one production, depending on the URL. */
 import { h } from "../../../shared/dom.js";
 import { runCommand } from "../../data/ask.js";
 import { useWords } from "../../parts/assets.js";

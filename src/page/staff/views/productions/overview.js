@@ -16,7 +16,8 @@ const t = useWords("productions");
 
 const YEAR_MS = 365 * 86400000;
 
-/** Returns the sentences that explain who can buy, and from when. @param {Production} production */
+/** Returns the sentences that explain who can buy tickets for a production, and when the sale starts.
+ * @param {Production} production */
 function saleNotes(production) {
     const { status, presale_at: presale, on_sale_at: onSale = 0, presale_code: code = "" } = production;
     const when = (/** @type {number} */ time) => formatIn(production, time, { dateStyle: "full", timeStyle: "short" });

@@ -57,7 +57,7 @@ export function formatLocal(value) {
         { weekday: "short", day: "numeric", month: "short", year: "numeric", hour: "numeric", minute: "2-digit" }, "UTC");
 }
 
-/** Returns a moment as the value of a datetime-local input, or "" if it is undefined.
+/** Returns a moment as the value of a datetime-local input, or "" if `when` is undefined.
  * @param {number|undefined} when @param {string} timeZone */
 export function inputValue(when, timeZone) {
     if (when === undefined) return "";

@@ -37,8 +37,8 @@ async function fittingPicture(file) {
     return dataUrlOf(result);
 }
 
-/** Creates the upload field for a production's picture. Its `value` resolves to the new picture, to "" if it was
- * removed, or to undefined if it is unchanged.
+/** Creates the upload field for a production's picture. The field's `value` resolves to the new picture. It resolves to
+ * "" if the picture was removed, and to undefined if the picture is unchanged.
  * @param {string} [current] The current picture as a data: URL. */
 export function pictureField(current) {
     const input = h("input", { type: "file", accept: TYPES.join() }), fault = h("p", { class: "fault", role: "alert" });

@@ -7,7 +7,8 @@ import { h } from "../../../shared/dom.js";
 
 const STEPS_MAX = 4, LABELS_MAX = 5;
 
-/** Returns the values of the grid lines in ascending order. They are round numbers that include zero and enclose all values.
+/** Returns the values of the grid lines in ascending order. The lines are at round numbers, one of which is zero, and
+ * their range covers all `values`.
  * @param {number[]} values Whole numbers. */
 export function gridValues(values) {
     const low = Math.min(0, ...values), high = Math.max(0, ...values);

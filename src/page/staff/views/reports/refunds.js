@@ -9,7 +9,8 @@ import { staffUrl } from "../../parts/go.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { emptyReport, moreButton, readPage } from "./report.js";
 
-/** An order's newest ledger entry, with the order and its event unless those have been deleted.
+/** An order's newest ledger entry, together with the order and its event. The order or the event is missing if it has
+ * been deleted.
  * @typedef {{ entry: { order: string, refund_owed: number, currency?: string }, order?: import("../../data/ask.js").Order,
  *   event?: import("../../data/ask.js").Event }} Refund */
 

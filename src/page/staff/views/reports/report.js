@@ -12,7 +12,8 @@ const t = useWords("reports");
 export const DAY_MS = 86400000;
 export const PAGE_ROWS = 50;
 
-/** Returns a moment as "2026-05-01 19:30" in the venue's time zone, a form that every spreadsheet reads. @param {number} ms */
+/** Returns a moment as "2026-05-01 19:30" in the venue's time zone. Every spreadsheet can read this format.
+ * @param {number} ms */
 export const sheetTime = (ms) => formatTime(ms, "sv-SE", { dateStyle: "short", timeStyle: "short" }, venueZone());
 
 /** Returns the venue's current day, such as "2026-05-01". */
@@ -34,7 +35,7 @@ export function userName(user) {
 export const dayField = (name, label, value) => h("label", null, label,
     h("input", { type: "date", name, value, required: true, min: "2000-01-01", max: "2199-12-31" }));
 
-/** Returns a labelled list of choices, each a value and its text.
+/** Returns a labelled select box. Each choice is a pair of a value and its text.
  * @param {string} name @param {string} label @param {[string, string][]} choices @param {string|null} chosen */
 export const choiceField = (name, label, choices, chosen) => h("label", null, label,
     h("select", { name }, choices.map(([value, text]) => h("option", { value, selected: value === chosen }, text))));
@@ -42,8 +43,8 @@ export const choiceField = (name, label, choices, chosen) => h("label", null, la
 /** Returns the message box that is shown when a report has no entries. @param {string} text */
 export const emptyReport = (text) => h("p", { class: "card empty" }, text);
 
-/** Returns a report that consists of a form of filters and their result, which is reloaded when a filter changes. The filters are
- * kept in the URL, so a report can be reloaded and bookmarked.
+/** Returns a report that consists of a filter form and a result. The result is reloaded when a filter changes. The
+ * filters are kept in the URL, so a report can be reloaded and bookmarked.
  * @param {HTMLElement[]} fields
  * @param {(filters: Record<string, string>) => Promise<HTMLElement>} load
  * @param {(filters: Record<string, string>) => Promise<void>} exportCsv */

@@ -12,7 +12,7 @@ import { barChart } from "./chart.js";
 import { DAY_MS, choiceField, dayField, emptyReport, filteredReport, formatDay, moreButton, readPage, sheetTime, today,
     userName } from "./report.js";
 
-/** A row of the command `sales`. It also has the field by which it is grouped.
+/** A row in the response of the `sales` command. It also has the field by which the rows are grouped.
  * @typedef {{ tickets: number, ticket_prices: number, charges: number, total: number, currency?: string, title?: string,
  *   starts_at?: number } & Record<string, any>} Sales */
 
@@ -112,7 +112,8 @@ async function load(filters) {
         readGroups(filters), runCommand("usher:takings", { ...selection(filters), method: "comp", by: "currency" })]);
     if (series.length === 0 && groups.rows.length === 0) return emptyReport(t("no-sales"));
     const periods = periodsBetween(from, to, unit);
-    // Leave events without prices out of the bar charts, where they would add an empty one. The table lists them.
+    // Leave events without prices out of the bar charts, because they have no currency and would get an empty chart of
+    // their own. The table still lists these events.
     const priced = series.filter((row) => row.currency || row.total !== 0);
     return h("div", { class: "stack" }, [...new Set(priced.map((row) => row.currency))]
         .map((currency) => overview(series.filter((row) => row.currency === currency), periods, unit, comps)),

@@ -1,4 +1,4 @@
-/* The till report: the money that each clerk received and refunded on one day, by payment method. */
+/* The till (cash register) report: the money that each clerk received and refunded on one day, by payment method. */
 import { h } from "../../../shared/dom.js";
 import { money } from "../../../shared/money.js";
 import { runCommand } from "../../data/ask.js";

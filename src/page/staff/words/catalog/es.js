@@ -1,4 +1,4 @@
-/* Spanish messages of the shipped plugins in the Plugins view. */
+/* Spanish messages of the Plugins view, for the plugins that ship with Usher. */
 export default {
     "add-plugin": "Añadir un plugin",
     "others": "Instale cualquier otro plugin con este comando:",

@@ -1,4 +1,4 @@
-/* Messages of the box office's frame and shared parts, and words that every view can use. */
+/* Messages that all views of the box office share, including those of the navigation bar. */
 export default {
     "save": "Save",
     "saved": "Saved.",
