@@ -304,7 +304,7 @@ return {
     { "archive", archive, help = "Archives the log continuously, so that `restore --until` can return to any point." },
     { "backup_key", types.with_short_form("string or list", types.list(backup_key, { nonempty = true }),
         function(path, value) return type(value) == "table" and value or { backup_key.check(path, value) } end),
-        show = function(value) return value and true end,
+        show = function(list) return #list > 0 or nil end,
         help = "A random key of at least 32 characters that encrypts backups and the archive. With a list, the first "
             .. "key encrypts and any of them decrypts." },
     { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
@@ -314,7 +314,7 @@ return {
         help = "The limit on Lua instructions for one script. The default allows about half a minute of computing." },
     { "script_file_bytes", types.integer(4096, 1 << 40), shared = true, default = 64 << 20, default_text = "64 MiB",
         reloaded = true, help = "The file size at which the script function `append` rotates a file." },
-    { "secret", rotating, shared = true, reloaded = true, show = function(value) return value ~= nil end,
+    { "secret", rotating, shared = true, reloaded = true, show = function(list) return #list > 0 end,
         help = "The shared secret with which nodes authenticate each other and encrypt their traffic. Unless both "
             .. "`secret` and `users` are set, a node accepts connections from its own machine only. During a "
             .. "[rotation](../guides/rotate.md#rotate-the-cluster-secret), a node uses the first secret of the list "
