@@ -242,7 +242,9 @@ static int check_responds(redisContext *redis, const char *address, struct error
         error_hint(e, "check its log, or use another node with --at ADDR");
         return ERR_UNREACHABLE;
     }
-    /* PING needs no permission, so an error reply means that the node is closing the connection. */
+    /* Any client may run PING, even before it logs in. An error reply therefore means that the node
+     * rejects the connection itself, for example because it requires TLS or has too many
+     * clients. */
     if (r->type == REDIS_REPLY_ERROR) {
         code = client_parse_error(r->str, r->len, e) == ERR_NOPERM ? ERR_NOPERM : ERR_UNREACHABLE;
         e->code = code;
