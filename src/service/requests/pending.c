@@ -189,10 +189,10 @@ void service_start_tick(struct service *s)
     }
 }
 
-/* Tells the sender of a request to retry it, because this node is not the leader. The sender is the
- * node that forwarded the request, or the transaction that contains it. The function then frees the
- * request and returns true. For a local client's request, the function does nothing and returns
- * false. */
+/* Rejects a request because this node is not the leader, frees it and returns true. If another node
+ * forwarded the request, that node is told to retry. If the request is one command of a
+ * transaction, the transaction is marked as interrupted. Exception: if the request came directly
+ * from a client of this node, the function does nothing and returns false. */
 bool pending_reject_if_forwarded(struct pending *p)
 {
     if (p->origin->reject_as_not_leader == NULL) {
