@@ -12,7 +12,7 @@ local GROUPS = {
     { "values", "Key-value store" }, { "cluster", "Cluster" }, { "scripts", "Scripts and webhooks" },
     { "session", "Session" },
     { "classic", "Classic commands", "These commands keep the names of an older Python reservation console, in which "
-        .. "an event is called a showtime. New programs should use the equivalent commands that their help names." },
+        .. "an event is called a showtime. New programs should use the equivalent command named in each help text." },
 }
 
 local INTRODUCTION = [[

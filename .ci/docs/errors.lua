@@ -84,8 +84,8 @@ remembered.
 
 ## Hints that programs can read
 
-The parts of a hint are separated by `; `. The format of the following parts never changes. Over HTTP, the same
-information is available in fields.
+The parts of a hint are separated by `; `. The parts in the table below will keep their format in later versions.
+Over HTTP, the same information is also available in fields of the error response.
 
 | Part | Meaning | HTTP field |
 |---|---|---|

@@ -5,9 +5,9 @@ local markdown = require "lib.markdown"
 local M = { page = "docs/reference/libraries.md" }
 
 local INTRODUCTION = [[
-Policies, plugins and scripts load these modules with `require`. An invalid argument raises an error. Malformed input
-from outside, such as a file or a URL, returns `nil`. The functions `http` and `mail` are globals, which the
-[script API](script-api.md) describes.]]
+Policies, plugins and scripts load these modules with `require`. An invalid argument raises an error. A function that
+parses external input, such as a file or a URL, returns `nil` if the input is malformed. The functions `http` and
+`mail` are globals, which the [script API](script-api.md) describes.]]
 
 local MODULES = { { "money", "Amounts" }, { "crypto", "Cryptography" }, { "url", "URLs and forms" }, { "csv", "CSV" },
     { "html", "HTML templates" }, { "qr", "QR codes" }, { "payments", "Payment providers" } }

@@ -5,7 +5,7 @@ local markdown = require "lib.markdown"
 local M = { page = "docs/reference/lua-api.md" }
 
 local INTRODUCTION = [[
-This page lists everything that a policy and its specs can use. [Write a policy](../guides/write-policy.md) is the
+This page lists everything that a policy and its tests can use. [Write a policy](../guides/write-policy.md) is the
 guide, and `lua/policy/` contains complete examples. Scripts have a different API, which is described in the
 [script API](script-api.md).
 
@@ -15,8 +15,9 @@ guide, and `lua/policy/` contains complete examples. Scripts have a different AP
 - Objects such as events, seats and orders are read-only, and are valid only during the call that received them.
   Compare them with `==`. Reading an unknown field raises an error.
 - A policy can also use the [libraries](libraries.md) for amounts, cryptography, URLs, CSV, HTML and QR codes.
-- Some functions need a *feature level*. Version 0.1.0 has level 1, version 0.2.0 level 2, and version 0.3.0 level 3.
-  A cluster reaches a level when all its members support it. See [Upgrade](../guides/upgrade.md).]]
+- Some functions need a minimum *feature level*, a number that says which features all members of the cluster support.
+  The feature level is 1 for version 0.1.0, 2 for version 0.2.0, and 3 for version 0.3.0. See
+  [Upgrade](../guides/upgrade.md).]]
 
 local RULES_INTRODUCTION = [[
 The module `usher.rules` provides ready-made rules. Each function validates its parameters when the policy is loaded.
@@ -48,7 +49,7 @@ prevent that, reject the change in the hook `cancel` or `split`, or replace the 
 
 local TESTS_INTRODUCTION = [[
 The module `usher.test` runs policies, plugins and node scripts in the real engine without a cluster. Run a folder's
-specs with `usher policy test DIR` or `usher plugin test DIR`.
+tests with `usher policy test DIR` or `usher plugin test DIR`.
 
 ```lua
 local test = require "usher.test"

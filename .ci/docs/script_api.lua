@@ -13,8 +13,8 @@ limits. Policies have a different API, which is described in the [Lua API](lua-a
 
 - Times are integers in milliseconds since 1970.
 - An invalid argument raises an error. An expected failure returns `nil, message, code`, and often a hint.
-- A node script cannot wait while it is loading. Call commands, `sleep`, `append`, `http` and `mail` only from its
-  handlers and commands.]]
+- While a node script is loading, it cannot call anything that waits: Usher's commands, `sleep`, `append`, `http` and
+  `mail`. Call these only from the script's handlers and from the commands that it defines.]]
 
 function M.text()
     local page, items = annotations.page(), annotations.read(SOURCE)

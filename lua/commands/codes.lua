@@ -74,8 +74,8 @@ return {
         since = "0.3.0", response = "StoredCode",
         summary = "Create or change a voucher, pass, gift card or access code",
         example = "set-code SPRING voucher --amount 1000",
-        description = [[Stores a code that customers can give with `--code`. The code is valid for the events of
-            productions. It is valid for other events only if the policy has the key `codes`. If the code exists, its
+        description = [[Stores a code that customers can give with `--code`. The code is valid for events that belong to
+            a production. For other events, it is valid only if the policy has a `codes` field. If the code exists, its
             definition is replaced. Orders that already use it keep their discount, and still count toward its usage
             limits. To add money to a gift card, set it again with a higher amount.]],
         args = {

@@ -96,7 +96,7 @@ return {
         example = "sell 1 ann A1 A2 --method cash --name Ann",
         description = [[Books seats like `book`, and records the payment and the customer's contact details in the same
             transaction. If the plugin `mail` is installed, a customer with an email address gets the tickets by mail.
-            The rules evaluate such a sale as a hold that is confirmed at once.]],
+            If an email address is given, the rules see the sale as a hold that is confirmed at once.]],
         args = {
             { "event", "event", help = "the event's ID" },
             { "customer", "customer", help = "the customer's ID, which you choose" },
@@ -128,7 +128,7 @@ return {
         since = "0.3.0", response = "Order",
         summary = "Record that a customer has paid what is due",
         example = "collect 7H2K 2500 --method cash",
-        description = [[Records the payment of an order's whole balance. A reservation or another hold is booked in the
+        description = [[Records the payment of an order's whole balance. If the order is still held, it is booked in the
             same transaction. The amount must equal the balance, so two clerks cannot both record the payment.]],
         args = { ORDER, { "amount", "money", help = "the amount that was received, in minor units" } },
         options = { METHOD, REFERENCE },

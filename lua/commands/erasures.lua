@@ -56,9 +56,9 @@ return {
         since = "0.3.0", response = "(Erasure|More)[]",
         summary = "List the erasures and revoked keys, to apply them after a restore",
         example = "erasures",
-        description = [[Lists a hash of each customer ID, email address and order that was erased, and of each API key
-            that was revoked. Save the list as JSON, and pass it to `apply-erasures` after you restore an older backup.
-            A page has up to 10,000 rows.]],
+        description = [[Lists the erased customer IDs, email addresses and orders, and the revoked API keys, each as a
+            hash. Save the list as JSON, and pass it to `apply-erasures` after you restore an older backup. A page has
+            up to 10,000 rows.]],
         options = { { "after", "string", meta = "CURSOR", help = "continue the list after this position" } },
         run = list,
     },
@@ -69,7 +69,8 @@ return {
         summary = "Run one step of an erasure",
         example = "erase-step []",
         description = [[`forget --email`, `apply-erasures` and `purge` send this command, so you will see it in `log`.
-            It searches a part of the data for the given erasures. If it returns `after`, repeat it with that cursor.]],
+            Each call searches one part of the stored data for anything that the given list says to erase. If the
+            response has the field `after`, repeat the command with that value as `--after`.]],
         args = { { "erasures", "json", help = "a list of erasures, as `erasures` returns them" } },
         options = {
             { "after", "string", meta = "CURSOR", help = "continue the search after this position" },

@@ -458,7 +458,8 @@ return {
             event.
 
             With `--online`, the event stays open and gets the attribute `"online_sale": "closed"`. Guests of the shop
-            are then rejected, and for a date of a production, so is every user below the operator level.]],
+            then cannot reserve more seats. If the event belongs to a production, no user below the operator
+            level can.]],
         args = { EVENT },
         options = { { "online", "bool", help = "stop only the online sale, so that the box office can still sell" } },
         errors = {
@@ -474,11 +475,12 @@ return {
         summary = "Remove an event that has no active orders",
         example = "remove-event 1",
         description = [[Deletes an event with its waiting list and its queue. With `--cancel-orders`, an order that
-            spans several events keeps its seats at the other events. For 7 days, `restore-event` can undo such a
-            removal, and refunds of online payments wait that long. To call an event off, use `cancel-event`.
+            spans several events keeps its seats at the other events. `restore-event` can undo a removal with that
+            option for 7 days, so online payments are refunded only after that time. To call an event off, use
+            `cancel-event`.
 
-            A very long waiting list or queue is deleted in parts. In that case the event is closed and the response has
-            `"removed": false`. Repeat the command until `removed` is true.]],
+            A very long waiting list or queue takes several calls to delete. Until the last call, the event is closed
+            and the response has `"removed": false`. Repeat the command until `removed` is true.]],
         args = { EVENT },
         options = { { "cancel-orders", "bool", help = "first cancel all held and booked orders" } },
         errors = {

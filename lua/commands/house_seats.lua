@@ -89,9 +89,10 @@ return {
         since = "0.3.0", response = "HouseSeatsChanged",
         summary = "Keep seats off sale for a whole run, until shortly before each date",
         example = "keep-house-seats 1 A1 A2 --release 2h",
-        description = [[Blocks seats at every date of the event's production, and puts them on sale automatically a set
-            time before each date starts. Seats that are already taken at a date are skipped and listed. Dates that
-            are added later get the same house seats. Repeat the command to change the release time.
+        description = [[Blocks seats at every performance of the event's production. The seats go on sale automatically
+            at a set time before each performance. Seats that are already taken are skipped and listed in the response.
+            The same seats are blocked at performances that are added later. Repeat the command to change the release
+            time.
 
             Seats that are held back in this way are called house seats. To sell a house seat without releasing it
             first, use `sell --unblock` or `reserve --unblock`.]],
@@ -113,8 +114,9 @@ return {
         since = "0.3.0", response = "HouseSeatsChanged",
         summary = "Put the house seats of a whole run on sale now",
         example = "release-house-seats 1 A1 A2",
-        description = [[Unblocks house seats at every date of the event's production. Dates that are added later no
-            longer get these house seats. Seats that are blocked for another reason stay blocked.]],
+        description = [[Unblocks seats that `keep-house-seats` has blocked, at every performance of the event's
+            production. These seats are also no longer blocked at performances that are added later. Seats that are
+            blocked for another reason stay blocked.]],
         args = { EVENT, { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" } },
         options = { ONE_DATE },
         errors = {
@@ -130,7 +132,8 @@ return {
         since = "0.3.0", response = "HouseSeat[]",
         summary = "List the house seats of an event",
         example = "house-seats 1",
-        description = [[Lists the house seats of one event, each with the time at which it goes on sale.]],
+        description = [[Lists the seats that `keep-house-seats` has blocked at one event, each with the time at which it
+            goes on sale.]],
         args = { { "event", "event", help = "the event's ID" } },
         errors = { NOTFOUND = "The event does not exist." },
         run = list,

@@ -121,9 +121,9 @@ return {
         summary = "Create, list and revoke API keys",
         example = "key create shop",
         description = [[Manages the keys that HTTP clients send as `Authorization: Bearer KEY`. A key is shown only
-            once, when it is created. Usher stores only its hash. Revoking a key takes effect on every node. Keys
-            that were created with the revoked key keep working, and the response lists them in `created_keys`.
-            A key with `--access metrics` can read `/metrics` and nothing else.
+            once, when it is created. Usher stores only its hash. Revoking a key takes effect on every node. If the
+            revoked key was used to create other keys, those keep working, and the response lists them in
+            `created_keys`. A key with `--access metrics` can read `/metrics` and nothing else.
 
             A manager can list, create and revoke only keys that have a staff role.]],
         args = {

@@ -247,8 +247,9 @@ return {
         since = "0.3.0", response = "PaymentAttempt",
         summary = "Store the provider's details with a payment attempt",
         example = "set-payment P3F9 --reference cs_123",
-        description = [[Stores the provider's ID of the checkout, so that `payment --provider` finds the attempt when a
-            webhook arrives. If the provider sets its own time limit for the payment, pass that limit as `--ttl`.]],
+        description = [[Stores the ID that the payment provider gave the checkout, so that `payment --provider` finds
+            the attempt when a webhook arrives. If the provider sets its own time limit for the payment, pass that limit
+            as `--ttl`.]],
         args = { PAYMENT },
         options = {
             { "reference", "string", meta = "R", help = "the provider's ID of the checkout; it can be set once" },

@@ -486,8 +486,8 @@ return {
         example = "change-plugin hello disable",
         description = [[Changes an installed plugin on every node. `rollback` activates the given revision, or by
             default the revision that was active before the current one. `remove` deletes the plugin's code and
-            settings. The plugin's jobs are kept, and so is its data unless `--purge` is given. A purge deletes up to
-            10,000 keys, so repeat it while the response has `"data_left": true`.
+            settings. The plugin's jobs are kept, and so is its data unless `--purge` is given. One call with `--purge`
+            deletes up to 10,000 keys, so repeat the command while the response has `"data_left": true`.
 
             This command is meant for programs. From a shell, prefer `usher plugin VERB NAME`.]],
         args = {
@@ -527,7 +527,7 @@ return {
         since = "0.3.0", response = "PluginMenuEntry[]",
         summary = "List the links that plugins add to the box office",
         example = "plugin-menu",
-        description = "Lists the menu entries of the enabled plugins whose routes the caller may open.",
+        description = "Lists the enabled plugins' menu entries, except those that the caller may not open.",
         run = menu,
     },
 }

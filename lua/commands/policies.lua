@@ -258,7 +258,7 @@ return {
             the response has `"already": true`.
 
             This command is meant for programs. From a shell, prefer `usher policy deploy PATH`, which runs the policy's
-            specs first.]],
+            tests first.]],
         args = {
             { "source", "string", meta = "BUNDLE|TEXT",
                 help = "a JSON object that maps file names to their text, or the text of a single policy.lua" },

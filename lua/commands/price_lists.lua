@@ -282,9 +282,9 @@ return {
         since = "0.3.0", response = "StoredPriceList",
         summary = "Show a price list",
         example = "price-list evening",
-        description = [[Returns a list's definition in the form that `set-price-list` accepts, the productions that use
-            it, and how often each of its codes is in use. The response warns about categories that do not match the
-            charts of those productions.]],
+        description = [[Returns a price list's definition, in the form that `set-price-list` accepts. The response also
+            has the productions that use the list, and the number of uses of each promotion code. The response warns
+            about categories that do not match the charts of those productions.]],
         args = { ID },
         options = { CHART },
         errors = { NOTFOUND = "The price list or the chart does not exist." },

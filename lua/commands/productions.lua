@@ -347,10 +347,10 @@ return {
         since = "0.3.0", response = "Production",
         summary = "Change or publish a production",
         example = "set-production hamlet --title 'Hamlet, Prince of Denmark' --on-sale '2027-01-15 10:00'",
-        description = [[Changes the given settings of a production and of all its dates. Publishing needs a price for
-            every category of the chart. A published production can be turned back into a draft only if it has no
-            orders. Released, expired and cancelled orders count until they are deleted (see `keep_ended`). The chart,
-            currency and time zone can be changed only in a draft.]],
+        description = [[Changes the given settings of a production and of all its dates. A production can be published
+            only if every seat category of its chart has a price. A published production can be turned back into a draft
+            only if it has no orders. Even released, expired and cancelled orders prevent this, until they are deleted
+            (see `keep_ended`). The chart, currency and time zone can be changed only in a draft.]],
         args = { ID },
         options = options_and { "status", "one_of", choices = { "draft", "published" },
             help = "whether the public can see the production" },

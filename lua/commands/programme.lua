@@ -179,10 +179,11 @@ return {
         since = "0.3.0", response = "Programme",
         summary = "List the upcoming dates with their prices and availability",
         example = "programme --limit 20",
-        description = [[Lists the events that are not over, in the order of their start, with the state of their online
-            sale. Events without a start come last. Filters by day or month use each event's own time zone.
+        description = [[Lists the events that have not ended, sorted by start time, each with the state of its online
+            sale. Events without a start time come last. Filters by day or month use each event's own time zone.
 
-            Drafts, and closed events that belong to no production, are listed only for operators.]],
+            Two kinds of events are listed only for operators: drafts, and closed events that belong to no
+            production.]],
         options = {
             { "month", "string", meta = "YYYY-MM", help = "only dates in this month" },
             { "day", "string", meta = "YYYY-MM-DD", help = "only dates on this day" },
@@ -207,8 +208,8 @@ return {
         since = "0.3.0", response = "Productions",
         summary = "List the productions",
         example = "productions",
-        description = [[Lists the productions that have not ended, in the order of their last dates. Only operators see
-            drafts, and productions without dates.]],
+        description = [[Lists the productions that have not ended, in the order of their last dates. A production is
+            listed only for operators if it is a draft or has no dates.]],
         options = {
             { "past", "bool", help = "list the productions that have ended instead, the most recent first" },
             { "after", "string", meta = "CURSOR", help = "the `after` of the previous page" },

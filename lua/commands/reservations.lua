@@ -82,9 +82,10 @@ return {
         since = "0.3.0", response = "Order",
         summary = "Reserve seats until a date, unpaid",
         example = "reserve 1 ann A1 A2 --until 2027-05-01 --name Ann",
-        description = [[Holds seats until a deadline, which may be later than `hold_max` allows, for example for a
-            customer on the phone. When the customer pays, book the order with `collect`. Otherwise the order expires
-            at the deadline like any hold. `extend --until` changes the deadline.]],
+        description = [[Holds seats until a deadline, for example for a customer who orders by phone. The policy's time
+            limit for holds, `hold_max`, does not apply to the deadline. When the customer pays, book the order with
+            `collect`. Otherwise the order expires at the deadline like any hold. `extend --until` changes the
+            deadline.]],
         args = {
             EVENT,
             { "customer", "customer", help = "the customer's ID, which you choose" },

@@ -142,8 +142,8 @@ return {
             settings, its blocked seats and its bookings. The bookings keep their IDs and ticket codes, and refunds
             that are still owed are withdrawn. Holds and the waiting list do not come back.
 
-            A large event is restored in parts and stays closed meanwhile. Repeat the command until `restored` is
-            true.]],
+            A large event takes several calls to restore, and stays closed until the last call. Repeat the command until
+            `restored` is true.]],
         args = { { "id", "string", meta = "EVENT", help = "the removed event's ID" } },
         errors = {
             NOTFOUND = "No such event was removed with its orders in the last 7 days, or its chart was removed.",

@@ -17,8 +17,8 @@ function plugin(spec) end
 -- receives a Context. The editor cannot tell them apart, so this type has the members of both.
 ---@class (partial) Context: PluginContext, Tx
 
---- The context that a plugin's routes, jobs, timers and node commands receive as `ctx`. Each of its methods is one
---- transaction, and raises an error if that fails. A node command's `ctx` is also a [Context](#context).
+--- The context that a plugin's routes, jobs, timers and node commands receive as `ctx`. Each method call runs one
+--- transaction, and raises an error if the transaction fails. A node command's `ctx` is also a [Context](#context).
 ---@class PluginContext
 ---@field name string The plugin's name.
 ---@field settings table The plugin's settings, with their defaults.

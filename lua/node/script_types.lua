@@ -277,7 +277,8 @@ function mail(message) end
 ---@field user? string|Secret Replaces the profile's user name for the relay.
 ---@field password? string|Secret Replaces the profile's password for the relay.
 
---- An address with a name. Use this form for names that buyers typed, because the name can then be any text.
+--- An e-mail address with a person's name. Use this table for a name that a buyer typed, because its `name` may be any
+--- text.
 ---@class MailAddress
 ---@field address string The e-mail address.
 ---@field name? string The person's name.

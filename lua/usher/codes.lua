@@ -52,9 +52,9 @@ function M.has(ask, code) return code_data.has(ask, code) end
 ---@return Code|nil code The code, or nil if it does not exist.
 function M.get(tx, code) return code_data.describe(tx, code_data.normalize(code)) end
 
---- Stores a code, or replaces its definition. Orders that already use the code keep their terms, and count toward its
---- limits. Rejects the request if the definition is invalid, if the policy declares the code, or if there is neither a
---- price list nor a key `codes` in the policy.
+--- Stores a code, or replaces its definition. Orders that already use the code keep their terms, and still count toward
+--- the code's usage limits. Rejects the request if the definition is invalid, if the policy declares the code, or if
+--- there is neither a price list nor a key `codes` in the policy.
 ---@param tx Tx The transaction.
 ---@param code string The code, up to 40 bytes.
 ---@param spec CodeSpec Its definition.

@@ -1,5 +1,5 @@
 --- The module `usher.price_lists` has the functions that price the events of productions from their price lists. A
---- policy needs it only to adjust those prices or charges, in its key `productions`.
+--- policy needs the module only if the policy's `productions` field adjusts those prices or charges.
 ---
 ---     local price_lists = require "usher.price_lists"
 ---     local function price(tx, ask, place)

@@ -33,8 +33,9 @@ end
 ---@return Score score The ranking.
 function M.tight() return { by = "tight" } end
 
---- For a journey on part of a route, prefers seats that are already taken on the legs just before and after it. Other
---- seats then stay free for long journeys. Each leg of the route is an event, and all legs use the same chart.
+--- Ranks seats for a journey that covers only part of a route. It prefers seats that are already taken on the legs just
+--- before and just after the journey. Other seats then stay free for long journeys. Each leg of the route is an event,
+--- and all legs use the same chart.
 ---@param before Event|nil The leg before the journey, or nil at the start of the route.
 ---@param after Event|nil The leg after the journey, or nil at the end of the route.
 ---@return Score score The ranking.

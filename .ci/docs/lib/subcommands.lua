@@ -85,15 +85,16 @@ return {
     },
     {
         name = "policy new", since = "0.3.0", usage = "policy new FOLDER",
-        description = "Creates a folder with a small working policy, its specs and the [types for editors]"
+        description = "Creates a folder with a small working policy, its tests and the [types for editors]"
             .. "(../guides/editor.md). It needs no cluster.",
         options = { { "FOLDER", "The folder to create." } },
         example = "usher policy new autumn",
     },
     {
         name = "policy types", since = "0.3.0", usage = "policy types FOLDER",
-        description = "Replaces the types in `FOLDER/.usher` with those of this version, and adds `.luarc.json` if it "
-            .. "is missing. `plugin types` and `script types` do the same for plugins and scripts.",
+        description = "Updates the editor's type definitions in `FOLDER/.usher` to this version of Usher, and adds "
+            .. "`.luarc.json` if it is missing. `plugin types` and `script types` do the same for plugins and "
+            .. "scripts.",
         options = { { "FOLDER", "An existing folder." } },
         example = "usher policy types autumn",
     },
@@ -144,7 +145,7 @@ return {
     },
     {
         name = "plugin new", since = "0.3.0", usage = "plugin new FOLDER [--from NAME]",
-        description = "Creates a folder with a small working plugin, its specs and the types for editors. It needs no "
+        description = "Creates a folder with a small working plugin, its tests and the types for editors. It needs no "
             .. "cluster.",
         options = { { "FOLDER", "The folder to create. Its name becomes the plugin's name." },
             { "--from NAME", "Copy this shipped plugin instead. The copy keeps the name NAME." } },
@@ -167,7 +168,7 @@ return {
     },
     {
         name = "script new", since = "0.3.0", usage = "script new FOLDER",
-        description = "Creates a folder with a small script for `usher run`, its specs and the types for editors. It "
+        description = "Creates a folder with a small script for `usher run`, its tests and the types for editors. It "
             .. "needs no cluster.",
         options = { { "FOLDER", "The folder to create." } },
         example = "usher script new cleanup",

@@ -64,7 +64,7 @@ return {
         since = "0.3.0", response = "ProductionCancelled",
         summary = "Call off the remaining dates of a production",
         example = "cancel-production hamlet",
-        description = [[Runs `cancel-event` for each date of the production that has not started. Dates that have
+        description = [[Runs `cancel-event` for each of the production's future performances. Performances that have
             already started keep their orders. If the command is interrupted, run it again.]],
         args = { { "id", "string", help = "the production's ID" } },
         errors = { NOTFOUND = "The production does not exist." },

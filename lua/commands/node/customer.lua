@@ -72,7 +72,7 @@ return command {
     since = "0.3.0", response = "Person",
     summary = "Show all orders of the person who made an order",
     example = "customer 7H2K",
-    description = [[Finds the customer IDs that belong to the same person as an order, and lists up to 200 of their
+    description = [[Finds all customer IDs of the person who placed an order, and lists up to 200 of that person's
         orders. Orders belong to one person if they have the same email address. If the given order has no email
         address, orders are matched by name and phone number instead. To erase the person, run `forget --email`, or
         `forget` for each of the customer IDs.]],

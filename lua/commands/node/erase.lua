@@ -114,9 +114,9 @@ return {
         since = "0.3.0", response = "Erased",
         summary = "Erase the person who has an email address",
         example = "forget-email --email ann@example.org",
-        description = [[Does the work of `forget --email`. It searches all orders, waiting lists, jobs and the data of
-            the policy and the plugins for the address, and erases the person from them. It works in short transactions,
-            so sales continue. If it is interrupted, run it again. The log receives only a hash of the address.]],
+        description = [[Implements `forget --email`. It erases the person with this address from all orders, waiting
+            lists and jobs, and from the data that the policy and the plugins store. It works in short transactions, so
+            sales continue. If it is interrupted, run it again. The log receives only a hash of the address.]],
         options = { { "email", "string", meta = "ADDRESS", help = "the person's email address, in any case" } },
         errors = { BADARG = "The address is missing or invalid.", CONFLICT = OLDER_VERSION },
         run = forget_email,

@@ -370,7 +370,7 @@ return command {
     summary = "Test, deploy, compare and roll back policies",
     example = "policy list",
     description = [[Manages the cluster's policy. `list` lists the stored versions, `show` prints the files of one, and
-        `diff` compares two. `check` compiles a policy, and `test` runs its specs. `rehearse` replays recent requests
+        `diff` compares two. `check` compiles a policy, and `test` runs its tests. `rehearse` replays recent requests
         against a policy and reports what would change, and `profile` replays them to find its most expensive lines.
         `deploy` activates a policy, and `rollback` restores an earlier one. `requests` lists recent requests, and
         `debug` steps through one of them. `requests` and `debug` run in the client, which first copies the recorded

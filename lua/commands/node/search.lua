@@ -74,7 +74,7 @@ return command {
     since = "0.3.0", response = "FoundOrders",
     summary = "Find orders by name, email address, phone number, seat or code",
     example = "search ann --limit 10",
-    description = [[Searches all orders of all events, including those that have ended, and lists the newest first.
+    description = [[Searches the orders of all events, including orders that have ended, and lists the newest first.
         Every word must match the order's name, email address, phone number, customer ID, a seat, a promotion code or
         the order's ID. Case, accents, apostrophes and the order of the words do not matter. A search for a valid ticket
         code finds the ticket's order, even if `--event` names another event.

@@ -15,8 +15,8 @@ return {
         since = "0.3.0", response = "string[]",
         summary = "List the commands that the current user may run",
         example = "permissions",
-        description = [[Returns the names of the commands that the user's access level or staff role permits. A command
-            may still reject some of its options.]],
+        description = [[Returns the names of the commands that the user's access level or staff role permits. Some
+            options of these commands may still need more rights.]],
         run = function()
             local names = json.list {}
             for _, definition in ipairs(node.commands()) do

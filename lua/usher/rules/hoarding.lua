@@ -7,7 +7,7 @@ local M = {}
 
 local PAGE = 1000
 
--- Calls `visit` for each of the customer's orders for the event that has changed since the given time.
+-- Calls `visit` for each order that the customer has at the event, if the order has changed since the time `since`.
 local function each_order(tx, ask, since, visit)
     local after
     repeat

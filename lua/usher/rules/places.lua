@@ -17,9 +17,9 @@ local M = {}
 --- accessible seats are sold to everyone, such as `"-2h"`.
 ---@field exempt? string[] Roles that the rule does not apply to.
 
---- Reserves accessible seats for one ticket type, as in `A1=wheelchair`. Companion seats can be bought only together
---- with a ticket of that type, in one order. The rule is checked again when a hold is confirmed, because the customer
---- may have released the wheelchair seat.
+--- Allows accessible seats to be sold only with one ticket type, which a request names as in `A1=wheelchair`. Companion
+--- seats can be bought only together with a ticket of that type, in one order. The rule is checked again when a hold is
+--- confirmed, because the customer may have released the wheelchair seat.
 ---@param spec? AccessibleSpec The rule's parameters.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.accessible(spec)

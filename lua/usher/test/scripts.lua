@@ -109,7 +109,7 @@ end
 
 -- ---- Timers ----
 
---- Runs each timer that is due once, and fails the test if one raises an error.
+--- Runs the timers that are due, one time each, and fails the test if a timer raises an error.
 ---@return integer count The number of timers that ran.
 function House:run_timers()
     local count = 0
@@ -252,7 +252,8 @@ function House:fake_http(prefix, response) script_side.of(self).hosts[prefix] = 
 ---@param relay? function It receives a [SentMail](#sentmail), and returns true or `nil, message, code`.
 function House:fake_mail(relay) script_side.of(self).relay = relay end
 
---- Fakes a command for plugins and scripts. The fixture lacks the built-in node commands, such as `search`.
+--- Defines a fake command that plugins and scripts can call. Use it for built-in node commands, such as `search`,
+--- because the test fixture does not have them.
 ---@param name string The command's name.
 ---@param run function It receives the arguments of the call, and returns the response or `nil, message, code`.
 function House:fake_command(name, run) script_side.of(self).fake_commands[name] = run end

@@ -29,7 +29,8 @@
 ---@field commands? table[] Additional commands, made with `command`. One with a built-in command's name replaces it.
 ---@field settings? any Custom settings for the policy's own commands to read.
 
---- The argument of `plugin`, which `plugin.lua` returns. See [Write a plugin](../guides/write-plugin.md).
+--- The argument of the function `plugin`. The file `plugin.lua` returns the result of that call. See
+--- [Write a plugin](../guides/write-plugin.md).
 ---@class PluginSpec: Closed
 ---@field name string The plugin's name: up to 32 lowercase letters, digits, `-` and `_`, starting with a letter.
 ---@field version? string The version to show to operators. Usher does not interpret it.

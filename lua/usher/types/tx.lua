@@ -166,8 +166,9 @@ function Tx:codes(order) end
 ---@param code string The code, as it was typed.
 function Tx:code_applied(code) end
 
---- Hides the current request's codes and user from the rules, and shows them the given voucher or access codes instead.
---- Use this method to carry out a customer's earlier request during another client's command, as the waiting list does.
+--- Makes the rules see the given voucher or access codes instead of the current request's codes. The rules also no
+--- longer see the current user. Use this method to carry out a customer's earlier request during another client's
+--- command, as the waiting list does.
 ---@param codes string[]|nil The codes. Nil restores the request's real codes and user.
 ---@param since? integer The time of the earlier request. Rules see it as `ask.waiting`.
 function Tx:with_codes(codes, since) end
@@ -184,7 +185,8 @@ function Tx:attempt(f, ...) end
 ---@return integer percent The percentage of the instruction limit or of the time limit, whichever is higher.
 function Tx:used() end
 
---- Creates an order for free seats. The rules evaluate the request, the order is priced, and the hook `take` runs.
+--- Creates an order for seats that are still available. The rules evaluate the request, the order is priced, and the
+--- hook `take` runs.
 ---@param t TakeOptions The customer, the seats and further options.
 ---@return Order order The order.
 function Tx:take(t) end
@@ -229,8 +231,8 @@ function Tx:pay(order, payment) end
 ---@return LedgerEntry entry The last entry that was written.
 function Tx:refund(order, options) end
 
---- Gives up money that the venue kept when tickets were cancelled, such as a fee, and records it as a refund that is
---- owed. It needs feature level 3.
+--- Waives a fee or other money that the venue kept when tickets were cancelled. The amount is recorded as a refund that
+--- is owed to the customer. The method needs feature level 3.
 ---@param order Order The order, which may have any status.
 ---@param amount integer The maximum amount of withheld money to waive, in minor units.
 ---@param to? Order Another order. The waived money pays that order's balance first, and only the rest is refunded.
@@ -258,8 +260,8 @@ function Tx:ledger_page(filter) end
 function Tx:reseat(order, seats, options) end
 
 --- Exchanges seats between two orders. The policy's rules are checked for both orders. Each order keeps its ticket
---- types and is priced again for its new seats. A held seat cannot move into a newer hold, because that would restart
---- its time limit.
+--- types and is priced again for its new seats. A seat cannot move from an older hold to a newer hold, because that
+--- would restart the seat's time limit.
 ---@param one Order The first order.
 ---@param seats SeatLike[] The seats that the first order gives up.
 ---@param other Order The second order.
@@ -270,7 +272,7 @@ function Tx:reseat(order, seats, options) end
 function Tx:swap(one, seats, other, other_seats, options) end
 
 --- Transfers a live order to another customer. The rules that have `give` in their `on` list evaluate the request, with
---- the new customer as `ask.customer`. The method needs feature level 2, and fails with `CONFLICT` at level 1.
+--- the new customer as `ask.customer`. The method needs feature level 2, and fails with `CONFLICT` at feature level 1.
 ---@param order Order The order.
 ---@param customer string The ID of the new customer.
 ---@param options? { rules?: boolean } `rules = false` bypasses the rules.

@@ -69,7 +69,8 @@ object("HouseSeatsChanged", "The result of blocking or releasing house seats.", 
     INDEX,
 })
 
-object("SkippedSeats", "The seats that are taken or blocked for another reason at one event.", {
+object("SkippedSeats", "The seats of one event that `keep-house-seats` skipped because they were taken, or were "
+    .. "blocked for another reason.", {
     EVENT,
     { "seats", "string[]", "Their labels." },
 })

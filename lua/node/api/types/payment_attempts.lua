@@ -5,7 +5,7 @@ local section, alias, object = declare.section, declare.alias, declare.object
 section "Payments"
 
 alias("PaymentStatus", "'open'|'failed'|'expired'|'paid'|'returned'|'unmatched'",
-    "The status of a payment attempt. `settle` sets `paid`, `returned` or `unmatched`.")
+    "The status of a payment attempt. The command `settle` sets it to `paid`, `returned` or `unmatched`.")
 
 object("PaymentAttempt", "One attempt to pay for orders at a payment provider.", {
     { "payment", "string", "The attempt's ID." },
