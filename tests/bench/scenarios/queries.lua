@@ -124,7 +124,7 @@ local function measure_queries()
 end
 
 --- Iterates over all orders with usher.each, and returns the milliseconds that it took.
-local function measure_scan()
+local function time_scan()
     cluster.write(c.dir .. "/scan.lua", [[
         local started, count = now(), 0
         for _ in usher.each("orders", {}) do count = count + 1 end
@@ -134,8 +134,15 @@ local function measure_scan()
     assert(status == 0, err)
     local count, ms = out:match "(%d+)%s+(%d+)"
     assert(tonumber(count) == filled + others, out)
-    report("scan of all orders", { ms = tonumber(ms) })
     return tonumber(ms)
+end
+
+--- Reports three scans, and returns their median time in milliseconds.
+local function measure_scan()
+    local times = { time_scan(), time_scan(), time_scan() }
+    table.sort(times)
+    report("scan of all orders", { min_ms = times[1], median_ms = times[2], max_ms = times[3] })
+    return times[2]
 end
 
 local ok, problem = pcall(function()
