@@ -160,11 +160,11 @@ local function add_command(out, command)
     add("### " .. command.name)
     field "summary" -- Only `help` shows it.
     add(("`%s`"):format(command.usage))
-    local access = command.access
-    if field "staff_role" ~= "none" and access ~= "public" then
-        access = ("%s, or the staff role %s"):format(access, command.staff_role)
+    local access = ("`%s`"):format(command.access)
+    if field "staff_role" ~= "none" and command.access ~= "public" then
+        access = ("%s (staff need the role `%s`)"):format(access, command.staff_role)
     end
-    add(("%s. Access: %s. %s. Since %s.%s"):format(kind_of(command), access, http_forms(command), field "since",
+    add(("%s. Required access level: %s. %s. Since %s.%s"):format(kind_of(command), access, http_forms(command), field "since",
         command.aliases[1] and (" Also called `%s`."):format(table.concat(command.aliases, "`, `")) or ""))
     add(field "description")
     local rows = {}

@@ -1,9 +1,9 @@
 /* The cluster module replicates the store with Raft. It is the only module that includes <raft.h>.
  *
- * It drives libraft's raft_step() with the journal, the transport and the clock of an env. It
- * handles bootstrapping, proposals, speculation, reads, clock comparison, snapshots and quarantine,
- * and it applies committed entries to the store. Everything runs on the event loop. See
- * docs/internals/architecture.md and docs/internals/raft.md.
+ * It drives libraft's raft_step() with the journal, the transport and the clock of an I/O
+ * environment. It handles bootstrapping, proposals, speculation, reads, clock comparison, snapshots
+ * and quarantine, and it applies committed entries to the store. Everything runs on the event loop.
+ * See docs/internals/architecture.md and docs/internals/raft.md.
  *
  * A node starts in the role "founding" (bootstrapping), and then moves between follower, candidate
  * and leader. A new leader accepts proposals only once it is ready. In any role, a node can be

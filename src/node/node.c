@@ -335,8 +335,8 @@ static void raise_file_limit(void)
     }
 }
 
-/* Creates the event loop, the shutdown timers and the env. Signals are handled unless the node is
- * embedded. */
+/* Creates the event loop, the shutdown timers and the I/O environment. Signals are handled unless
+ * the node is embedded. */
 static int start_loop(struct node *n, struct error *e)
 {
     static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
@@ -607,8 +607,8 @@ static void close_node_handle(uv_handle_t *handle, void *arg)
 }
 
 /* Runs the event loop after a failed start until all started work is done. A journal that is
- * closing, for example, has background jobs that still need the env. There are no peer connections
- * yet that could keep the loop running forever. */
+ * closing, for example, has background jobs that still need the I/O environment. There are no peer
+ * connections yet that could keep the loop running forever. */
 static void finish_jobs(struct node *n)
 {
     if (n->listener != NULL) {

@@ -219,12 +219,12 @@ end
 
 ---@alias GridSeat { run: SeatRun, column: integer, aisle_before?: boolean, accessible?: boolean }
 
---- Returns a function that reads the seats of one line of the grid, from left to right.
+--- Returns a function that reads the seats of one line of the grid, from left to right. That function's argument
+--- `parsed` maps a cell's text to the seats that it describes, or to false if it describes none.
 ---@param lines PlanLine[] the lines below the header
 ---@param layout PlanLayout
 ---@param notes PlanReport
----@return fun(line: PlanLine, row: string, parsed: table<string, SeatRun[]|false>): GridSeat[] `parsed` maps a
----cell's text to its seats
+---@return fun(line: PlanLine, row: string, parsed: table<string, SeatRun[]|false>): GridSeat[]
 function M.reader(lines, layout, notes)
     local kinds, ruler = cell_kinds(), layout.ruler
     local marks, ones, letters, others = 0, 0, 0, 0

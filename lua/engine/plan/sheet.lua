@@ -429,8 +429,9 @@ function Reader:row_key(line)
     return key
 end
 
---- Returns whether a column looks like a count rather than a list of names. Its non-empty cells must be numbers, and
---- each group of lines may have only one such cell. The function `key_of` returns a line's group, such as its row.
+--- Returns whether a spreadsheet column holds numbers of seats, such as "20" or "20 seats", rather than seat names.
+--- That is the case if all its non-empty cells are numbers, and no two of their lines have the same key. `key_of`
+--- returns a line's key, such as the name of the row of seats that the line describes.
 function Reader:has_one_number_each(data, column, key_of)
     local seen, found = {}, false
     for _, line in ipairs(data) do

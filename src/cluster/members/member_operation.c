@@ -132,8 +132,8 @@ static void set_join_timeout_result(const struct cluster *c, const struct member
     }
 }
 
-/* Sets `result` to the failure of a change whose old node could not be removed before the
- * deadline. */
+/* Reports in `result` that `remove-node` or `replace-node` timed out while removing the old
+ * member. */
 static void set_removal_timeout_result(const struct cluster *c, const struct member_op *op,
                                        struct member_result *result)
 {

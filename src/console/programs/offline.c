@@ -4,8 +4,8 @@
 #include "base/log.h"
 #include "raftio/env_uv/env_uv.h"
 
-/* Creates the event loop and the env for a subcommand that works on files without a running
- * node. */
+/* Creates the event loop and the I/O environment for a subcommand that works on files without a
+ * running node. */
 int offline_open(struct offline *o, struct error *e)
 {
     *o = (struct offline){ 0 };

@@ -19,7 +19,7 @@
 struct tls;
 
 struct tls_options {
-    struct env *env; /* The env of the underlying streams. */
+    struct env *env; /* The I/O environment of the underlying streams. */
     /* Paths of PEM files. If NULL, the CA derived from `secret` issues a certificate. */
     const char *certificate, *key;
     struct span secret; /* The cluster secret. */

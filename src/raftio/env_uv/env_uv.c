@@ -13,7 +13,7 @@
  * early by our clock is restarted for the remaining time.
  *
  * libuv closes handles asynchronously. timer_free() stops the timer at once, and its memory is
- * freed in the next iteration. The env itself lives until its own handles are closed.
+ * freed in the next iteration. The I/O environment itself lives until its own handles are closed.
  *
  * Invariants
  *   1 A timer's callback never runs before mono_ms() has reached its due time.
@@ -184,7 +184,7 @@ static void on_check(uv_check_t *h)
     run_queued_work(h->data);
 }
 
-/* ---- Creating and freeing the env ---- */
+/* ---- Creating and freeing the I/O environment ---- */
 
 static const struct env_ops ops = {
     .mono_ms = mono_ms,
@@ -269,7 +269,8 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
     return 0;
 }
 
-/* Counts one of the env's libuv handles as closed, and frees the env after the last one. */
+/* Counts one of the I/O environment's libuv handles as closed, and frees the I/O environment after
+ * the last one. */
 void env_uv_handle_closed(uv_handle_t *h)
 {
     struct env_uv *u = h->data;

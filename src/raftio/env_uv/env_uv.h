@@ -12,9 +12,9 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e);
  * there is no job now, that is the current iteration. Only one callback can be registered at a
  * time. */
 void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg);
-/* Frees the env. All of its timers, jobs, files, connection attempts and streams must be finished
- * first. Run the loop once more (uv_run(loop, UV_RUN_DEFAULT)) before uv_loop_close(), because
- * libuv closes handles on the loop and the memory is freed with the last handle. */
+/* Frees the I/O environment. All of its timers, jobs, files, connection attempts and streams must
+ * be finished first. Run the loop once more (uv_run(loop, UV_RUN_DEFAULT)) before uv_loop_close(),
+ * because libuv closes handles on the loop and the memory is freed with the last handle. */
 void env_uv_free(struct env *env);
 /* Wraps an accepted socket in a stream, which then owns fd. On error the caller still owns fd. */
 int env_uv_adopt(struct env *env, int fd, struct env_stream **out, struct error *e);

@@ -3,8 +3,8 @@
  * the stream with an error status.
  *
  * All streams that the event loop reported as readable are read in one batch, each into an equal
- * share of the env's buffer. A stream that fills its share is then read again on its own, with the
- * whole buffer.
+ * share of the I/O environment's buffer. A stream that fills its share is then read again on its
+ * own, with the whole buffer.
  *
  * stream_write() only queues the data, which is sent at the end of the event loop iteration. All
  * frames of one iteration therefore cost one send, and `drained` is never called from inside
