@@ -113,7 +113,8 @@ end
 ---@class (partial) Ask
 ---@field answers_by_place table<string, table[]>
 
---- Returns the buyer's answers for each ticket of a seat or standing area. Unanswered questions have their defaults.
+--- Returns the buyer's answers to the event's questions, once per ticket of `place`. A seat has one ticket, and a
+--- standing area can have several. Unanswered questions have their defaults.
 ---@param place Place One of the request's places.
 ---@return table[] answers One table for a seat, and one for each ticket of a standing place.
 function Ask:ticket_answers(place)

@@ -14,7 +14,7 @@ void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index)
     for (; index >= 10; index /= 10) {
         bytes++;
     }
-    if (json_len > bytes) { /* Otherwise the index is the only member, and has no comma. */
+    if (json_len > bytes) { /* The JSON object has other fields besides "index". */
         facts_put_number(facts, FACT_INDEX_BYTES, bytes);
     }
 }

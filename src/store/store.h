@@ -261,7 +261,7 @@ const struct order *store_order(const struct store *s, struct span id);
 struct prefetch;
 void store_prefetch_order(const struct store *s, struct span id, struct prefetch *list);
 void store_prefetch_customer(const struct store *s, struct span id, struct prefetch *list);
-/* Immediately prefetches the memory for looking up these keys in the key-value data. This helps
+/* Loads into the CPU cache the tree nodes that store_kv() will visit for these keys. This helps
  * only if several keys are passed at once. */
 void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count);
 /* Counts the held and booked places that a customer has at an event. If `category` is -1, all

@@ -79,8 +79,8 @@ function Event:tables(options) end
 function Event:sections() end
 
 --- Picks one representative place for each category, for example to look up its price. The representative is the
---- category's first free seat. If no seat is free, the representative is the category's first seat. A category
---- without seats is represented by a standing area.
+--- category's first free seat. If no seat is free, the representative is the category's first seat. If a category
+--- has no seats, the representative is one of its standing areas.
 ---@return (Seat|Area)[] samples One seat or area per category.
 function Event:samples() end
 

@@ -18,7 +18,7 @@ struct order_record {
      * only kept for undo. */
     struct order *v;
     uint64_t serial : 48; /* Creation sequence number, never reused. */
-    uint64_t tag : 16;    /* Part of the ID's hash, so lookups rarely read the wrong order. */
+    uint64_t tag : 16;    /* Part of the ID's hash, which lets lookups skip most other records. */
     uint32_t event_next, event_prev; /* List of orders whose first place is at the same event. */
     uint32_t customer_next, customer_prev; /* List of the customer's orders. */
     uint32_t all_next, all_prev;           /* List of all orders. */
