@@ -97,11 +97,11 @@ local function add_alternatives(tx, order, seats, denial)
     return denial
 end
 
--- Returns a list of the order's places and `seats`. Standing places with the same area and ticket type are merged into
--- one entry.
-local function with_added(order, seats)
+-- Returns the order's current places followed by the places in the list `added`. Standing places with the same area and
+-- ticket type are merged into one entry.
+local function with_added(order, added)
     local all, at = {}, {}
-    for _, list in ipairs { order.seats, seats } do
+    for _, list in ipairs { order.seats, added } do
         for _, place in ipairs(list) do
             local key = ("%s:%s=%s"):format(place.event.id, place.label, place.type or "")
             local same = place.area and at[key]

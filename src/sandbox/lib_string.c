@@ -1,9 +1,10 @@
 /* The sandbox's `string` library.
  *
- * Functions that make a single pass over their argument are Lua's own, and the allocator charges
- * for their results. find, match, gmatch and gsub use the bounded pattern matcher. rep limits the
- * size of its result. format allows at most two digits of width and never prints addresses. dump,
- * pack and unpack are omitted. */
+ * Functions that make a single pass over their argument are used unchanged from Lua. They cannot
+ * run long, and allocating their results counts against the script's instruction budget. find,
+ * match, gmatch and gsub use the bounded pattern matcher. rep limits the size of its result. format
+ * allows at most two digits of width and never prints addresses. dump, pack and unpack are
+ * omitted. */
 #include <lauxlib.h>
 #include <limits.h>
 #include <lualib.h>

@@ -150,13 +150,13 @@ local function names_rows(drawn, column, kinds)
     return apart and not repeated
 end
 
---- Returns whether most numbers in neighbouring cells differ by at most two, as seat numbers do. This distinguishes a
---- grid from a table without a header, whose neighbouring cells hold unrelated numbers. Some line must also have at
---- least three numbers, or a cell that is neither a number nor a gap.
+--- Returns whether the numbers in neighbouring cells look like seat numbers: at least two thirds of the pairs differ by
+--- at most two. In a table without a header, neighbouring numbers are unrelated. One or two numbers per line are too
+--- little evidence, so some line must have three numbers, or a cell that is neither a number nor a gap.
 local function is_consecutive(drawn, from, kinds)
-    local near, far, widest = 0, 0, 0
+    local near, far, has_evidence = 0, 0, false
     for _, line in ipairs(drawn) do
-        local previous, seats = nil, 0
+        local previous, numbers = nil, 0
         for column = from, #line do
             local cell = kinds[line[column]]
             local number = cell.kind == "number" and tonumber(cell.runs[1].number)
@@ -164,11 +164,11 @@ local function is_consecutive(drawn, from, kinds)
                 local is_near = math.abs(number - previous) <= 2
                 near, far = near + (is_near and 1 or 0), far + (is_near and 0 or 1)
             end
-            previous, seats = number, seats + (number and 1 or cell.kind == "gap" and 0 or 3)
+            previous, numbers = number, numbers + (number and 1 or 0)
+            if numbers >= 3 or not number and cell.kind ~= "gap" then has_evidence = true end
         end
-        widest = math.max(widest, seats)
     end
-    return near >= 2 * far and widest >= 3
+    return near >= 2 * far and has_evidence
 end
 
 --- Works out the layout of a grid without a header. Returns nil if the lines are not a grid.

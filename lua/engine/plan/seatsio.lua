@@ -122,7 +122,9 @@ function M.read(source, notes)
             others[#others + 1] = { object = object, kind = kind }
         end
     end
-    for _, other in ipairs(others) do -- Skip a table whose seats are listed, or it would also be sold as an area.
+    -- Skip a dining table if the file also lists its individual seats. It would otherwise be sold twice, as seats and
+    -- as an area.
+    for _, other in ipairs(others) do
         local object = other.object
         if other.kind ~= "table" or not parents[text_of(type(object.labels) == "table" and object.labels.own)] then
             if other.kind == "generalAdmission" and not math.tointeger(object.capacity) then

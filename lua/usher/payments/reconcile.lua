@@ -10,14 +10,18 @@ local M = {}
 local function ledger_totals(ctx, from)
     local totals = {}
     for entry in ctx.usher.each("ledger", { from = from }) do
-        local reference = entry.kind == "payment" and entry.method == ctx.name and (entry.reference or "none")
-        local id = refunds.provider_reference(reference or entry.kind == "refund" and entry.method == ctx.name
-            and entry.payment_reference or nil)
-        if id and id == reference then
-            totals[id] = totals[id] or { received = 0, returned = 0, currency = entry.currency, at = entry.at }
-            totals[id].received = totals[id].received + entry.amount
-        elseif totals[id] then -- This is a refund, or a payment that reverses a chargeback.
-            totals[id].returned = totals[id].returned + (reference and -entry.amount or entry.amount)
+        if entry.method == ctx.name and entry.kind == "payment" then
+            local reference = entry.reference or "none"
+            local id = refunds.provider_reference(reference)
+            if id == reference then
+                totals[id] = totals[id] or { received = 0, returned = 0, currency = entry.currency, at = entry.at }
+                totals[id].received = totals[id].received + entry.amount
+            elseif totals[id] then -- More words follow the ID only if the payment reverses a chargeback or a refund.
+                totals[id].returned = totals[id].returned - entry.amount
+            end
+        elseif entry.method == ctx.name and entry.kind == "refund" then
+            local total = totals[refunds.provider_reference(entry.payment_reference)]
+            if total then total.returned = total.returned + entry.amount end
         end
     end
     return totals
