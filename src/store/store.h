@@ -26,7 +26,7 @@
  *   S1 A seat has at most one live order, and the order and the seat refer to each other.
  *   S2 An event's seat counts by status add up to the number of seats in its chart.
  *   S3 The customer index matches the live orders.
- *   S4 An order has an expiry time, and is in the expiry queue, exactly if it is held.
+ *   S4 An order has an expiry time, and is in the expiry queue, if and only if it is held.
  *   S5 A hold that is past its expiry time is never confirmed or extended.
  *   S6 Undoing a change restores the digest exactly.
  *   S7 An area's capacity is exceeded only by effects that allow overbooking.

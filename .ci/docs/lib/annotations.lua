@@ -196,7 +196,7 @@ function Page:item(item, name, level)
         self:add(("```lua\n%s%s\n```"):format(name, item.args))
     end
     self:add(M.text(item.text, name))
-    if item.kind == "alias" or item.kind == "variable" then self:add("Type: " .. self:type(item.type) .. ".") end
+    if item.kind == "alias" or item.kind == "variable" then self:add("Type: " .. self:type(item.type)) end
     add_table(self, "Field", item.field, name)
     add_table(self, "Parameter", item.param, name)
     add_table(self, "Result", item["return"], name)

@@ -122,9 +122,12 @@ local function record(ctx, orders, payment, one)
     end
 end
 
---- Records the chargebacks of a paid attempt, the refunds that staff made in the provider's dashboard, and the refunds
---- that have bounced. After a chargeback or a dashboard refund, the order keeps its seats but has an unpaid balance,
---- which door staff see at check-in.
+--- Updates the ledger with what happened to a payment at the provider: chargebacks, refunds that staff made in the
+--- provider's dashboard, and refunds that failed. After a chargeback or a dashboard refund, the order keeps its seats
+--- but has an unpaid balance, which door staff see at check-in.
+---
+--- A payment attempt with the status "unmatched" is not in the ledger, so nothing is recorded for it. It is marked as
+--- resolved once all of its money has been paid back.
 ---@param provider PaymentProvider
 ---@param attempt table A response of `payment`.
 ---@param returns? ProviderReturn[] The payment's refunds and chargebacks, if the caller has fetched them.

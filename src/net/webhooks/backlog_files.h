@@ -62,7 +62,8 @@ struct backlog {
     uint64_t totals[MESSAGE_KINDS]; /* The number of messages ever added, by kind. */
     uint64_t reached;
     bool closed; /* The newest file must not be extended, because it is damaged or being purged. */
-    /* True while a purge rewrites files. None may be deleted, or the purge could recreate it. */
+    /* True while a purge rewrites files. No backlog file may be deleted during that time, because
+     * the purge could then recreate the deleted file. */
     bool purging;
     struct backlog_writer *writer; /* The writer's state, which is private to backlog.c. */
 };

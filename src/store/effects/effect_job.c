@@ -6,7 +6,7 @@
  *
  * Invariants
  *   J1 A job is stored in exactly one state, and its queue's counts include it.
- *   J2 A job has a schedule entry exactly if it is failing.
+ *   J2 A job has a schedule entry if and only if it waits for a retry (the state "failing").
  *   J3 A deduplication key refers to a job that is waiting or failing. */
 #include "base/text.h"
 #include "store/effects/effects_impl.h"
