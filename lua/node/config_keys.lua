@@ -203,7 +203,7 @@ local webhook = types.record {
         help = "The signing secret: `whsec_` followed by 24 to 64 bytes in base64. With a list, each message is "
             .. "signed with every secret, so that you can rotate them." },
     { "events", types.list(types.choice("webhook event", ALL_WEBHOOK_EVENTS), { nonempty = true }),
-        default = WEBHOOK_EVENTS, default_text = "all except check-ins, payments and refunds",
+        default = WEBHOOK_EVENTS, default_text = "all except `admitted`, `payment`, `refund_owed` and `refund`",
         show_default = true, help = "The events to deliver." },
 }
 

@@ -211,7 +211,7 @@ void apply_next_record(struct store *s)
         snapshot_barrier(s, u);
     }
     u->effects_at = s->effect_start;
-    undo_apply(s, u, true, true);
+    undo_apply(s, u, true, true); /* Applies the record forward, for the first time. */
     g->len++;
 }
 

@@ -273,8 +273,9 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
     return 0;
 }
 
-/* Evaluates a WATCH or EXEC on the leader. If the watched events are unchanged, the transaction's
- * commands are queued. If no commands are queued, the response is added to the batch at once. */
+/* Evaluates a WATCH or EXEC on the leader. `found.holds` and TRANSACTION_HELD mean that the watched
+ * events are unchanged, and have nothing to do with seat holds. In that case, start_parts() queues
+ * the transaction's commands. If it queues none, the response is added to the batch at once. */
 void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
 {
     const struct store *store = cluster_store(s->cluster);

@@ -42,7 +42,7 @@ void money_record(lua_State *L, const struct effect *f);
 
 /* money_begin_booking() records the sale of an order that has just been booked. It is needed only
  * before running hooks, so that they see the balance. money_pay_booking() must be called for every
- * new booking, and records the sale together with any payment. */
+ * new booking. It records any payment, and also the sale unless that is already recorded. */
 void money_begin_booking(lua_State *L, struct span id, const struct payment_details *details);
 void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details);
 /* Records in the ledger that the order's tickets or price have changed. `kept` is the amount that
