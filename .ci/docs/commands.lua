@@ -165,7 +165,8 @@ local function add_command(out, command)
         access = ("%s (staff need the role `%s`)"):format(access, command.staff_role)
     end
     add(("%s. Required access level: %s. %s. Since %s.%s"):format(kind_of(command), access, http_forms(command),
-        field "since", command.aliases[1] and (" Also called `%s`."):format(table.concat(command.aliases, "`, `")) or ""))
+        field "since",
+        command.aliases[1] and (" Also called `%s`."):format(table.concat(command.aliases, "`, `")) or ""))
     add(field "description")
     local rows = {}
     for i, argument in ipairs(command.args) do rows[i] = argument_row(command, argument) end
