@@ -211,7 +211,8 @@ void apply_next_record(struct store *s)
         snapshot_barrier(s, u);
     }
     u->effects_at = s->effect_start;
-    undo_apply(s, u, true, true); /* Applies the record forward, for the first time. */
+    /* The two flags apply the record forward instead of undoing it, and for the first time. */
+    undo_apply(s, u, true, true);
     g->len++;
 }
 
