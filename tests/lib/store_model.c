@@ -287,6 +287,13 @@ static uint64_t event_remove(struct model *m, const struct m_op *op)
             }
         }
     }
+    for (struct m_order *o = m->orders; op->typed && o < m->orders + M_ORDERS; o++) {
+        for (int k = 0; o->used && k < o->places_count; k++) {
+            if (o->places[k].event == ev->number) {
+                o->removed_currency[k] = ev->currency;
+            }
+        }
+    }
     memset(ev, 0, sizeof *ev);
     return 0;
 }

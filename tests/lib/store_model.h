@@ -63,6 +63,7 @@ struct m_order {
     uint64_t expires, first_held, changed, index, serial;
     int64_t price;
     struct m_place places[M_PLACES];
+    uint8_t removed_currency[M_PLACES]; /* The currency of each place's event, if it was removed. */
 };
 
 struct m_event {

@@ -33,7 +33,8 @@ static bool open_money(const struct model *m, unsigned order, struct m_money *mo
     uint64_t before = money->currency;
     for (int i = o->places_count; i-- > 0 && (money->order_serial == 0 || model_live(o));) {
         const struct m_event *ev = model_event(m, o->places[i].event);
-        money->currency = ev != NULL && ev->currency != 0 ? ev->currency : money->currency;
+        uint8_t currency = ev != NULL ? ev->currency : o->removed_currency[i];
+        money->currency = currency != 0 ? currency : money->currency;
     }
     money->order_serial = o->serial;
     return before == 0 || before == money->currency;
