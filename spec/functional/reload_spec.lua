@@ -48,7 +48,7 @@ describe("reload", function()
     teardown(function() c:close() end)
     after_each(function()
         write_profile {}
-        for i = 1, 2 do assert(reload(i)) end
+        for i = 1, 2 do process.wait_for("no other reload is running", 30, function() return reload(i) end) end
     end)
 
     it("adds a user, and doctor reports the node that lacks it", function()
@@ -159,14 +159,6 @@ describe("reload", function()
         await_doctor(2, "secret", "^warn: all 2")
     end)
 
-    it("runs on SIGHUP, also if the signal arrives twice", function()
-        write_profile { USERS = 'eve = { password = "first" }' }
-        c.nodes[2].process:signal "sighup"
-        write_profile { USERS = 'eve = { password = "second" }' }
-        c.nodes[2].process:signal "sighup"
-        process.wait_for("the new password works", 30, function() return log_in(2, "eve", "second") end):close()
-    end)
-
     it("responds to an admin who replaces their own password", function()
         files.write(c.config, (files.read(c.config):gsub("boss", "chief")))
         local status, out, err = process.run({ cluster.usher, "reload", "--user", "admin", "--at", c.nodes[1].address },
@@ -176,5 +168,14 @@ describe("reload", function()
         write_profile {}
         c.nodes[1].process:signal "sighup"
         admins[1] = process.wait_for("the old password works", 30, function() return log_in(1, "admin", "boss") end)
+    end)
+
+    -- This case is last, because the second signal's reload may still read the file after the case has ended.
+    it("runs on SIGHUP, also if the signal arrives twice", function()
+        write_profile { USERS = 'eve = { password = "first" }' }
+        c.nodes[2].process:signal "sighup"
+        write_profile { USERS = 'eve = { password = "second" }' }
+        c.nodes[2].process:signal "sighup"
+        process.wait_for("the new password works", 30, function() return log_in(2, "eve", "second") end):close()
     end)
 end)

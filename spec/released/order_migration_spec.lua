@@ -32,7 +32,9 @@ local function wait_until_migrated(c, i, meanwhile)
     process.wait_for("all orders are migrated", 60, function()
         if meanwhile then meanwhile() end
         local status = c:json(i, "status")
-        return status and status.feature_level >= 3 and not status.orders_to_migrate,
+        -- `orders_to_migrate` already reflects uncommitted entries, which reads do not see.
+        return status and status.feature_level >= 3 and not status.orders_to_migrate
+            and (meanwhile or status.commit == status.last),
             status and ("level %d, %d orders left"):format(status.feature_level, status.orders_to_migrate or 0)
     end)
 end

@@ -15,12 +15,9 @@ for _, release in ipairs(require "spec.support.released") do
             c.nodes[1].program = nil
             c:start(1)
             c:ready()
-            process.wait_for("the orders get ticket codes at feature level 3", 20, function()
-                local status = c:must(1, "status")
-                return status.feature_level >= 3 and not status.orders_to_migrate
-            end)
-
-            local code = c:must(1, "tickets", kept).tickets[1].code
+            local code = process.wait_for("the migration gives the orders ticket codes", 20, function()
+                return c:must(1, "tickets", kept).tickets[1]
+            end).code
             assert.equal(2, c:must(1, "scan", kept).admitted)
             assert.matches("^CONFLICT ", select(2, c:call(1, "scan", code)))
             c:must(1, "give", given, "bob")
