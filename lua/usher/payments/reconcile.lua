@@ -13,7 +13,7 @@ local function ledger_totals(ctx, from)
         if entry.method == ctx.name and entry.kind == "payment" then
             local reference = entry.reference or "none"
             local id = refunds.provider_reference(reference)
-            if id == reference then
+            if id and id == reference then
                 totals[id] = totals[id] or { received = 0, returned = 0, currency = entry.currency, at = entry.at }
                 totals[id].received = totals[id].received + entry.amount
             elseif totals[id] then -- More words follow the ID only if the payment reverses a chargeback or a refund.
