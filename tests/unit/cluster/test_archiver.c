@@ -1,0 +1,73 @@
+/* Tests the log archiver on a simulated node. */
+#include "cluster/core/core.h"
+#include "cluster/recovery/archive_files.h"
+#include "cluster/recovery/archiver.h"
+#include "unit/cluster/world.h"
+
+static bool is_archived(void *arg)
+{
+    struct archive_status status;
+    cluster_archive_status(arg, &status);
+    return status.index == ((struct cluster *)arg)->applied;
+}
+
+static int note_archived(void *arg, const struct archive_entry *entry, struct error *e)
+{
+    (void)e;
+    *(uint64_t *)arg = entry->index;
+    return 0;
+}
+
+/* Returns the last entry in the node's folder of the archive "archive". */
+static uint64_t last_archived(struct world *w, const struct node *n)
+{
+    struct env *env = sim_env(w->sim, n->address);
+    struct archive_list list = { 0 };
+    struct error e = { 0 };
+    char folder[300];
+    snprintf(folder, sizeof folder, "archive/%s", n->address);
+    assert_int_equal(archive_list_folder(env, folder, &list, &e), 0);
+    const struct archive_file *newest = &list.files[list.count - 1];
+    uint64_t last = newest->index;
+    if (!newest->base) {
+        assert_int_equal(archive_read_log(env, newest, NULL, note_archived, &last, &e), 0);
+    }
+    mem_free(list.files);
+    return last;
+}
+
+/* A node archives all applied entries even if it stops during the periodic full backup. */
+static void test_stop_during_archive_backup(void **state)
+{
+    (void)state;
+    for (unsigned delay_ms = 0; delay_ms < 40; delay_ms += 3) {
+        struct world *w = world_new(45, 1);
+        struct error e = { 0 };
+        world_start(w);
+        world_propose(w, 1);
+        struct node *n = world_wait_leader(w);
+        struct cluster *c = n->c;
+        c->o.archive_dir = "archive";
+        c->o.archive_keep_ms = 1000000;
+        assert_int_equal(archiver_open(c, &e), 0);
+        assert_true(sim_run_until(w->sim, 20000, is_archived, c));
+        sim_run(w->sim, 1000);
+        c->o.archive_keep_ms = 1; /* The next backup is due at once. */
+        archiver_run(c);
+        c->o.archive_keep_ms = 1000000;
+        world_propose(w, 1);
+        sim_run(w->sim, delay_ms);
+        uint64_t applied = c->applied;
+        node_stop(n);
+        assert_int_equal(last_archived(w, n), applied);
+        world_free(w);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_stop_during_archive_backup),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
