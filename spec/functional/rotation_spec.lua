@@ -14,13 +14,7 @@ local function steps_of(heading)
     for language, block in section:gmatch "```(%l+)\n(.-)%s*```" do
         if language == "lua" then steps[#steps + 1] = { lua = block:match "%S.*" } end
         for line in (language == "console" and block or ""):gmatch "%S[^\n]*" do
-            if line:find "^%$ " then
-                steps[#steps + 1] = { command = line:sub(3), lines = {} }
-            elseif line == "..." then
-                steps[#steps].truncated = true
-            else
-                table.insert(steps[#steps].lines, line)
-            end
+            manual.add_console_line(steps, line)
         end
     end
     return steps

@@ -46,6 +46,17 @@ local function normalize(line, orders)
     return line
 end
 
+--- Adds a line of a console block to `steps`. A line that starts with `$` is a new step, and other lines are its output.
+function M.add_console_line(steps, line)
+    if line:find("^%$ ") then
+        steps[#steps + 1] = { command = line:sub(3), lines = {} }
+    elseif line == "..." then
+        steps[#steps].truncated = true
+    else
+        table.insert(steps[#steps].lines, line)
+    end
+end
+
 --- Returns a page's steps in order. Each is `{ path, text }` or `{ command, lines, truncated }`.
 local function steps_of(text)
     local steps = {}
@@ -53,13 +64,7 @@ local function steps_of(text)
         local path = language == "lua" and block:match("^%-%- ([%w_/]+%.lua)\n")
         if path then steps[#steps + 1] = { path = path, text = block } end
         for line in (language == "console" and block or ""):gmatch("[^\n]+") do
-            if line:find("^%$ ") then
-                steps[#steps + 1] = { command = line:sub(3), lines = {} }
-            elseif line == "..." then
-                steps[#steps].truncated = true
-            else
-                table.insert(steps[#steps].lines, line)
-            end
+            M.add_console_line(steps, line)
         end
     end
     return steps
