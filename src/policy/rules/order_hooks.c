@@ -216,7 +216,7 @@ void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn)
     run_turns(L, hook, lua_absindex(L, order), NULL, 0, turn, turn);
 }
 
-/* Gives back the uses of limited discount codes that the order at stack index `order` no longer
+/* Releases the uses of limited discount codes that the order at stack index `order` no longer
  * needs, so that other orders can use the codes. */
 void hooks_free_codes(lua_State *L, int order)
 {

@@ -390,8 +390,8 @@ static void add_record_request(struct recorder *r, const char *address, uint64_t
 }
 
 /* Requests the recorded rejections of every node, and later passes them to `cb`. If recording is
- * off or another collection is running, `cb` receives no records and is told that one node did not
- * respond. */
+ * off or another collection is running, `cb` is called with no records and with a count of one
+ * node that did not respond. */
 void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
 {
     struct recorder *r = s->recorder;
