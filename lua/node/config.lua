@@ -27,7 +27,8 @@ function M.file(read)
         if type(path) ~= "string" then error("file needs a path", 2) end
         local text, why = read(path)
         if text and text:find("\0", 1, true) then text, why = nil, "it is not a text file" end
-        return text and text:gsub("\r?\n$", "") or types.unset(("cannot read %s: %s"):format(path, why))
+        if not text then return types.unset(("cannot read %s: %s"):format(path, why)) end
+        return (text:gsub("^\u{FEFF}", ""):gsub("[\r\n]+$", ""))
     end
 end
 

@@ -94,6 +94,13 @@ describe("reload", function()
         end
     end)
 
+    it("reads a password from a file that an editor saved with a byte order mark and blank lines", function()
+        files.write(c.dir .. "/password", "\u{FEFF}saved\r\n\r\n")
+        write_profile { USERS = ("app = { password = file %q }"):format(c.dir .. "/password") }
+        assert(reload(1))
+        assert(log_in(1, "app", "saved")):close()
+    end)
+
     it("applies the limits for guests and scripts", function()
         local function hold(seat, wanted)
             process.wait_for("status " .. wanted, 30, function()
