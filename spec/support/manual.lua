@@ -46,7 +46,7 @@ local function normalize(line, orders)
     return line
 end
 
---- Adds a line of a console block to `steps`. A line that starts with `$` is a new step, and other lines are its output.
+--- Adds a line of a console block to `steps`. A line that starts with `$` is a new step, and others are its output.
 function M.add_console_line(steps, line)
     if line:find("^%$ ") then
         steps[#steps + 1] = { command = line:sub(3), lines = {} }
