@@ -1,9 +1,10 @@
 /* Measures the microseconds per call of the policy VM over a real store, in batches of 64 as on a
  * busy leader. Parsing requests and encoding entries are not included.
  *
- *     build/release/bench_policy [ROUNDS [book]]
+ *     build/release/bench_policy [ROUNDS [FIGURE]]
  *
- * With `book`, it runs only the bookings, which is useful for profiling. */
+ * With FIGURE, it measures only the figures whose names contain that text, which is useful for
+ * profiling. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,7 @@ struct bench {
     struct policy_response answer;
     uint64_t now_ms, index;
     bool open;
+    const char *only; /* The text that selects figures, or "" for all. */
 };
 
 /* Returns the thread's CPU time, which other load on the machine does not affect. */
@@ -161,6 +163,11 @@ static void add_event(struct bench *b, const char *id, int rows, int seats)
     (void)call(b, line);
 }
 
+static bool is_selected(const struct bench *b, const char *what)
+{
+    return strstr(what, b->only) != NULL;
+}
+
 static void report(const char *what, double us, int n)
 {
     (void)printf("{\"bench\":\"policy\",\"figure\":\"%s\",\"calls\":%d,\"us_each\":%.2f}\n", what,
@@ -200,6 +207,9 @@ static void load(struct bench *b, const char *text)
  * dots of a range. */
 static void bookings(struct bench *b, const char *what, const char *between, int batches)
 {
+    if (!is_selected(b, what)) {
+        return;
+    }
     static struct batch batch;
     char line[200];
     double us = 0;
@@ -220,6 +230,9 @@ static void bookings(struct bench *b, const char *what, const char *between, int
  * undone, and then applied from that entry. */
 static void replicated_bookings(struct bench *b, const char *what, int batches)
 {
+    if (!is_selected(b, what)) {
+        return;
+    }
     static struct batch batch;
     struct buf entry = BUF_INIT;
     struct error e = { 0 };
@@ -262,6 +275,9 @@ static void replicated_bookings(struct bench *b, const char *what, int batches)
 
 static void refusals(struct bench *b, const char *what, int batches)
 {
+    if (!is_selected(b, what)) {
+        return;
+    }
     static struct batch batch;
     double us = 0;
     (void)call(b, "book big zoe R0-1");
@@ -277,6 +293,9 @@ static void refusals(struct bench *b, const char *what, int batches)
 
 static void best(struct bench *b, const char *what, const char *line, int n)
 {
+    if (!is_selected(b, what)) {
+        return;
+    }
     double us = 0;
     char cancel[100];
     for (int i = 0; i < n; i++) {
@@ -304,6 +323,14 @@ static void raise_feature_level(struct bench *b)
     store_tx_end(b->store);
 }
 
+/* A policy that does with its own functions what most policies do with the built-in ones. */
+static const char handwritten_policy[] =
+    "return policy { name = 'handwritten', rules = { rule { name = 'six', "
+    "check = function(tx, ask) local held, booked = tx:count(ask.event, ask.customer) "
+    "return held + booked + #ask.seats <= 6 end } }, "
+    "price = function(tx, ask, seat) return seat.type == 'child' and 1200 or 2500 end, "
+    "charges = function(tx, ask) return { { text = 'Fee', per = 'ticket', price = 150 } } end }";
+
 int main(int argc, char **argv)
 {
     int rounds = argc > 1 ? atoi(argv[1]) : 3;
@@ -320,16 +347,13 @@ int main(int argc, char **argv)
     next_group(&b);
     raise_feature_level(&b);
     add_event(&b, "big", 200, 100);
-    bool only_book = argc > 2 && strcmp(argv[2], "book") == 0;
-    if (!only_book) {
+    b.only = argc > 2 ? argv[2] : "";
+    if (strncmp(b.only, "book", strlen("book")) != 0) {
         add_event(&b, "half", 200, 100);
         sell_half(&b, "half", 200, 100);
     }
     for (int round = 0; round < rounds; round++) {
         bookings(&b, "book, 2 seats, default policy", " ", 150);
-        if (only_book) {
-            continue;
-        }
         replicated_bookings(&b, "book, 2 seats, applied by a follower", 100);
         bookings(&b, "book, 2 seats as a range: the command's Lua runs", "..", 100);
         refusals(&b, "book refused: TAKEN, with an alternative", 10);
@@ -350,6 +374,8 @@ int main(int argc, char **argv)
                  "charges = { { text = 'Fee', per = 'ticket', price = 150 } } }");
         bookings(&b, "book, 2 seats, limit, price and fee", " ", 60);
         replicated_bookings(&b, "book, 2 seats, price and fee, applied by a follower", 30);
+        load(&b, handwritten_policy);
+        bookings(&b, "book, 2 seats, handwritten rule, price and charges", " ", 20);
         load(&b, "return policy { name = 'jobs', hooks = { take = function(tx, order) "
                  "tx:enqueue('remind', { order = order.id }, { delay = '1h' }) end } }");
         bookings(&b, "book, 2 seats, a hook enqueues a job", " ", 60);

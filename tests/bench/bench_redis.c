@@ -1,7 +1,7 @@
-/* Runs the load of `usher bench` against a local Redis, using the `book` function from
- * redis_peer.lua. Prints the rate and latency as JSON.
+/* Runs the load of `usher bench` against a local Redis, using a function from
+ * redis_functions.lua. Prints the rate and latency as JSON.
  *
- *     bench_redis PORT CLIENTS PIPELINE SECONDS */
+ *     bench_redis PORT CLIENTS PIPELINE SECONDS FUNCTION */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -12,8 +12,8 @@
 
 int main(int argc, char **argv)
 {
-    if (argc != 5) {
-        (void)fputs("usage: bench_redis PORT CLIENTS PIPELINE SECONDS\n", stderr);
+    if (argc != 6) {
+        (void)fputs("usage: bench_redis PORT CLIENTS PIPELINE SECONDS FUNCTION\n", stderr);
         return 2;
     }
     char address[64], run[24];
@@ -21,7 +21,7 @@ int main(int argc, char **argv)
     (void)snprintf(run, sizeof run, "%d", (int)getpid());
     struct bench_load load = {
         .mode = BENCH_BOOK,
-        .verb = { span_of("FCALL"), span_of("book"), span_of("1") },
+        .verb = { span_of("FCALL"), span_of(argv[5]), span_of("1") },
         .run = run,
         .clients = strtoul(argv[2], NULL, 10),
         .pipeline = strtoul(argv[3], NULL, 10),
@@ -38,9 +38,9 @@ int main(int argc, char **argv)
                       ran ? load.first_failure : e.message);
         return 1;
     }
-    (void)printf("{\"mode\":\"redis\",\"clients\":%zu,\"pipeline\":%zu,\"per_second\":%.0f,"
-                 "\"p50_us\":%.1f,\"p99_us\":%.1f}\n",
-                 load.clients, load.pipeline,
+    (void)printf("{\"mode\":\"redis\",\"clients\":%zu,\"pipeline\":%zu,\"requests\":%llu,"
+                 "\"per_second\":%.0f,\"p50_us\":%.1f,\"p99_us\":%.1f}\n",
+                 load.clients, load.pipeline, (unsigned long long)load.latency.count,
                  (double)load.latency.count * 1e9 / (double)(load.end_ns - load.begin_ns),
                  histogram_us(&load.latency, 0.5), histogram_us(&load.latency, 0.99));
     return 0;

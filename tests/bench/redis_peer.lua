@@ -1,26 +1,22 @@
---- Runs one Redis without replicas, which syncs before each response. Like Usher, it books seats with a Lua function.
+--- Runs one Redis without replicas, which syncs before each response. Like Usher, it books seats with the Lua
+--- functions in redis_functions.lua.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local resp = require "spec.support.resp"
 
-local RULE = [[#!lua name=seats
-redis.register_function("book", function(keys, args)
-    if redis.call("HSETNX", keys[1], args[2], args[1]) == 0 then return redis.error_reply("TAKEN") end
-    return 1
-end)]]
-
 local M = {}
 
 --- Starts Redis, with its files on the same disk as the clusters.
----@return { port: integer } redis Closing this value stops the server.
+---@return { port: integer, pid: integer } redis Closing this value stops the server.
 function M.start()
     local dir, port = cluster.directory(), cluster.free_port()
     local server = process.start({ "redis-server", "--bind", "127.0.0.1", "--port", tostring(port), "--dir", dir,
         "--appendonly", "yes", "--appendfsync", "always", "--save", "" }, { out = dir .. "/log" })
     local client = process.wait_for("Redis listens", 20, function() return (resp.connect(port)), server:output() end)
-    assert(client:call("FUNCTION", "LOAD", RULE))
+    local functions <close> = assert(io.open("tests/bench/redis_functions.lua"))
+    assert(client:call("FUNCTION", "LOAD", functions:read("a")))
     client:close()
-    return setmetatable({ port = port }, { __close = function()
+    return setmetatable({ port = port, pid = server.pid }, { __close = function()
         server:terminate()
         server:wait(30)
         os.execute("rm -rf '" .. dir .. "'")

@@ -10,11 +10,10 @@ if arg[1] and not arg[1]:find "^%-" then
 end
 
 local cluster = require "spec.support.cluster"
-local curl = require "spec.support.curl"
 local process = require "spec.support.process"
-local json = require "cjson"
-local node_cpu = require "tests.bench.node_cpu"
-local redis_peer = require "tests.bench.redis_peer"
+local loads = require "tests.bench.loads"
+local policies = require "tests.bench.policies"
+local results = require "tests.bench.results"
 
 local options = { seconds = 4, rounds = 3, etcd = true }
 do
@@ -40,69 +39,19 @@ local disk = cluster.directory()
 
 local function note(...) io.stderr:write(("== " .. string.format(...)) .. "\n") end
 
-local samples, order = {}, {}
-local function record(name, value)
-    if not samples[name] then
-        samples[name] = {}
-        order[#order + 1] = name
-    end
-    table.insert(samples[name], value)
-end
-local function middle(list)
-    table.sort(list)
-    return list[(#list + 1) // 2]
-end
-local function median(name) return samples[name] and middle { table.unpack(samples[name]) } end
-
---- Runs a program that prints JSON lines, and calls `each` with every decoded line.
-local function lines_of(argv, each, allowed)
-    local status, out, err = process.run(argv, { seconds = 300 })
-    if status == allowed then
-        io.stderr:write(err)
-        return false
-    end
-    if status ~= 0 then error(table.concat(argv, " ") .. ":\n" .. out .. err) end
-    for line in out:gmatch("[^\n]+") do
-        if line:sub(1, 1) == "{" then
-            print(line)
-            each(json.decode(line))
-        end
-    end
-    return true
-end
-
-local function cpu_of(c)
-    local own, kernel = node_cpu.seconds(c)
-    return own + kernel
-end
+local record, record_load, lines_of = results.record, results.record_load, results.lines_of
+local cpu_of, ratio = loads.cpu_seconds, results.print_ratio
 
 local CASES = {
     { "1 client", "book", 1, 1 },
-    { "64 clients", "book", 64, 1 },
+    loads.CLIENTS,
     { "256 clients", "book", 256, 1 },
     { "8 x 64 pipelined", "book", 8, 64 },
-    { "8 x BATCH of 64", "book", 8, 1, 64 },
+    loads.BATCHES,
     { "64 clients, hot event", "hot", 64, 1 },
 }
 
-local function record_load(name, result)
-    record(name .. " /s", result.per_second)
-    record(name .. " p50 us", result.p50_us)
-    record(name .. " p99 us", result.p99_us)
-end
-
-local function load_cluster(c, case, suffix)
-    local name, mode, clients, pipeline, batch = table.unpack(case)
-    local before = cpu_of(c)
-    name = name .. (suffix or "")
-    lines_of({ cluster.usher, "bench", "--at", c:addresses(), "--mode", mode, "--clients", tostring(clients),
-        "--pipeline", tostring(pipeline), "--batch", tostring(batch or 1),
-        "--seconds", tostring(options.seconds), "--requests", "3000000",
-        "--json", "--keep" }, function(r)
-        record_load(name, r)
-        record(name .. " cpu us", (cpu_of(c) - before) * 1e6 / r.requests)
-    end)
-end
+local function load_cluster(c, case, suffix) loads.usher(case[1] .. (suffix or ""), c, case, options.seconds) end
 
 --- Writes a policy with the given fields, and returns its folder.
 local function write_policy(c, name, members)
@@ -111,17 +60,6 @@ local function write_policy(c, name, members)
     cluster.write(dir .. "/policy.lua",
         ('local rules = require "usher.rules" return policy { name = %q, %s }'):format(name, members))
     return dir
-end
-
---- Measures a realistic policy with a limit, a price and a fee. Unlike the default policy, it runs Lua for each
---- booking.
-local function venue_round(c)
-    local status, out, err = c:run("policy", "deploy", write_policy(c, "venue", [[
-        rules = { rules.max_per_customer(6) }, price = rules.price_zones { default = 2500 },
-        charges = { { text = "Fee", per = "ticket", price = 150 } }]]))
-    assert(status == 0, out .. err)
-    load_cluster(c, CASES[2], ", limit, price and fee")
-    load_cluster(c, CASES[5], ", limit, price and fee")
 end
 
 --- Starts a rehearsal of 100,000 recorded bookings, and returns a function that stops it.
@@ -161,42 +99,6 @@ local function load_http(c, port, tls)
         end)
 end
 
---- The sales of a 20,000-seat event, as { name, clients, seats }.
-local SALES = { { "1 client sells 2,000", 1, 2000 }, { "64 clients sell out", 64, 20000 } }
-local CROWDS = { 1, 1000, 10000 }
-
-local function sale_name(sale, streams) return ("%s, %d streams"):format(sale[1], streams) end
-
---- Measures how soon watchers on the leader see a sale, and how much they slow it down.
-local function streams_round(c, port)
-    local leader, rows = c:leader(), {}
-    for i = 1, 200 do rows[i] = { row = ("R%d-"):format(i), seats = 100 } end
-    c:must(leader, "add-chart", "watched", json.encode(rows))
-    for _, sale in ipairs(SALES) do
-        for _, streams in ipairs(CROWDS) do
-            local run, name = ("%dx%d"):format(sale[2], streams), sale_name(sale, streams)
-            c:must(leader, "add-event", ("bench-%s-1"):format(run), "watched")
-            lines_of({ "build/release/bench_streams", tostring(port + leader - 1), tostring(c.nodes[leader].port),
-                run, tostring(streams), tostring(sale[2]), tostring(sale[3]) }, function(r)
-                record_load(name, r)
-                record(name .. ", all told p99 ms", r.all_told_p99_ms)
-            end)
-            process.wait_for("the crowd has left", 30, function()
-                local _, metrics = curl.new(port):get(leader, "/metrics")
-                return metrics:find('usher_connections{protocol="http"} 1\n', 1, true)
-            end)
-        end
-    end
-end
-
---- Runs a load against a new Redis. A pipeline takes the place of BATCH.
-local function load_redis(case)
-    local name, _, clients, pipeline, batch = table.unpack(case)
-    local redis <close> = redis_peer.start()
-    lines_of({ "build/release/bench_redis", tostring(redis.port), tostring(clients), tostring(batch or pipeline),
-        tostring(options.seconds) }, function(r) record_load("Redis alone, " .. name, r) end)
-end
-
 --- Calls `work` with a new cluster and its first HTTP port.
 local function with_cluster(work)
     local port = cluster.free_port(3)
@@ -212,7 +114,7 @@ end
 local function usher_round()
     for _, case in ipairs(CASES) do
         with_cluster(function(c)
-            if case[2] == "book" then load_redis(case) end
+            if case[2] == "book" then loads.redis("Redis alone, " .. case[1], case, options.seconds, "book") end
             load_cluster(c, case)
         end)
         if case[1] == "64 clients" then
@@ -220,9 +122,8 @@ local function usher_round()
             with_cluster(function(c, port) load_http(c, port, "tls") end)
         end
     end
-    with_cluster(venue_round)
+    policies.round(options.seconds)
     with_cluster(rehearsal_round)
-    with_cluster(streams_round)
 end
 
 local function raft_round()
@@ -269,6 +170,7 @@ local function machine()
 end
 
 machine()
+policies.verify()
 for round = 1, options.rounds do
     note("round %d of %d", round, options.rounds)
     local peers = { { "bare libraft", raft_round }, { "our cluster alone", cluster_round } }
@@ -290,22 +192,7 @@ note("policy")
 lines_of({ "build/release/bench_policy" }, function(r) record("policy: " .. r.figure .. " us", r.us_each) end)
 
 print(("\nmedians of %d round(s), %s s each"):format(options.rounds, options.seconds))
-for _, name in ipairs(order) do print(("%-56s %12.1f"):format(name, median(name))) end
-
---- Prints the ratio of two results. It pairs results of the same round, because the disk's speed changes between
---- rounds.
-local function ratio(text, a, b)
-    local list = {}
-    for i, x in ipairs(samples[a] or {}) do
-        local y = (samples[b] or {})[i]
-        if y and y > 0 then list[#list + 1] = x / y end
-    end
-    if #list > 0 then
-        local all = {}
-        for i, r in ipairs(list) do all[i] = ("%.2f"):format(r) end
-        print(("%-64s %8.2f   of %s"):format(text, middle(list), table.concat(all, " ")))
-    end
-end
+results.print_medians()
 print("\nratios within a round, the median")
 ratio("one client, p50: usher / bare libraft commit", "1 client p50 us",
     "bare libraft, 1 in flight p50 us")
@@ -322,18 +209,13 @@ ratio("64 clients: usher / Redis alone", "64 clients /s", "Redis alone, 64 clien
 ratio("256 clients: usher / Redis alone", "256 clients /s", "Redis alone, 256 clients /s")
 ratio("8 x 64 pipelined: usher / Redis alone", "8 x 64 pipelined /s", "Redis alone, 8 x 64 pipelined /s")
 ratio("8 x BATCH of 64 / Redis alone pipelined", "8 x BATCH of 64 /s", "Redis alone, 8 x BATCH of 64 /s")
+policies.print_ratios()
 ratio("one client: usher / etcd", "1 client /s", "etcd, 1 clients /s")
 for _, clients in ipairs { "1 client", "64 clients" } do
     for _, what in ipairs { "p50", "p99" } do
         local name = clients .. ", used store"
         ratio(("%s, %s: while a policy is rehearsed / without"):format(clients, what),
             ("%s, rehearsing %s us"):format(name, what), ("%s %s us"):format(name, what))
-    end
-end
-for _, sale in ipairs(SALES) do
-    for i = 2, #CROWDS do
-        local name = sale_name(sale, CROWDS[i])
-        ratio(name .. ": bookings / with 1 stream", name .. " /s", sale_name(sale, 1) .. " /s")
     end
 end
 ratio("8 connections: BATCH of 64 / 64 pipelined", "8 x BATCH of 64 /s", "8 x 64 pipelined /s")

@@ -9,14 +9,13 @@ local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local json = require "cjson"
 local node_cpu = require "tests.bench.node_cpu"
+local policies = require "tests.bench.policies"
 local process = require "spec.support.process"
 
 local RELEASE = "b86cdf2"
 local POLICIES = {
     { name = "default policy", target = 0.9 },
-    { name = "limit, price and fee", target = 1.1, source = [[local rules = require "usher.rules"
-        return policy { rules = { rules.max_per_customer(6) }, price = rules.price_zones { default = 2500 },
-            charges = { { text = "Fee", per = "ticket", price = 150 } } }]] },
+    { name = "limit, price and fee", target = 1.1, source = policies.SOURCE },
 }
 
 local options = { rounds = "3", requests = "150000", old = false, new = "build/release/usher" }

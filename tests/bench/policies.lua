@@ -1,0 +1,75 @@
+--- Measures bookings under a realistic policy, which has a limit per customer, a price and a fee. It compares them with
+--- bookings under the default policy, and with a Redis function that does the same work (redis_functions.lua).
+local assert = require "luassert"
+local cluster = require "spec.support.cluster"
+local json = require "cjson"
+local loads = require "tests.bench.loads"
+local redis_peer = require "tests.bench.redis_peer"
+local resp = require "spec.support.resp"
+local results = require "tests.bench.results"
+
+local M = {}
+
+M.SOURCE = [[local rules = require "usher.rules"
+return policy { rules = { rules.max_per_customer(6) }, price = rules.price_zones { default = 2500 },
+    charges = { { text = "Fee", per = "ticket", price = 150 } } }]]
+
+local PRICED, DEFAULT, REDIS = ", limit, price and fee", ", default policy", "Redis alone, "
+
+--- Calls `work` with a new cluster that has the given policy, or else the default policy.
+local function with_cluster(source, work)
+    local c = cluster.new {}
+    local _ <close> = setmetatable({}, { __close = function() c:close() end })
+    if source then c:must(c:leader(), "deploy-policy", source) end
+    work(c)
+end
+
+--- Sends a booking, and returns its error code, or the order without the fields that differ between any two systems.
+local function outcome(client, command, words)
+    local argv = { table.unpack(command) }
+    for word in words:gmatch "%S+" do argv[#argv + 1] = word end
+    local text, why = client:call(table.unpack(argv))
+    if not text then return why:match "^%u+" end
+    local order = json.decode(text)
+    order.order, order.booked_at, order.index = type(order.order), type(order.booked_at), type(order.index)
+    return order
+end
+
+--- Raises an error unless Usher and Redis reject the same bookings, and return the same orders for the others.
+function M.verify()
+    with_cluster(M.SOURCE, function(c)
+        local redis <close> = redis_peer.start()
+        local leader = c:leader()
+        c:must(leader, "add-chart", "hall", '[{"row":"A","seats":10}]')
+        c:must(leader, "add-event", "show", "hall")
+        local usher, peer = c:connect(leader), resp.connect(redis.port)
+        for _, step in ipairs { { "ann A1", 2650 }, { "ann A2 A3 A4 A5", 10600 }, { "ann A6 A7", "LIMIT" },
+            { "ann A6", 2650 }, { "ann A7", "LIMIT" }, { "bob A6", "TAKEN" }, { "bob A7", 2650 } } do
+            local ours = outcome(usher, { "book" }, "show " .. step[1])
+            assert.equal(step[2], type(ours) == "table" and ours.price or ours, step[1])
+            assert.same(ours, outcome(peer, { "FCALL", "sell", "1" }, "show " .. step[1]), step[1])
+        end
+        usher:close()
+        peer:close()
+    end)
+end
+
+--- Measures each system once, starting without data, and records the results.
+---@param seconds integer The duration of each measurement.
+function M.round(seconds)
+    for _, case in ipairs { loads.CLIENTS, loads.BATCHES } do
+        loads.redis(REDIS .. case[1] .. PRICED, case, seconds, "sell")
+        with_cluster(M.SOURCE, function(c) loads.usher(case[1] .. PRICED, c, case, seconds) end)
+    end
+    with_cluster(nil, function(c) loads.usher(loads.BATCHES[1] .. DEFAULT, c, loads.BATCHES, seconds) end)
+end
+
+--- Prints the ratios of the recorded rounds.
+function M.print_ratios()
+    local clients, batches = loads.CLIENTS[1] .. PRICED .. " /s", loads.BATCHES[1] .. PRICED .. " /s"
+    results.print_ratio("limit, price and fee, 64 clients: usher / Redis alone", clients, REDIS .. clients)
+    results.print_ratio("limit, price and fee, batches: usher / Redis alone", batches, REDIS .. batches)
+    results.print_ratio("batches: limit, price and fee / default policy", batches, loads.BATCHES[1] .. DEFAULT .. " /s")
+end
+
+return M
