@@ -351,7 +351,16 @@ local function events(tx, req)
     return helpers.list(list, more, more and "events --after " .. last.id)
 end
 
-local function event(tx, req) return describe_event(tx, req.event) end
+--- Implements `event`. If the opening of a waiting room cannot be determined, the room still counts, because its rule
+--- then rejects every buyer.
+local function event(tx, req)
+    local out, room = describe_event(tx, req.event), tx:settings(req.event).waiting_room
+    if room then
+        local is_known, opens = pcall(room.opens, req.event)
+        out.waiting_room = (not is_known or opens ~= nil) or nil
+    end
+    return out
+end
 
 local EVENT = { "event", "event", help = "the event's ID" }
 local ATTRIBUTES = { "attributes", "json",

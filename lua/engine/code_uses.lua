@@ -436,23 +436,6 @@ local HOOKS = {
 
 -- ---- Installation -----------------------------------------------------------------
 
-local function prepended(first, list) return table.move(list, 1, #list, 2, { first }) end
-
--- Returns a ruleset's hooks (`own`) combined with the hooks that apply and count voucher codes. Where both have a hook
--- of the same name, the one for codes runs first.
-local function with_hooks(own)
-    local out = {}
-    for name, hook in pairs(own) do out[name] = hook end
-    for name, first in pairs(HOOKS) do
-        local second = own[name]
-        out[name] = not second and first or function(...)
-            first(...)
-            return second(...)
-        end
-    end
-    return out
-end
-
 --- Enables voucher and other codes in a validated policy and in each of its rulesets, by adding the rule, the discounts
 --- and the hooks that implement codes. If the policy has no key `codes`, only the ruleset for productions is changed.
 ---@param validated table The policy, as engine/policy.lua has normalized it.
@@ -472,9 +455,8 @@ function M.install(validated, specs)
     function validated.free_codes(tx, order) shrink(tx, order, nil, is_live(order) and order) end
     for _, set in pairs(specs and validated.rulesets or {}) do sets[#sets + 1] = set end
     for _, set in ipairs(sets) do
-        set.codes, set.rules = declared, prepended(RULE, set.rules)
-        for verb in pairs(RULE.on) do set.judges[verb] = prepended(RULE, set.judges[verb]) end
-        set.charges, set.hooks = with_discounts(set.charges), with_hooks(set.hooks)
+        set.codes, set.charges = declared, with_discounts(set.charges)
+        policy.prepend(set, RULE, HOOKS)
     end
 end
 

@@ -21,6 +21,8 @@ local M = {}
 ---@field route? string|false The path after `/shop/`. The default is the command's name, and `false` means none.
 ---@field access? string The access level that the guest has for this command. The default is `"client"`, and
 --- only a read can have a higher one.
+---@field shared? boolean The command is a read whose response is the same for everyone. A node reuses the response for
+--- a second, and caches may keep it for two more.
 ---@field statuses? string[] For `events` and `orders`, the statuses that the shop lists.
 ---@field public_fields? string[] For `order`, the fields that anyone with the order's URL can see.
 

@@ -14,6 +14,7 @@ local did_you_mean = require "engine.did_you_mean"
 ---@field judges table<string, Rule[]> The rules for each kind of request, such as "take".
 ---@field questions? table[] The validated questions.
 ---@field charges? table[]|function The validated charges, or the function that returns them.
+---@field waiting_room? RoomSettings|false The validated waiting room.
 ---@field rulesets table<string, Settings>
 
 local M = {}
@@ -203,7 +204,7 @@ local RULE_KEYS = { name = true, code = true, message = true, hint = true, exemp
     on = true, seat = true, check = true, overbook = false,
     exempts = false }
 local VERBS = { take = true, reseat = true, confirm = true, extend = true, wait = true, split = true,
-    give = true }
+    give = true, join = true }
 
 --- Validates and normalizes a rule. A plain function is used as its `check`.
 ---@param spec table|function
@@ -230,8 +231,9 @@ function M.rule(spec)
             raise(2, "%s: on: unknown verb '%s'%s", what, verb, did_you_mean.hint(verb, VERBS))
         end
     end
-    if on.wait and not spec.check then
-        raise(2, '%s: on: "wait" requires `check`, because a waiting customer has no seats yet', what)
+    if (on.wait or on.join) and not spec.check then
+        raise(2, '%s: on: "%s" requires `check`, because a waiting customer has no seats yet', what,
+            on.wait and "wait" or "join")
     end
     local out = {}
     for key, value in pairs(spec) do out[key] = value end
@@ -335,7 +337,7 @@ local function best_settings(best, what, level)
 end
 
 local SETTINGS = { types = true, hold_ttl = true, hold_max = true, wait_ttl = true, late_confirm = true, best = true,
-    rules = true, price = true, charges = true, questions = true, hooks = true, settings = true }
+    rules = true, price = true, charges = true, questions = true, hooks = true, settings = true, waiting_room = true }
 local POLICY = { name = true, rulesets = true, commands = true, codes = true, productions = true }
 for key in pairs(SETTINGS) do POLICY[key] = true end
 
@@ -369,6 +371,11 @@ local function settings(spec, base, what, level)
         out.questions, problem = require("engine.questions").read(spec.questions)
         if problem then raise(level + 1, "%s: %s", what, problem) end
     end
+    if spec.waiting_room then
+        local is_valid, room = pcall(require("engine.room.install").read, spec.waiting_room)
+        if not is_valid then raise(level + 1, "%s: %s", what, tostring(room):match "waiting_room:.*" or room) end
+        out.waiting_room = room
+    end
     check_type(what .. ": types", spec.types, "table", level + 1)
     check_type(what .. ": late_confirm", spec.late_confirm, "boolean", level + 1)
     out.best = spec.best and best_settings(spec.best, what .. ": best", level + 1) or base.best
@@ -376,6 +383,26 @@ local function settings(spec, base, what, level)
     out.judges = rules_by_verb(out.rules)
     out.hooks = spec.hooks ~= nil and hook_table(spec.hooks, what .. ": hooks", level + 1) or base.hooks
     return out
+end
+
+--- Adds a built-in feature's rule and hooks to the validated settings of a policy or a ruleset. They run before the
+--- policy's own. The lists and tables are replaced rather than changed, because rulesets share them.
+---@param set Settings
+---@param rule Rule
+---@param hooks? table<string, function>
+function M.prepend(set, rule, hooks)
+    set.rules = table.move(set.rules, 1, #set.rules, 2, { rule })
+    set.judges = rules_by_verb(set.rules)
+    local combined = {}
+    for name, hook in pairs(set.hooks) do combined[name] = hook end
+    for name, first in pairs(hooks or {}) do
+        local second = combined[name]
+        combined[name] = not second and first or function(...)
+            first(...)
+            return second(...)
+        end
+    end
+    set.hooks = combined
 end
 
 local DEFAULTS = { hold_ttl = 600000, hold_max = 1800000, wait_ttl = 900000, rules = {}, hooks = {} }
@@ -398,8 +425,7 @@ local function productions_ruleset(spec, base, level)
     for _, one in ipairs(set.rules) do
         if one.name == sale_dates.name then return set end
     end
-    set.rules = table.move(set.rules, 1, #set.rules, 2, { sale_dates })
-    set.judges = rules_by_verb(set.rules)
+    M.prepend(set, sale_dates)
     return set
 end
 
@@ -432,6 +458,10 @@ function M.policy(spec)
         or productions_ruleset(spec.productions, base, 2)
     local problem = require("engine.code_uses").install(out, spec.codes)
     if problem then error("policy: codes: " .. problem, 2) end
+    if out.waiting_room then require("engine.room.install").install(out) end
+    for _, set in pairs(out.rulesets) do
+        if set.waiting_room then require("engine.room.install").install(set) end
+    end
     return out
 end
 

@@ -16,8 +16,8 @@ local M = {}
 --- The request that a rule or a price function evaluates. An `Ask` describes the order as it will be if the request is
 --- allowed.
 ---@class Ask
----@field verb "take"|"confirm"|"reseat"|"extend"|"wait"|"split"|"give" The kind of request. `take` creates an order,
---- and `reseat` is a move or a swap. `wait` joins the waiting list and has no seats.
+---@field verb "take"|"confirm"|"reseat"|"extend"|"wait"|"split"|"give"|"join" The kind of request. `take` creates an
+--- order, and `reseat` is a move or a swap. `wait` joins the waiting list and `join` the waiting room, without seats.
 ---@field command string The name of the command that made the request.
 ---@field event Event The event being evaluated. Rules run once for each event that the request affects.
 ---@field seats Place[] All places that the order will have at this event.

@@ -1,5 +1,6 @@
---- The module `usher.queue` provides a virtual waiting room for a sale with high demand. Buyers join the queue, a fixed
---- number of them are admitted each minute, and each admitted buyer has a limited time to buy.
+--- The module `usher.queue` provides a simple queue for policies that were written for version 0.2.0. Guests of the
+--- shop cannot use it, so a new policy should have a [waiting room](../guides/waiting-room.md) instead. Buyers join the
+--- queue, a fixed number of them are admitted each minute, and each admitted buyer has a limited time to buy.
 ---
 ---     local queue = require("usher.queue").new { opens = "-30d", rate = 200 }
 ---     return policy { rules = { queue.rule }, commands = queue.commands }
@@ -21,6 +22,7 @@
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local helpers = require "engine.order_helpers"
+local rooms = require "engine.room.data"
 
 local M = {}
 
@@ -108,17 +110,18 @@ local function join(tx, req, spec)
     return status_response(tx, req.event, req.customer, spec)
 end
 
---- Deletes an event's queue. A long queue needs several transactions.
+--- Deletes an event's queue and its waiting room. A long queue needs several transactions.
 ---@return boolean done Whether the whole queue has been deleted.
 function M.clear(tx, event)
+    rooms.remove(tx, event.id)
     if tx:get(quota_key(event)) then tx:set(quota_key(event), nil) end
     return helpers.drop_keys(tx, key_prefix(event))
 end
 
---- Removes a customer from all queues, for the `forget` command.
+--- Removes a customer from all queues and waiting rooms, for the `forget` command.
 ---@return boolean found Whether the customer was in any queue.
 function M.forget(tx, customer)
-    local found = false
+    local found = rooms.forget(tx, customer)
     helpers.each_event(tx, function(event)
         local entry = tx:get(customer_key(event, customer))
         if not entry then return end

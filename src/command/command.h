@@ -85,6 +85,7 @@ struct guest_def {
     bool reserves;     /* The requested seats count toward the limits for the guest's IP address. */
     bool books;        /* The command completes a sale. */
     bool waiting_list; /* The command joins or leaves a waiting list. */
+    bool shared;       /* The command is a read whose response is the same for every guest. */
     bool has_form;     /* The shop shows a form for the command. */
     char **statuses; /* If the response is a list, guests see only the rows with these statuses. */
     char **public_fields; /* The fields of an order that are shown to guests who do not own it. */

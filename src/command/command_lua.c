@@ -343,6 +343,10 @@ static void check_guest(lua_State *L, const struct command_def *def)
         luaL_error(L, "guest: the command needs access '%s', but guests have '%s'",
                    access_name(def->access), access_name(guest->access));
     }
+    if (guest->shared && (def->read == READ_NONE || guest->customer != NULL ||
+                          guest->order != NULL || guest_may_pass(guest, span_of("code")))) {
+        luaL_error(L, "guest: 'shared' needs a read without 'customer', 'order' or a code");
+    }
     if (guest->contact != NULL && def->read != READ_NONE) {
         luaL_error(L, "guest: a read cannot have 'contact'");
     }
@@ -447,10 +451,10 @@ static void read_guest_route(lua_State *L, int t, struct command_def *def)
  * arguments, because a stored policy must always load. */
 static void read_guest(lua_State *L, int t, struct command_def *def)
 {
-    static const char *const keys[] = { "args",          "customer",  "order", "contact",
-                                        "held",          "reserves",  "books", "waiting_list",
-                                        "route",         "access",    "form",  "statuses",
-                                        "public_fields", "inherited", NULL };
+    static const char *const keys[] = { "args",   "customer",      "order",     "contact",
+                                        "held",   "reserves",      "books",     "waiting_list",
+                                        "route",  "access",        "form",      "statuses",
+                                        "shared", "public_fields", "inherited", NULL };
     if (!lua_istable(L, t)) {
         luaL_error(L, "'guest' must be a table such as { args = { \"event\" } }, or false");
     }
@@ -477,6 +481,7 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
     guest->reserves = flag_member(L, t, "reserves");
     guest->books = flag_member(L, t, "books");
     guest->waiting_list = flag_member(L, t, "waiting_list");
+    guest->shared = flag_member(L, t, "shared");
     list_member(L, t, "statuses", &guest->statuses);
     list_member(L, t, "public_fields", &guest->public_fields);
     if (guest->access > ACCESS_CLIENT && def->read == READ_NONE) {

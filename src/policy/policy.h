@@ -145,6 +145,12 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
                  policy_transaction_cb *cb, void *arg);
 /* Returns whether policy_tick() has anything to do. */
 bool policy_wants_tick(const struct policy *p, const struct store *s);
+/* Returns when the next waiting room is due to advance, in ms since 1970, or UINT64_MAX. */
+uint64_t policy_rooms_due_ms(const struct store *s);
+/* Advances some of the waiting rooms that are due, in at most one transaction, which is reported as
+ * in policy_expire(). Returns false if that failed, and the caller should then retry later. */
+bool policy_advance_rooms(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
+                          policy_transaction_cb *cb, void *arg);
 
 /* Retrieves and clears the last error that had no client to report to, such as a failure in a hook
  * or while serving a waiting list. Returns false if there was none since the previous call. */

@@ -99,6 +99,13 @@ local routes = {
         command = "wait" },
     { "POST", "/shop/leave", "shopLeave", summary = "Leave a waiting list", response = "Wait",
         command = "unwait" },
+    { "POST", "/shop/join", "shopJoin", summary = "Join a waiting room", response = "QueuePlace", command = "join" },
+    { "POST", "/shop/place", "shopPlace", summary = "Get the guest's position, and claim the turn",
+        response = "QueuePlace", command = "place" },
+    { "GET", "/shop/waiting-room", "shopGetWaitingRoom", summary = "Get the state of a waiting room",
+        response = "WaitingRoom", command = "waiting-room" },
+    { "GET", "/shop/draw", "shopGetDraw", summary = "List the entries of a waiting room's draw", response = "DrawList",
+        command = "draw" },
 }
 
 --- The webhook messages. Each entry is { message type, name of the type of its `data`, when the message is sent }.

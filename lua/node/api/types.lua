@@ -22,5 +22,6 @@ require "node.api.types.jobs"
 require "node.api.types.erasures"
 require "node.api.types.plugin_data"
 require "node.api.types.guests"
+require "node.api.types.waiting_room"
 
 return require("node.api.declare").types

@@ -2,15 +2,11 @@
 -- first.
 local rules = require "usher.rules"
 
-local queue = require("usher.queue").new {
-    opens = "-60d", rate = 100, window = "15m", exempt = { "box-office" },
-}
-
 return policy {
     name = "stadium",
     hold_ttl = "8m", hold_max = "15m", wait_ttl = "15m",
+    waiting_room = { opens = "-60d", rate = 600, active = 2000, window = "15m", exempt = { "box-office" } },
     rules = {
-        queue.rule,
         -- Members can buy for the first two days, then fans too, and after four days everyone.
         rules.window { from = "-60d", to = "-56d", codes = { MEMBER = "-60d", FAN = "-58d" },
             exempt = { "box-office" } },
@@ -20,5 +16,4 @@ return policy {
         rules.section_order { at = 80, sections = { "lower", "middle", "upper" } },
     },
     price = rules.price_zones { default = 4900 },
-    commands = queue.commands,
 }

@@ -13,33 +13,20 @@ local function enter(h, ...)
     for _, customer in ipairs { ... } do h:grants(("join 1 %s"):format(customer)) end
 end
 
-describe("the stadium's queue", function()
-    it("admits customers who joined before the opening in random order", function()
+describe("the stadium's waiting room", function()
+    it("draws the positions of customers who joined before the opening, and puts later ones behind them", function()
         local h = house()
-        for i = 1, 150 do h:grants(("join 1 c%d"):format(i), { status = "joined" }) end
+        for i = 1, 30 do h:grants(("join 1 c%d"):format(i), { status = "joined" }) end
         h:refuses("hold 1 c1 L1 --code MEMBER", { rule = "queue", message = "not your turn" })
         h:at "2026-03-02 20:00"
-        local admitted, first = 0, 0
-        for i = 1, 150 do
-            local at = h:grants(("place 1 c%d"):format(i))
-            if at.status == "admitted" then admitted = admitted + 1 end
-            if at.status == "admitted" and i <= 100 then first = first + 1 end
+        local admitted, in_order = 0, true
+        for i = 1, 30 do
+            local place = h:grants(("place 1 c%d"):format(i))
+            admitted, in_order = admitted + (place.status == "admitted" and 1 or 0), in_order and place.position == i
         end
-        assert.equal(100, admitted) -- This is the rate per minute.
-        assert.truthy(first < 100) -- They are not simply the first 100 to join.
-        h:pass "1m"
-        assert.equal("admitted", h:run("place 1 c1").status)
-    end)
-
-    it("admits later customers in order of arrival", function()
-        local h = house "2026-03-02 20:00"
-        for i = 1, 100 do h:grants(("join 1 c%d"):format(i), { status = "admitted" }) end
-        h:grants("join 1 x", { status = "waiting", ahead = 0 })
-        h:pass "1s"
-        h:grants("join 1 y", { status = "waiting", ahead = 1 })
-        h:pass "59s"
-        h:grants("place 1 y", { status = "admitted" })
-        h:grants("place 1 x", { status = "admitted" })
+        assert.equal(10, admitted) -- Ten buyers are expected to buy the twenty seats.
+        assert.is_false(in_order)
+        h:grants("join 1 late", { status = "waiting", position = 31, ahead = 20 })
     end)
 
     it("lets an admitted customer buy only for a limited time", function()
@@ -49,40 +36,6 @@ describe("the stadium's queue", function()
         h:refuses("hold 1 ann L1 --code MEMBER", { rule = "queue", hint = "join again" })
         h:grants("join 1 ann", { status = "admitted" })
         h:grants "hold 1 ann L1 --code MEMBER"
-    end)
-
-    it("keeps the same rate when the event's start time changes", function()
-        local h = house "2026-03-07 20:00" -- Five days after the opening.
-        for i = 1, 100 do h:grants(("join 1 c%d"):format(i), { status = "admitted" }) end
-        h:grants("join 1 x", { status = "waiting" })
-        h:grants [[set-event 1 --attributes {"start":"2026-05-06 20:00"}]] -- The sale now opens at this moment.
-        h:grants("place 1 x", { status = "waiting" }) -- This minute's quota is still used up.
-        h:pass "1m"
-        h:grants("place 1 x", { status = "admitted" })
-    end)
-
-    it("is deleted with its event, so that a new event with the same ID starts empty", function()
-        local h = house "2026-03-02 20:00"
-        enter(h, "ann")
-        h:grants "remove-event 1"
-        assert.same({}, h:run "keys queue:")
-        h:grants [[add-event 1 house --attributes {"start":"2026-05-01 20:00"}]]
-        h:refuses("hold 1 ann L1 --code MEMBER", { rule = "queue", hint = "join 1 ann" })
-    end)
-
-    it("removes a customer on forget", function()
-        local h = house() -- Before the opening.
-        enter(h, "ann", "bob")
-        h:grants "forget ann"
-        for _, key in ipairs(h:grants "keys queue:") do
-            assert.is_nil(key:find("ann", 1, true))
-            assert.not_equal("ann", h:get(key))
-        end
-        h:at "2026-03-02 20:00"
-        h:grants("place 1 bob", { status = "admitted" })
-        h:grants "forget bob"
-        assert.same({ "queue:1" }, h:run "keys queue:") -- Only the current minute's quota remains.
-        h:refuses("forget bob", { code = "NOTFOUND" })
     end)
 
     it("tells a customer who has not joined how to join", function()
@@ -157,7 +110,7 @@ describe("the stadium's sale", function()
         h:grants("join 1 zoe", { status = "waiting" })
         h:refuses("wait 1 zoe 1", { rule = "queue", message = "not your turn yet", hint = "place 1 zoe" })
         h:grants("wait 1 c2 1", { place = 2 })
-        h:pass "2m"
+        h:pass "1s"
         h:grants("place 1 zoe", { status = "admitted" })
         h:grants("wait 1 zoe 1", { place = 3 }) -- After the customers who were admitted earlier.
         h:grants "unblock 1 L1"
@@ -187,7 +140,7 @@ describe("the stadium's sale", function()
                 for _, party in ipairs(h:parties()) do
                     places[party.customer] = (places[party.customer] or 0) + #party.seats
                     if places[party.customer] > 4 then return false, party.customer .. " has more than four" end
-                    if not h:get("queue:1:c:" .. party.customer) then
+                    if h:run("place 1 " .. party.customer).status == "absent" then
                         return false, party.customer .. " never queued"
                     end
                 end

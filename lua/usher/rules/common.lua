@@ -47,6 +47,7 @@ local KINDS = {
             return moment, zone_error and ": " .. zone_error
         end },
     table = { "a table", function(v) return type(v) == "table" and v or nil end },
+    ["function"] = { "a function", function(v) return type(v) == "function" and v or nil end },
 }
 KINDS.roles = { "a list of roles", KINDS.texts[2] }
 

@@ -18,6 +18,8 @@
 ---@field questions? Question[] Up to 32 questions that buyers answer for each order or each ticket.
 ---@field types? string[] The ticket types that the `prices` command lists. The default is those of `rules.price_zones`.
 ---@field hooks? Hooks Functions that run when orders change.
+---@field waiting_room? WaitingRoomSpec|false A [waiting room](../guides/waiting-room.md) that buyers must go through.
+--- In a ruleset, `false` removes the policy's.
 ---@field codes? table<string, CodeSpec> Vouchers, passes, gift cards and access codes. With this key, even if its table
 --- is empty, the codes that `set-code` has stored are accepted too. A ruleset cannot have its own.
 ---@field best? { score?: Score, orphans?: boolean } How the `best` command and the waiting list choose seats. The
@@ -102,8 +104,8 @@
 ---@field message? string The message of a rejection. The word `SEAT` is replaced by the seat's label.
 ---@field hint? string Advice that is added to a rejection.
 ---@field exempt? string[] Roles that the rule does not apply to.
----@field on? string[] The verbs that the rule evaluates: `take`, `reseat`, `confirm`, `extend`, `wait`, `split` and
---- `give`. The default is `take` and `reseat`.
+---@field on? string[] The verbs that the rule evaluates: `take`, `reseat`, `confirm`, `extend`, `wait`, `split`,
+--- `give` and `join`. The default is `take` and `reseat`.
 ---@field seat? fun(tx: Tx, ask: Ask, seat: Seat, place: Place|nil): boolean Returns whether one numbered seat is
 --- allowed. `tx:best` and the waiting list also use it to skip seats. It is never called for areas.
 ---@field check? fun(tx: Tx, ask: Ask): true|nil, Denial? Evaluates the whole request. It returns true to allow it. To
@@ -170,3 +172,17 @@
 ---@field list fun(t?: table): table Marks a table, or a new one, as a list, so that it is encoded as `[]` when it is
 --- empty.
 ---@field is_list fun(t: table): boolean Returns whether a table is encoded as a list.
+
+--- The settings of a waiting room.
+---@class WaitingRoomSpec: Closed
+---@field opens string|integer|fun(event: Event): string|integer|nil When the draw is made and the first visitors are
+--- called: a time, or an offset from the event's start such as `"-30d"`. If a function returns nil, the event has no
+--- waiting room.
+---@field rate integer The most visitors to call per minute.
+---@field active? integer The most buyers at once. By default, only the stock limits them.
+---@field claim? string|integer How long a called visitor has to claim the turn. The default is `"2m"`.
+---@field window? string|integer How long a pass lasts. The default is `"15m"`.
+---@field party? number The expected number of tickets per buyer. The default is 2.
+---@field group? fun(tx: Tx, event: Event, customer: string): integer|nil Returns the group of a visitor who joins, from
+--- 1 (the default) to 16. The draw puts lower groups first.
+---@field exempt? string[] The roles that need no pass.

@@ -85,13 +85,13 @@
 
 --- The argument of `tx:judge`.
 ---@class JudgeOptions: Closed
----@field verb "take"|"confirm"|"reseat"|"extend"|"wait" The kind of request.
+---@field verb "take"|"confirm"|"reseat"|"extend"|"wait"|"join" The kind of request.
 ---@field customer? string The customer's ID.
 ---@field seats? SeatLike[] All places that the order would have afterward.
 ---@field leaves? SeatLike[] For a move, the places that the order gives up.
 ---@field order? Order The existing order that the request changes.
 ---@field metadata? string The request's metadata, as JSON text.
----@field event? Event For `wait`, the event to wait for.
+---@field event? Event For `wait` and `join`, the event to wait for.
 ---@field count? integer For `wait`, the number of places to wait for.
 ---@field hold? integer|string For `take`, the duration of the hold, as in `tx:take`. By default it is a booking.
 ---@field price? boolean Whether to call the price function too and return the price.

@@ -46,6 +46,7 @@ static void free_server(struct http *h)
     http_page_free(h);
     shop_layouts_free(h);
     visitors_free(h->visitors);
+    shop_free_shared(h);
     mem_free(h->proxies);
     mem_free(h->throttle);
     mem_free(h->route_rates);

@@ -1,4 +1,4 @@
-/* The policy's once-a-minute work (policy_tick()).
+/* The policy's scheduled work: advancing waiting rooms, and the once-a-minute work (policy_tick()).
  *
  * The `tick` hook runs first, and house seats (seats that the venue withholds from sale) are
  * released if they are due. Then the waiting list of each event with free places is served, because
@@ -7,6 +7,7 @@
  * within the same minute. */
 #include <string.h>
 
+#include "base/text.h"
 #include "policy/engine/engine.h"
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
@@ -17,6 +18,10 @@
 #define HOUSE_SEATS_PREFIX POLICY_INTERNAL_PREFIX "house/"
 /* The key under which lua/engine/erasures.lua stores the time of the next automatic purge. */
 #define PURGE_DUE_KEY      POLICY_INTERNAL_PREFIX "purge-due"
+/* The prefix of the keys under which lua/engine/room/data.lua schedules the waiting rooms. A time
+ * of ROOM_DUE_DIGITS digits follows it. */
+#define ROOM_DUE_PREFIX    POLICY_INTERNAL_PREFIX "room-due:"
+#define ROOM_DUE_DIGITS    15
 /* Maximum number of waiting lists served per call, because client requests are delayed
  * meanwhile. */
 #define SERVED_MAX         8
@@ -92,24 +97,31 @@ struct tick_args {
     void *arg;
 };
 
-/* Runs one transaction of the once-a-minute work. If `ev` is NULL, the transaction calls the `tick`
- * hooks and releases the withheld seats that are due to go on sale. Otherwise it serves the waiting
- * list of the event `ev`. Returns whether there is time for another transaction. */
+/* Calls the `tick` hooks, releases the withheld seats that are due to go on sale, and erases the
+ * personal data that is due. */
+static void run_minute_work(struct policy *p)
+{
+    call_tick_hooks(p);
+    if (has_keys(p->store, HOUSE_SEATS_PREFIX)) {
+        engine_run_hook(p, house_seats_entry, HOOK_TICK, 0);
+    }
+    if (has_retention_work(p, p->store)) {
+        engine_run_hook(p, retention_entry, HOOK_TICK, 0);
+    }
+}
+
+/* Runs one transaction of scheduled work. If `ev` is NULL, the transaction calls `work`. Otherwise
+ * it serves the waiting list of the event `ev`. Returns whether there is time for another
+ * transaction. */
 static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
-                                 const struct event *ev)
+                                 void (*work)(struct policy *p), const struct event *ev)
 {
     struct policy_response out;
     memset(&out, 0, sizeof(out));
     store_tx_begin(t->store);
     engine_begin(p, t->store, NULL, NULL, t->now_ms, t->index, &out);
     if (ev == NULL) {
-        call_tick_hooks(p);
-        if (has_keys(t->store, HOUSE_SEATS_PREFIX)) {
-            engine_run_hook(p, house_seats_entry, HOOK_TICK, 0);
-        }
-        if (has_retention_work(p, t->store)) {
-            engine_run_hook(p, retention_entry, HOOK_TICK, 0);
-        }
+        work(p);
     } else {
         p->freed.event[p->freed.count++] = ev->number;
     }
@@ -189,15 +201,15 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
         engine->tick_cursor_len = 0;
         bool has_work =
             has_tick_hook(p) || has_keys(s, HOUSE_SEATS_PREFIX) || has_retention_work(p, s);
-        more = !has_work || run_tick_transaction(p, &t, NULL);
+        more = !has_work || run_tick_transaction(p, &t, run_minute_work, NULL);
     }
     while (more) {
         if (!next_list(engine, s, &id)) {
             return true;
         }
         const struct event *ev = store_event(s, id);
-        more =
-            !may_serve_waiting(s, ev) || (run_tick_transaction(p, &t, ev) && ++served < SERVED_MAX);
+        more = !may_serve_waiting(s, ev) ||
+               (run_tick_transaction(p, &t, NULL, ev) && ++served < SERVED_MAX);
     }
     return false;
 }
@@ -206,4 +218,38 @@ bool policy_wants_tick(const struct policy *p, const struct store *s)
 {
     return has_tick_hook(p) || has_keys(s, WAIT_PREFIX) || has_keys(s, HOUSE_SEATS_PREFIX) ||
            has_retention_work(p, s);
+}
+
+/* ---- Waiting rooms --------------------------------------------------------------------------- */
+
+uint64_t policy_rooms_due_ms(const struct store *s)
+{
+    const size_t skip = sizeof(ROOM_DUE_PREFIX) - 1;
+    struct span key = store_key_at(s, span_of(ROOM_DUE_PREFIX), 0);
+    int64_t due;
+    bool has_time = key.len > skip + ROOM_DUE_DIGITS &&
+                    text_int64(span_make(key.data + skip, ROOM_DUE_DIGITS), &due);
+    return has_time ? (uint64_t)due : UINT64_MAX;
+}
+
+/* Calls tick(tx) of lua/engine/room/flow.lua. */
+static int call_rooms_tick(lua_State *L)
+{
+    vm_push_builtin_function(L, "engine.room.flow", "tick");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    lua_call(L, 1, 0);
+    return 0;
+}
+
+static int rooms_entry(lua_State *L) { return engine_catch_errors(L, call_rooms_tick); }
+
+static void run_rooms_work(struct policy *p) { engine_run_hook(p, rooms_entry, HOOK_TICK, 0); }
+
+bool policy_advance_rooms(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
+                          policy_transaction_cb *cb, void *arg)
+{
+    const struct tick_args t = { s, now_ms, index, cb, arg };
+    uint64_t before = store_digest(s);
+    (void)run_tick_transaction(p, &t, run_rooms_work, NULL);
+    return store_digest(s) != before;
 }

@@ -399,7 +399,8 @@ static bool record_transaction(void *arg, const char *command, struct span effec
 }
 
 /* Implements store:expire(vm, now_ms), which advances the store's time. It expires the holds that
- * are due and runs the once-a-minute work (policy_tick()). Returns the number of expired holds. */
+ * are due, advances the waiting rooms and runs the once-a-minute work (policy_tick()). Returns the
+ * number of expired holds. */
 static int store_expire(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
@@ -417,6 +418,12 @@ static int store_expire(lua_State *L)
     for (bool begin = true; !done; begin = false) {
         begin_entry(b, now_ms);
         done = policy_tick(vm->policy, b->store, now_ms, b->index, begin, record_transaction, b);
+        end_entry(b);
+    }
+    for (bool advanced = true; advanced && policy_rooms_due_ms(b->store) <= now_ms;) {
+        begin_entry(b, now_ms);
+        advanced =
+            policy_advance_rooms(vm->policy, b->store, now_ms, b->index, record_transaction, b);
         end_entry(b);
     }
     struct error e;

@@ -19,6 +19,7 @@ enum verb {
     VERB_WAIT,
     VERB_SPLIT,
     VERB_GIVE,
+    VERB_JOIN,
     VERBS
 };
 extern const char *const rule_verbs[VERBS];

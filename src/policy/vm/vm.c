@@ -40,7 +40,7 @@ const char *vm_out_of_memory_location(lua_State *L)
 /* ---- Rulesets -------------------------------------------------------------------------------- */
 
 const char *const rule_verbs[VERBS] = { "take", "confirm", "reseat", "extend",
-                                        "wait", "split",   "give" };
+                                        "wait", "split",   "give",   "join" };
 
 const struct ruleset *ruleset_find(const struct loaded_policy *a, struct span name)
 {

@@ -1,5 +1,5 @@
-/* The leader's background work: expiring holds, deleting old results and orders, migrating orders
- * to typed fields, and deploying the first policy of a new cluster.
+/* The leader's background work: expiring holds, advancing waiting rooms, deleting old results and
+ * orders, migrating orders to typed fields, and deploying the first policy of a new cluster.
  *
  * Each action is a transaction at the start of the open batch, so a request never sees a hold that
  * is past its expiry. If no requests arrive, a timer opens a batch. The work per batch is limited.
@@ -283,6 +283,23 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     }
 }
 
+/* Advances the waiting rooms that are due, in the open log entry. */
+static void advance_rooms(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
+{
+    struct housekeeping *h = s->housekeeping;
+    struct error e;
+    if (policy_rooms_due_ms(store) > time_ms) {
+        return;
+    }
+    if (active_policy_missing(s) ||
+        !policy_advance_rooms(s->policy, store, time_ms, index, on_expired, s)) {
+        h->failed = true;
+    }
+    if (policy_failed(s->policy, &e)) {
+        active_policy_report_error(s, &e);
+    }
+}
+
 /* Runs the leader's background work that is due, such as expiring holds. Returns the number of
  * transactions that it added to the open log entry. */
 uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, uint64_t time_ms)
@@ -296,6 +313,7 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
     h->stop_ns = s->env->ops->mono_ns(s->env) + BATCH_TIME_NS;
     expire_holds(s, store, index, time_ms);
     run_tick(s, store, index, time_ms);
+    advance_rooms(s, store, index, time_ms);
     if (results_due(store, time_ms)) {
         drop_results(s, store, time_ms);
     }
@@ -314,7 +332,8 @@ static bool anything_due(const struct service *s, const struct store *store, uin
 {
     return expiry_due(store, time_ms) || policy_waiting_due(store) || results_due(store, time_ms) ||
            ended_orders_due(s, store, time_ms) || first_policy_is_due(s, store) ||
-           tick_due(s, store, time_ms) || migration_due(store);
+           tick_due(s, store, time_ms) || migration_due(store) ||
+           policy_rooms_due_ms(store) <= time_ms;
 }
 
 /* Sets the timer for the leader's next background work, or stops the timer on any other node. */
@@ -335,6 +354,10 @@ void housekeeping_schedule(struct service *s)
     uint64_t wait = LOOK_AHEAD_MS;
     if (o != NULL && o->expires_ms - now < wait) {
         wait = o->expires_ms - now;
+    }
+    uint64_t next_room = policy_rooms_due_ms(store) - now;
+    if (next_room < wait) {
+        wait = next_room;
     }
     uint64_t next_tick = POLICY_TICK_MS - now % POLICY_TICK_MS;
     if (next_tick < wait && policy_wants_tick(s->policy, store)) {

@@ -26,6 +26,7 @@ object("Event", "An event.", {
     { "categories?", "string[]", "The price categories. Only from `event`." },
     { "areas?", "Area[]", "The general admission areas. Only from `event`." },
     { "notes?", "string[]", "Warnings about how the plan was read. Only from `add-event` with a plan." },
+    { "waiting_room?", "boolean", "True if buyers must go through a waiting room. Only from `event`." },
     INDEX,
 })
 

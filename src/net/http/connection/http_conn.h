@@ -153,7 +153,8 @@ struct http {
     struct layout_cache *layouts;
     struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
     struct visitors *visitors;
-    struct config_guest_limits guest_limits; /* From `o.web`, or from the last reload. */
+    struct shared_response *shared_responses; /* See http_shop_shared.c. NULL until first used. */
+    struct config_guest_limits guest_limits;  /* From `o.web`, or from the last reload. */
     /* A counter that numbers the requests of shop guests. While a request runs, its seats count
      * toward the guest's quota as a temporary hold, and the number identifies that hold. */
     uint64_t shop_holds;
@@ -372,6 +373,8 @@ void shop_serve(struct http_exchange *x);
 void shop_update_limits(struct http *h);
 /* Frees the shop state of an exchange that is being freed. */
 void shop_free(struct http_exchange *x);
+/* Frees the responses that are kept for all guests. */
+void shop_free_shared(struct http *h);
 /* Adds a Set-Cookie header with a new guest cookie to the shop page's response, if the browser has
  * no guest cookie. */
 void shop_set_page_cookie(struct http_exchange *x);

@@ -120,7 +120,10 @@ static shop_handler find_handler(struct http_exchange *x)
         (void)snprintf(x->shop->command_name, sizeof x->shop->command_name, "%s%s",
                        registry_find(registry, span_of(def->name)) == def ? "" : COMMAND_QUALIFIER,
                        def->name);
-        return use_command(x, def) ? shop_run_command : NULL;
+        if (!use_command(x, def)) {
+            return NULL;
+        }
+        return def->guest->shared ? shop_read_shared : shop_run_command;
     }
     respond_no_route(x, def != NULL ? def->read != READ_NONE : reads,
                      def != NULL ? def->read == READ_NONE : writes);

@@ -92,6 +92,10 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
  * visitor_quota to include. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to);
 
+/* http_shop_shared.c */
+/* Serves a read whose definition has `guest.shared`, from a recent response if there is one. */
+void shop_read_shared(struct http_exchange *x);
+
 /* http_shop_picture.c */
 void shop_picture(struct http_exchange *x);
 

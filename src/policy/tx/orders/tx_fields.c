@@ -1,6 +1,8 @@
 /* The `tx` methods that read and write the optional fields of orders. field_values.h describes how
  * the fields look in Lua. */
 #include <lauxlib.h>
+#include <openssl/hmac.h>
+#include <openssl/sha.h>
 
 #include "base/guest_key.h"
 #include "base/text.h"
@@ -254,9 +256,33 @@ static int tx_guest_key(lua_State *L)
     return 1;
 }
 
+/* tx:derive(text) returns 32 bytes that only the holder of the cluster's secret can compute from
+ * `text`. */
+static int tx_derive(lua_State *L)
+{
+    unsigned char derived[SHA256_DIGEST_LENGTH];
+    object_check_tx(L);
+    struct span secret = store_record(vm_store(L), span_of(TICKET_KEY_RECORD));
+    struct span text = vm_check_span(L, 2, "the text");
+    if (secret.len == 0) {
+        vm_rejectf(L, ERR_CONFLICT, "tx:derive cannot be used while a node runs an older version");
+    }
+    if (HMAC(EVP_sha256(), secret.data, (int)secret.len, (const unsigned char *)text.data, text.len,
+             derived, NULL) == NULL) {
+        return luaL_error(L, "not enough memory");
+    }
+    lua_pushlstring(L, (const char *)derived, sizeof derived);
+    return 1;
+}
+
 const luaL_Reg tx_field_methods[] = {
-    { "order_field", tx_order_field }, { "set_order_field", tx_set_order_field },
-    { "set_contact", tx_set_contact }, { "set_answers", tx_set_answers },
-    { "ticket", tx_ticket },           { "reissue", tx_reissue },
-    { "guest_key", tx_guest_key },     { NULL, NULL },
+    { "order_field", tx_order_field },
+    { "set_order_field", tx_set_order_field },
+    { "set_contact", tx_set_contact },
+    { "set_answers", tx_set_answers },
+    { "ticket", tx_ticket },
+    { "reissue", tx_reissue },
+    { "guest_key", tx_guest_key },
+    { "derive", tx_derive },
+    { NULL, NULL },
 };

@@ -598,20 +598,22 @@ static enum verb check_verb(lua_State *L)
         }
     }
     luaL_error(L, "tx:judge: verb must be \"take\", \"confirm\", \"reseat\", \"extend\", \"wait\", "
-                  "\"split\" or \"give\"");
+                  "\"split\", \"give\" or \"join\"");
     return VERB_TAKE;
 }
 
-/* Validates the arguments of tx:judge for a request to join the waiting list of `ev`, and fills in
- * the waiting list fields of `ask`, the description of that request. Returns an empty list of
- * places, because no seats are chosen yet. [-0, +1] */
+/* Validates the arguments of tx:judge for a request to join the waiting list or the waiting room of
+ * `ev`, and fills in the corresponding fields of `ask`, the description of that request. Returns an
+ * empty list of places, because no seats are chosen yet. [-0, +1] */
 static struct places *read_waiting(lua_State *L, struct ask *ask, const struct event *ev)
 {
-    if (ev == NULL || ask->size < 1) {
-        luaL_error(L, "tx:judge: \"wait\" needs the event and a count of 1 or more");
+    const char *verb = rule_verbs[ask->verb];
+    if (ev == NULL || (ask->verb == VERB_WAIT && ask->size < 1)) {
+        luaL_error(L, "tx:judge: \"%s\" needs the event%s", verb,
+                   ask->verb == VERB_WAIT ? " and a count of 1 or more" : "");
     }
     if (!lua_isnil(L, 3) || !lua_isnil(L, 4) || !lua_isnil(L, 5)) {
-        luaL_error(L, "tx:judge: \"wait\" takes no seats, leaves or order");
+        luaL_error(L, "tx:judge: \"%s\" takes no seats, leaves or order", verb);
     }
     ask->wait_event = ev;
     ask->after = "held";
@@ -664,8 +666,9 @@ static struct places *read_judge_places(lua_State *L, struct ask *ask)
         luaL_error(L, "tx:judge: count is only valid for \"wait\"; other verbs count their seats");
     }
     ask->order = lua_isnil(L, 5) ? 0 : 5;
-    struct places *seats =
-        ask->verb == VERB_WAIT ? read_waiting(L, ask, ev) : places_read(L, 3, ev);
+    struct places *seats = ask->verb == VERB_WAIT || ask->verb == VERB_JOIN
+                               ? read_waiting(L, ask, ev)
+                               : places_read(L, 3, ev);
     ask->seats = ask->gains = seats;
     if (!lua_isnil(L, 4)) {
         ask->leaves = places_read(L, 4, ev);

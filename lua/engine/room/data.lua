@@ -1,0 +1,201 @@
+--- Stores the waiting rooms in the internal key-value data. docs/internals/storage-formats.md lists the keys.
+local crypto = require "usher.crypto"
+local draw = require "engine.room.draw"
+local helpers = require "engine.order_helpers"
+
+local M = {}
+
+local STATE, LIST, SERIAL = "\1room:", "\1room-list:", "\1room-serial:"
+local DUE = "\1room-due:" -- src/policy/engine/tick.c reads the time in the first of these keys.
+local PASS = "\1room-pass:" -- A full node reads this key, followed by a customer's ID, to recognize a buyer.
+
+--- The state of an event's waiting room.
+---@class Room
+---@field serial integer Distinguishes this room from those of earlier events with the same ID.
+---@field commitment string The hash of the seed.
+---@field draw? Draw Present once the list for the draw is fixed.
+---@field fixed_index? integer The log index at which the list was fixed. Present until the seed is revealed.
+---@field called integer Every position up to this one has been called.
+---@field skipped integer No position up to this one can be claimed any more.
+---@field pending integer The number of called visitors who can still claim their turn.
+---@field active integer The number of visitors who have a pass and have not booked.
+---@field paced integer The time up to which the rate has been used.
+---@field marks? integer[][] Recent pairs of a time and `called`, oldest first, for measuring the speed of the queue.
+---@field due? integer When the leader next advances the room.
+---@field paused? boolean Whether staff have paused the room.
+---@field rate? integer The rate that staff have set.
+---@field active_max? integer The number of active buyers that staff have set.
+
+--- The end of a room's list. It is stored apart from the Room, because every join rewrites it.
+---@class RoomList
+---@field joined integer The number of entries.
+---@field head string The head of the last entry.
+---@field sizes table<string, integer> The number of entries in each group.
+
+--- A customer's latest entry in a room.
+---@class Visitor: Receipt
+---@field position? integer The position. It is stored with the pass.
+---@field until_ms? integer When the pass expires.
+
+--- Returns the secret seed of a room's draw. It is derived from the cluster's secret and stored only after the draw, so
+--- neither the key-value data nor the log shows it early.
+---@param tx Tx
+---@param id string The event's ID.
+---@param serial integer
+---@return string
+function M.seed(tx, id, serial) return crypto.hex(tx:derive(("draw:%s:%d"):format(id, serial))) end
+
+--- Returns the stored room of an event, or nil.
+---@param tx Tx
+---@param id string
+---@return Room|nil
+function M.find(tx, id) return tx:get(STATE .. id) end
+
+--- Returns the stored room of an event, or an empty room that has not been stored yet.
+---@param tx Tx
+---@param id string
+---@return Room
+function M.load(tx, id)
+    local room = M.find(tx, id)
+    if room then return room end
+    local serial = (tx:get(SERIAL .. id) or 0) + 1
+    return { serial = serial, commitment = draw.commitment(M.seed(tx, id, serial)), called = 0, skipped = 0,
+        pending = 0, active = 0, paced = 0 }
+end
+
+local function due_key(time, id, serial) return ("%s%015d:%s:%d"):format(DUE, time, id, serial) end
+
+--- Stores a room, and schedules when the leader next advances it.
+---@param tx Tx
+---@param id string
+---@param room Room
+---@param due? integer Nil means that the room waits for a request.
+function M.save(tx, id, room, due)
+    if room.due and room.due ~= due then tx:set(due_key(room.due, id, room.serial), nil) end
+    if due and room.due ~= due then tx:set(due_key(due, id, room.serial), true) end
+    if tx:get(SERIAL .. id) ~= room.serial then tx:set(SERIAL .. id, room.serial) end
+    room.due = due
+    tx:set(STATE .. id, room)
+end
+
+--- Returns the end of a room's list.
+---@param tx Tx
+---@param id string
+---@param room Room
+---@return RoomList
+function M.list(tx, id, room) return tx:get(LIST .. id) or { joined = 0, head = room.commitment, sizes = {} } end
+
+--- Stores the end of a room's list.
+---@param tx Tx
+---@param id string
+---@param list RoomList
+function M.save_list(tx, id, list) tx:set(LIST .. id, list) end
+
+--- Returns the prefix of a room's records of one kind, or of all its records if `kind` is "".
+---@param id string
+---@param room { serial: integer }
+---@param kind "v"|"e"|"w"|"p"|"" Visitors, entries, waves of called positions, or passes.
+---@return string
+function M.prefix(id, room, kind) return "\1room-data:" .. id .. ":" .. room.serial .. ":" .. kind end
+
+--- Returns the key of an active buyer's pass. These keys sort by the time at which the pass expires.
+---@param id string
+---@param room { serial: integer }
+---@param visitor Visitor
+---@return string
+function M.pass_key(id, room, visitor)
+    return ("%s%015d:%d"):format(M.prefix(id, room, "p"), visitor.until_ms, visitor.number)
+end
+
+--- Records that a customer is an active buyer until `until_ms`.
+---@param tx Tx
+---@param key string The result of M.pass_key.
+---@param customer string
+---@param until_ms integer
+function M.begin_pass(tx, key, customer, until_ms)
+    tx:set(key, { customer = customer, until_ms = until_ms })
+    tx:set(PASS .. customer, math.max(until_ms, tx:get(PASS .. customer) or 0))
+end
+
+--- Deletes the record of an active buyer, and returns whether there was one.
+---@param tx Tx
+---@param key string The result of M.pass_key.
+---@return boolean
+function M.end_pass(tx, key)
+    local pass = tx:get(key)
+    if not pass then return false end
+    if pass.customer and tx:get(PASS .. pass.customer) == pass.until_ms then tx:set(PASS .. pass.customer, nil) end
+    tx:set(key, nil)
+    return true
+end
+
+--- Removes an event's room at once. The leader deletes its many records later, in the background.
+---@param tx Tx
+---@param id string
+function M.remove(tx, id)
+    local room = M.find(tx, id)
+    if not room then return end
+    M.save(tx, id, room, tx.now)
+    tx:set(STATE .. id, nil)
+    tx:set(LIST .. id, nil)
+end
+
+--- Deletes a customer's record in one room. An active buyer's pass stays without the name until it expires.
+local function forget_in_room(tx, id, room, customer)
+    local key = M.prefix(id, room, "v") .. customer
+    local visitor = tx:get(key)
+    if not visitor then return false end
+    local pass = visitor.until_ms and M.pass_key(id, room, visitor)
+    if pass and M.end_pass(tx, pass) then tx:set(pass, { until_ms = visitor.until_ms }) end
+    tx:set(key, nil)
+    return true
+end
+
+--- Deletes a customer's record in every room, including rooms that are being deleted. The customer's entry in the list
+--- stays, because it does not identify anyone.
+---@param tx Tx
+---@param customer string
+---@return boolean found
+function M.forget(tx, customer)
+    local found, keys = false, {}
+    repeat
+        keys = tx:keys(SERIAL, keys[#keys])
+        for _, key in ipairs(keys) do
+            for serial = 1, tx:get(key) do
+                found = forget_in_room(tx, key:sub(#SERIAL + 1), { serial = serial }, customer) or found
+            end
+        end
+    until #keys == 0
+    return found
+end
+
+--- Deletes some of the records of a removed room, and returns whether none is left.
+local function delete_records(tx, id, room)
+    local passes = tx:keys(M.prefix(id, room, "p"))
+    for _, key in ipairs(passes) do M.end_pass(tx, key) end
+    return #passes == 0 and helpers.drop_keys(tx, M.prefix(id, room, ""))
+end
+
+local ROOMS_PER_TICK, DELETE_PAUSE_MS = 16, 20
+
+--- Calls `visit` for the first few rooms that are due, and continues to delete the records of removed rooms. `visit`
+--- must save or remove the room.
+---@param tx Tx
+---@param visit fun(id: string, room: Room)
+function M.each_due(tx, visit)
+    for _, key in ipairs(tx:keys(DUE, nil, ROOMS_PER_TICK)) do
+        local time, id, serial = key:match("^(%d+):(.*):(%d+)$", #DUE + 1)
+        if tonumber(time) > tx.now or tx:used() >= 50 then return end
+        serial = math.tointeger(serial) --[[@as integer]]
+        tx:set(key, nil)
+        local room = M.find(tx, id)
+        if room and room.serial == serial then
+            room.due = nil
+            visit(id, room)
+        elseif not delete_records(tx, id, { serial = serial }) then
+            tx:set(due_key(tx.now + DELETE_PAUSE_MS, id, serial), true)
+        end
+    end
+end
+
+return M

@@ -1,0 +1,86 @@
+--- The arithmetic of the waiting room's draw, as docs/reference/draw.md specifies it. It reads no state, so the leader
+--- and `usher verify-draw` share it. src/page/shop/room has the same arithmetic for browsers.
+local crypto = require "usher.crypto"
+
+local M = {}
+
+local ROUNDS = 64
+
+--- The part of the list that takes part in the draw.
+---@class Draw
+---@field size integer The number of visitors who joined before the opening.
+---@field groups { group: integer, size: integer }[] Their groups, in ascending order.
+---@field list string The head of the last of their entries.
+---@field seed? string The seed, once it has been revealed.
+
+--- A visitor's entry in the list.
+---@class Receipt
+---@field number integer The entry's number, in order of arrival.
+---@field group integer The visitor's group.
+---@field slot integer The entry's number within its group.
+---@field head string A hash of the commitment and of all entries up to this one.
+
+local function hash(text) return crypto.hex(crypto.sha256(text)) end
+
+--- Returns the commitment to a seed.
+---@param seed string
+---@return string
+function M.commitment(seed) return hash(seed) end
+
+--- Returns the head of a list after `entry` has been appended. The head of the empty list is the commitment.
+---@param head string
+---@param entry string
+---@return string
+function M.append(head, entry) return hash(head .. ":" .. entry) end
+
+--- Maps `x` to its image under the permutation of 0 to n - 1 that `key` selects. This is the swap-or-not shuffle of
+--- Hoang, Morris and Rogaway, which finds one position without computing the others.
+local function shuffle(key, n, x)
+    for round = 1, ROUNDS do
+        local prefix = key .. ":" .. round
+        local a, b, c, d, e, f = crypto.sha256(prefix):byte(1, 6)
+        local other = ((a << 40 | b << 32 | c << 24 | d << 16 | e << 8 | f) - x) % n
+        local high = math.max(x, other)
+        if crypto.sha256(prefix .. ":" .. high // 256):byte(high % 256 // 8 + 1) >> high % 8 & 1 == 1 then x = other end
+    end
+    return x
+end
+
+--- Returns a visitor's position, starting at 1. The seed must be known, unless the visitor joined after the opening.
+---@param draw Draw
+---@param receipt Receipt
+---@return integer
+function M.position(draw, receipt)
+    if receipt.number > draw.size then return receipt.number end
+    local ahead, size = 0, 0
+    for _, one in ipairs(draw.groups) do
+        if one.group < receipt.group then ahead = ahead + one.size end
+        if one.group == receipt.group then size = one.size end
+    end
+    local key = hash(("%s:%d:%s"):format(draw.seed, draw.size, draw.list))
+    return ahead + shuffle(key .. ":" .. receipt.group, size, receipt.slot - 1) + 1
+end
+
+--- Returns the text of a token without its signature.
+---@param receipt Receipt
+---@param commitment string
+---@return string
+function M.token_text(receipt, commitment)
+    return ("%d.%d.%d.%s.%s"):format(receipt.number, receipt.group, receipt.slot, receipt.head, commitment)
+end
+
+local HASH = ("%x"):rep(64)
+local TOKEN = ("^([1-9]%%d*)%%.([1-9]%%d*)%%.([1-9]%%d*)%%.(%s)%%.(%s)%%.%%x+$"):format(HASH, HASH)
+
+--- Parses a token without checking its signature. Returns nil if the token is malformed.
+---@param token string
+---@return Receipt|nil receipt
+---@return string? commitment
+function M.read_token(token)
+    local number, group, slot, head, commitment = token:match(TOKEN)
+    number, group, slot = math.tointeger(number), math.tointeger(group), math.tointeger(slot)
+    if not (number and group and slot) then return nil end
+    return { number = number, group = group, slot = slot, head = head }, commitment
+end
+
+return M

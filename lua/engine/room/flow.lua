@@ -1,0 +1,202 @@
+--- Moves a waiting room forward: makes the draw, calls visitors, and ends unclaimed turns and passes.
+---
+--- Waiting visitors write nothing. The leader calls a range of positions, a *wave*, by raising `room.called`. A visitor
+--- who sees that claims the turn and gets a pass. Calling therefore costs the same for any number of visitors.
+local data = require "engine.room.data"
+
+local M = {}
+
+local SECOND_MS, MINUTE_MS = 1000, 60000
+local BURST_MS = 10000 -- After a quiet time, this much of the rate may be used at once.
+local BUYERS_MIN = 10 -- The stock never limits the buyers to fewer, or absent visitors would stall the last seats.
+local MARK_MS, MARKS = 20000, 6 -- The speed is measured over the last two minutes.
+local KEEP_MS = 7 * 86400000 -- A room is deleted this long after its event has started.
+local EXPIRED_MAX = 500 -- The number of waves, and of passes, that one step ends.
+
+--- Returns the numbers of free and of held places, including those of standing areas.
+---@param event Event
+---@return integer free
+---@return integer held
+function M.stock(event)
+    local counts = event.counts
+    local free, held = counts.free, counts.held
+    for _, area in ipairs(event:areas()) do free, held = free + math.max(area.free, 0), held + area.held end
+    return free, held
+end
+
+--- Returns whether every visitor of a room has a position.
+---@param room Room
+---@return boolean
+function M.is_drawn(room) return room.draw ~= nil and not room.fixed_index end
+
+--- Returns the draw for the visitors who have joined so far, without its seed.
+---@param list RoomList
+---@return Draw
+function M.draw_of(list)
+    local groups = json.list {}
+    for group, size in pairs(list.sizes) do groups[#groups + 1] = { group = math.tointeger(group), size = size } end
+    table.sort(groups, function(a, b) return a.group < b.group end)
+    return { size = list.joined, groups = groups, list = list.head }
+end
+
+--- Fixes the list at the opening, and reveals the seed in a later log entry. Within one entry, a dry run could move the
+--- opening, read the seed and be undone. For the same reason, a draw without visitors never reveals its seed.
+local function make_draw(tx, event, room, list, opens)
+    if not room.draw and tx.now >= opens then
+        room.draw, room.fixed_index = M.draw_of(list), list.joined > 0 and tx.index or nil
+    elseif room.fixed_index and tx.index > room.fixed_index then
+        room.draw.seed, room.fixed_index = data.seed(tx, event.id, room.serial), nil
+    end
+end
+
+local function wave_key(event, room, position) return ("%s%010d"):format(data.prefix(event.id, room, "w"), position) end
+
+--- Skips the visitors who have not claimed their turn in time. Returns when the next wave ends, or nil.
+local function end_waves(tx, event, room)
+    for _ = 1, EXPIRED_MAX do
+        local key = tx:key_at(data.prefix(event.id, room, "w"), 1)
+        local wave = key and tx:get(key)
+        if not wave or wave.ends > tx.now then return wave and wave.ends end
+        room.skipped, room.pending = wave.last, room.pending - wave.pending
+        tx:set(key, nil)
+    end
+    return tx.now
+end
+
+--- Stops counting the buyers whose passes have expired. Returns when the next pass expires, or nil.
+local function end_passes(tx, event, room)
+    local prefix = data.prefix(event.id, room, "p")
+    for _ = 1, EXPIRED_MAX do
+        local key = tx:key_at(prefix, 1)
+        local ends = key and math.tointeger(key:match("^%d+", #prefix + 1))
+        if not ends or ends > tx.now then return ends end
+        room.active = room.active - 1
+        data.end_pass(tx, key --[[@as string]])
+    end
+    return tx.now
+end
+
+--- Returns how many more buyers the limit on active buyers and the stock allow.
+---
+--- While all remaining places are held, hardly anyone is called, because some places will return within minutes. Once
+--- the event is sold out, visitors are called again. They can then join the waiting list in order, and the queue
+--- empties, so that it does not block the sale of seats that are returned later.
+local function vacancies(event, room, settings)
+    local most = room.active_max or settings.active or math.maxinteger
+    local free, held = M.stock(event)
+    local buyers = free > 0 and math.ceil((free + held) / settings.party) or 0
+    if free + held > 0 then most = math.min(most, math.max(buyers, BUYERS_MIN)) end
+    return most - room.active - room.pending
+end
+
+--- Calls as many waiting visitors as the rate, the active buyers and the stock allow.
+local function call(tx, event, room, settings, waiting)
+    local rate = room.rate or settings.rate
+    local paced = math.max(room.paced, tx.now - math.max(BURST_MS, math.ceil(MINUTE_MS / rate)))
+    local count = math.min(waiting, (tx.now - paced) * rate // MINUTE_MS, vacancies(event, room, settings))
+    if count <= 0 then return end
+    room.paced = paced + math.ceil(count * MINUTE_MS / rate)
+    room.called, room.pending = room.called + count, room.pending + count
+    tx:set(wave_key(event, room, room.called), { last = room.called, pending = count, ends = tx.now + settings.claim })
+end
+
+--- Records the progress of a moving queue for M.per_minute.
+local function mark(tx, room, moving)
+    local marks = moving and (room.marks or {}) or nil
+    if marks and (not marks[1] or tx.now - marks[#marks][1] >= MARK_MS) then
+        marks[#marks + 1] = { tx.now, room.called }
+        if #marks > MARKS then table.remove(marks, 1) end
+    end
+    room.marks = marks
+end
+
+--- Returns how many positions were called per minute recently, or nil if the queue has not moved for long enough.
+---@param tx Tx
+---@param room Room
+---@return integer|nil
+function M.per_minute(tx, room)
+    local first = room.marks and room.marks[1]
+    if not first or tx.now - first[1] < MARK_MS then return nil end
+    return math.ceil((room.called - first[2]) * MINUTE_MS / (tx.now - first[1]))
+end
+
+--- Returns when an idle room is next looked at: when it may be deleted, or in a week if that is unknown or past.
+local function idle_until(tx, event) return math.max(event.starts_at or 0, tx.now) + KEEP_MS end
+
+--- Does everything that is due in a room, and saves it.
+---@param tx Tx
+---@param event Event
+---@param room Room
+---@param settings RoomSettings
+---@param opens integer
+function M.advance(tx, event, room, settings, opens)
+    local list = data.list(tx, event.id, room)
+    make_draw(tx, event, room, list, opens)
+    -- Before the opening, look every minute, because a new start time or a new policy can move the opening.
+    if not room.draw then return data.save(tx, event.id, room, math.min(opens, tx.now + MINUTE_MS)) end
+    if room.fixed_index then return data.save(tx, event.id, room, tx.now) end
+    local due = math.min(end_waves(tx, event, room) or math.maxinteger, end_passes(tx, event, room) or math.maxinteger,
+        idle_until(tx, event))
+    local is_calling = not room.paused and event.status == "open"
+    if is_calling then call(tx, event, room, settings, list.joined - room.called) end
+    local has_queue = list.joined > room.called
+    mark(tx, room, is_calling and has_queue)
+    if has_queue and not room.paused then due = math.min(due, tx.now + (is_calling and 1 or 10) * SECOND_MS) end
+    if room.pending > 0 then due = math.min(due, tx.now + settings.claim) end
+    data.save(tx, event.id, room, due)
+end
+
+--- Gives a pass to a visitor whose position has been called and not skipped.
+---@param tx Tx
+---@param visit Visit
+---@param position integer
+function M.claim(tx, visit, position)
+    local event, room, visitor = visit.event, visit.room, visit.visitor --[[@as Visitor]]
+    local key = tx:keys(data.prefix(event.id, room, "w"), wave_key(event, room, position - 1), 1)[1]
+    local wave = tx:get(key)
+    wave.pending, room.pending, room.active = wave.pending - 1, room.pending - 1, room.active + 1
+    visitor.position, visitor.until_ms = position, tx.now + visit.settings.window
+    tx:set(key, wave)
+    tx:set(visit.key, visitor)
+    data.begin_pass(tx, data.pass_key(event.id, room, visitor), visit.customer, visitor.until_ms)
+    data.save(tx, event.id, room, math.min(room.due or math.maxinteger, visitor.until_ms))
+end
+
+--- Stops counting a customer who has booked as an active buyer. The pass stays valid until it expires.
+---@param tx Tx
+---@param event Event
+---@param customer string
+function M.finish(tx, event, customer)
+    local room = data.find(tx, event.id)
+    local visitor = room and tx:get(data.prefix(event.id, room, "v") .. customer)
+    if not (room and visitor and visitor.until_ms) then return end
+    if not data.end_pass(tx, data.pass_key(event.id, room, visitor)) then return end
+    room.active = room.active - 1
+    data.save(tx, event.id, room, room.due)
+end
+
+--- Advances one room on the leader's schedule. A room whose event no longer has one in the policy keeps its positions.
+local function tick_room(tx, id, room)
+    local event = tx:event(id)
+    if not event then return data.remove(tx, id) end
+    local is_idle = room.active + room.pending == 0
+    if is_idle and event.starts_at and tx.now >= event.starts_at + KEEP_MS then return data.remove(tx, id) end
+    local settings = tx:settings(event).waiting_room
+    local opens = settings and settings.opens(event)
+    if not opens then return data.save(tx, id, room, tx.now + 10 * MINUTE_MS) end
+    M.advance(tx, event, room, settings, opens)
+end
+
+--- Advances the rooms that are due. The leader calls this. A room that fails, for example because its event has lost
+--- its start time, is tried again later, and `waiting-room` shows the error.
+---@param tx Tx
+function M.tick(tx)
+    data.each_due(tx, function(id, room)
+        if tx:attempt(tick_room, tx, id, room) then return end
+        local stored = data.load(tx, id)
+        stored.due = nil
+        data.save(tx, id, stored, tx.now + 10 * SECOND_MS)
+    end)
+end
+
+return M

@@ -1,0 +1,82 @@
+--- Implements the policy's key `waiting_room`: validates it, and adds the rule and the hook that a waiting room needs.
+local common = require "usher.rules.common"
+local data = require "engine.room.data"
+local flow = require "engine.room.flow"
+local policy = require "engine.policy"
+
+local M = {}
+
+--- The validated form of WaitingRoomSpec. Durations are in milliseconds.
+---@class RoomSettings
+---@field opens fun(event: Event): integer|nil
+---@field rate integer
+---@field active? integer
+---@field claim integer
+---@field window integer
+---@field party number
+---@field exempt? string[]
+---@field group? fun(tx: Tx, event: Event, customer: string): integer|nil
+
+local KINDS = { opens = "moment", rate = "count", active = "count", claim = "duration", window = "duration",
+    party = "number", group = "function" }
+local KINDS_WITH_FUNCTION = {}
+for name, kind in pairs(KINDS) do KINDS_WITH_FUNCTION[name] = name == "opens" and "function" or kind end
+local RATE_MAX = 1000000
+
+--- Wraps a policy's function `opens`, which returns a time in any form that rules accept, or nil.
+local function opens_from(choose)
+    return function(event)
+        local value = choose(event)
+        if not value then return nil end
+        local moment = common.moment(value)
+        if moment then return moment(event) end
+        policy.deny { code = "CONFLICT",
+            message = ("the waiting room of event %s opens at '%s', which is not a time"):format(event.id, value),
+            hint = 'use a time such as "2027-05-01 10:00 Europe/Berlin"' }
+    end
+end
+
+--- Validates the value of a key `waiting_room`. Raises an error if it is invalid.
+---@param spec WaitingRoomSpec
+---@return RoomSettings
+function M.read(spec)
+    local has_function = type(spec) == "table" and type(spec.opens) == "function"
+    local out = common.read("waiting_room", spec, has_function and KINDS_WITH_FUNCTION or KINDS)
+    if not (out.opens and out.rate) then error("waiting_room: opens and rate are required", 0) end
+    if out.rate > RATE_MAX then error(("waiting_room: rate must be at most %d"):format(RATE_MAX), 0) end
+    if has_function then out.opens = opens_from(out.opens) end
+    out.claim, out.window, out.party = out.claim or 120000, out.window or 900000, out.party or 2
+    return out
+end
+
+--- The rule's `check`. It allows a request only if the customer has a valid pass for the event.
+local function check_pass(settings, tx, ask)
+    local event, customer = ask.event, ask.customer
+    -- A buyer who only changes answers or ticket types needs no pass, and can still pay after it has expired.
+    if ask.verb == "reseat" and common.heads(ask.gains, event) <= 0 then return true end
+    local room = data.find(tx, event.id)
+    local visitor = room and tx:get(data.prefix(event.id, room, "v") .. customer)
+    local until_ms = visitor and visitor.until_ms
+    if until_ms and until_ms > (ask.waiting or tx.now) or not settings.opens(event) then return true end
+    if until_ms then return nil, { message = "the time for buying is over", hint = "join again" } end
+    return nil, { message = visitor and "it is not your turn yet" or "buyers queue for this event",
+        hint = ("%s %s %s"):format(visitor and "place" or "join", event.id, customer) }
+end
+
+local function on_booked(tx, order)
+    local previous
+    for _, place in ipairs(order.seats) do
+        if place.event ~= previous then flow.finish(tx, place.event, order.customer) end
+        previous = place.event
+    end
+end
+
+--- Adds the waiting room's rule and hook to the validated settings of a policy or a ruleset.
+---@param set Settings
+function M.install(set)
+    local settings = set.waiting_room --[[@as RoomSettings]]
+    policy.prepend(set, policy.rule { name = "queue", exempt = settings.exempt, on = { "take", "reseat", "wait" },
+        check = function(tx, ask) return check_pass(settings, tx, ask) end }, { booked = on_booked })
+end
+
+return M

@@ -1,0 +1,70 @@
+--- Builds the public documents of a waiting room: its status, and the list of its draw.
+local data = require "engine.room.data"
+local draw = require "engine.room.draw"
+local event_prices = require "engine.event_prices"
+local flow = require "engine.room.flow"
+local visit = require "engine.room.visit"
+
+local M = {}
+
+local POLL_MS, PAGE = 20000, 1000
+
+local function status_of(tx, event, room, opens, joined)
+    if not room.draw and tx.now < opens then return "before" end
+    if not flow.is_drawn(room) and joined > 0 then return "drawing" end
+    local free, held = flow.stock(event)
+    if free + held == 0 then return "sold_out" end
+    return event.status ~= "open" and "closed" or room.paused and "paused" or free == 0 and "all_held" or "open"
+end
+
+--- Returns the room's draw, or nil if its list is not fixed yet.
+local function draw_of(room)
+    if room.draw then room.draw.groups = json.list(room.draw.groups) end
+    return room.draw
+end
+
+--- Returns the response of `waiting-room`.
+---@param tx Tx
+---@param event Event
+---@return table
+function M.status(tx, event)
+    local settings, opens = visit.settings(tx, event)
+    local room = data.load(tx, event.id)
+    local joined = data.list(tx, event.id, room).joined
+    local free, held = flow.stock(event)
+    local currency = event.currency ~= "" and event.currency or nil
+    return { event = event.id, status = status_of(tx, event, room, opens, joined), now = tx.now, opens = opens,
+        commitment = room.commitment, joined = joined, draw = draw_of(room), called = room.called,
+        skipped = room.skipped, per_minute = flow.per_minute(tx, room), paused = room.paused,
+        rate = room.rate or settings.rate, active = room.active, active_max = room.active_max or settings.active,
+        claim_ms = settings.claim, window_ms = settings.window, party = settings.party, left = free, held = held,
+        currency = currency, currency_exponent = currency and require("usher.money").exponent(currency),
+        prices = event_prices.tickets(tx, event), poll_ms = POLL_MS }
+end
+
+--- Returns whether the cluster has signed a token for this event.
+local function is_signed(tx, event, token)
+    local receipt, commitment = draw.read_token(token)
+    return receipt ~= nil and require("usher.crypto").equal(token, visit.token(tx, event, receipt, commitment or ""))
+end
+
+--- Returns the response of `draw`, which has one page of the list. Before the opening, it lists the entries so far.
+---@param tx Tx
+---@param req { event: Event, after?: integer, token?: string }
+---@return table
+function M.list(tx, req)
+    local id, after = req.event.id, req.after or 0
+    visit.settings(tx, req.event)
+    if after < 0 then deny { code = "BADARG", message = "--after must not be negative" } end
+    local room = data.load(tx, id)
+    local list = data.list(tx, id, room)
+    local out = draw_of(room) or flow.draw_of(list) --[[@as table]]
+    local prefix, entries = data.prefix(id, room, "e"), json.list {}
+    for i = 1, math.min(out.size - after, PAGE) do entries[i] = tx:get(prefix .. after + i) end
+    out.event, out.commitment, out.entries = id, room.commitment, entries
+    out.more = out.size - after > PAGE or nil
+    if req.token then out.signed = is_signed(tx, req.event, req.token) end
+    return out
+end
+
+return M

@@ -1,0 +1,154 @@
+--- What a visitor does in a waiting room: joining it, and asking for or claiming a position.
+local crypto = require "usher.crypto"
+local data = require "engine.room.data"
+local draw = require "engine.room.draw"
+local flow = require "engine.room.flow"
+
+local M = {}
+
+local LEVEL = 3
+local GROUP_MAX = 16
+local JOINED_MAX = 5000000
+
+--- Returns the settings of an event's waiting room and the time at which it opens, or rejects the request.
+---@param tx Tx
+---@param event Event
+---@return RoomSettings settings
+---@return integer opens
+function M.settings(tx, event)
+    local settings = tx:settings(event).waiting_room
+    local opens = settings and settings.opens(event)
+    if not opens then
+        deny { code = "NOTFOUND", message = ("event %s has no waiting room"):format(event.id),
+            hint = "a policy adds one with the key `waiting_room`" }
+    end
+    if tx.feature_level < LEVEL then
+        deny { code = "CONFLICT", message = "the waiting room cannot be used while a node runs an older version" }
+    end
+    return settings --[[@as RoomSettings]], opens --[[@as integer]]
+end
+
+--- Returns the signed token for an entry of the list.
+---@param tx Tx
+---@param event Event
+---@param receipt Receipt
+---@param commitment string
+---@return string
+function M.token(tx, event, receipt, commitment)
+    local text = draw.token_text(receipt, commitment)
+    return text .. "." .. crypto.hex(tx:derive("token:" .. event.id .. ":" .. text):sub(1, 16))
+end
+
+--- The state that one request works on.
+---@class Visit
+---@field event Event
+---@field customer string
+---@field settings RoomSettings
+---@field opens integer
+---@field room Room
+---@field key string The key of the visitor's record.
+---@field visitor? Visitor
+
+--- Reads the room and the customer's record.
+---@return Visit
+local function read_visit(tx, req)
+    local event = req.event
+    local settings, opens = M.settings(tx, event)
+    local room = data.load(tx, event.id)
+    local key = data.prefix(event.id, room, "v") .. req.customer
+    return { event = event, customer = req.customer, settings = settings, opens = opens, room = room, key = key,
+        visitor = tx:get(key) }
+end
+
+local function advance(tx, visit) flow.advance(tx, visit.event, visit.room, visit.settings, visit.opens) end
+
+--- Advances the room if the leader's schedule has not done so yet, so that no visitor joins a draw after the opening or
+--- claims a turn that has ended.
+local function catch_up(tx, visit)
+    local room = visit.room
+    if not room.due or room.due <= tx.now or not room.draw and visit.opens <= tx.now then advance(tx, visit) end
+end
+
+--- Returns the response that describes a visitor. If `claims` is true and the visitor has been called, it first issues
+--- the pass.
+local function describe(tx, visit, claims)
+    local room, visitor = visit.room, visit.visitor
+    if not visitor then return { event = visit.event.id, customer = visit.customer, status = "absent" } end
+    local position = visitor.position or flow.is_drawn(room) and draw.position(room.draw, visitor) or nil
+    if claims and position and not visitor.until_ms and position > room.skipped and position <= room.called then
+        flow.claim(tx, visit, position)
+    end
+    local out = { event = visit.event.id, customer = visit.customer, status = "waiting", number = visitor.number,
+        group = visitor.group, slot = visitor.slot, head = visitor.head, position = position,
+        token = M.token(tx, visit.event, visitor, room.commitment) }
+    if visitor.until_ms then
+        out.status, out.until_ms = visitor.until_ms > tx.now and "admitted" or "over", visitor.until_ms
+    elseif not position then
+        out.status, out.opens = "joined", visit.opens
+    elseif position <= room.skipped then
+        out.status, out.missed = "over", true
+    else
+        out.ahead = math.max(position - room.called - 1, 0)
+    end
+    return out
+end
+
+--- Returns the group that the policy puts the customer in.
+local function group_of(tx, visit)
+    local group = visit.settings.group and visit.settings.group(tx, visit.event, visit.customer) or 1
+    if math.type(group) ~= "integer" or group < 1 or group > GROUP_MAX then
+        error(("waiting_room: group must return a whole number from 1 to %d, not %s"):format(GROUP_MAX, group), 0)
+    end
+    return group
+end
+
+--- Appends the customer to the list, if the rules allow it. The entry is random, so the public list identifies nobody.
+local function append(tx, visit)
+    local id, room = visit.event.id, visit.room
+    local granted, denial = tx:judge { verb = "join", event = visit.event, customer = visit.customer, trace = true }
+    if not granted then error(denial, 0) end
+    local list, group = data.list(tx, id, room), group_of(tx, visit)
+    if list.joined >= JOINED_MAX then
+        deny { code = "LIMIT", message = ("the waiting room is full: %d visitors have joined"):format(JOINED_MAX) }
+    end
+    local entry = ("%d:%016x%016x"):format(group, tx:random(0, math.maxinteger), tx:random(0, math.maxinteger))
+    local slot = (list.sizes[tostring(group)] or 0) + 1
+    list.joined, list.head, list.sizes[tostring(group)] = list.joined + 1, draw.append(list.head, entry), slot
+    visit.visitor = { number = list.joined, group = group, slot = slot, head = list.head }
+    data.save_list(tx, id, list)
+    tx:set(data.prefix(id, room, "e") .. list.joined, entry)
+    tx:set(visit.key, visit.visitor)
+end
+
+--- Implements `place`, which returns a customer's status, and claims the turn if it has come.
+---@param tx Tx
+---@param req { event: Event, customer: string }
+---@return table
+function M.place(tx, req)
+    local visit = read_visit(tx, req)
+    if visit.visitor then catch_up(tx, visit) end
+    return describe(tx, visit, true)
+end
+
+--- Responds to a repeated `join` or `place` with the customer's current status.
+---@param tx Tx
+---@param req { event: Event, customer: string }
+---@return table
+function M.again(tx, req) return describe(tx, read_visit(tx, req), false) end
+
+--- Implements `join`, which adds a customer to the list unless they are waiting or have a valid pass.
+---@param tx Tx
+---@param req { event: Event, customer: string }
+---@return table
+function M.join(tx, req)
+    local visit = read_visit(tx, req)
+    catch_up(tx, visit)
+    local current = visit.visitor and describe(tx, visit, true)
+    if current and current.status ~= "over" then return current end
+    append(tx, visit)
+    -- If others are waiting, the room is already scheduled to advance.
+    if flow.is_drawn(visit.room) and visit.visitor.number == visit.room.called + 1 then advance(tx, visit) end
+    return describe(tx, visit, true)
+end
+
+return M
