@@ -5,6 +5,7 @@
 --- Each measurement books the same number of seats on a new cluster of three nodes, and the two versions take turns.
 --- The first run builds version 0.2.0 from the Git history.
 package.path = "./?.lua;" .. package.path
+local build_release = require "tests.bench.build_release"
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local json = require "cjson"
@@ -26,17 +27,6 @@ for i = 1, #arg, 2 do
         os.exit(2)
     end
     options[name] = arg[i + 1]
-end
-
---- Builds the release with optimization, unless that has been done, and returns its executable.
----@return string
-local function build_release()
-    local tree = "build/bench/" .. RELEASE
-    local program = tree .. "/build/release/usher"
-    assert(os.execute(("[ -x %s ] || { mkdir -p %s && git archive %s | tar -C %s -x && cd %s && "
-        .. "cmake --preset release >/dev/null && cmake --build --preset release --target usher >/dev/null; }"):format(
-        program, tree, RELEASE, tree, tree)), "cannot build " .. RELEASE)
-    return program
 end
 
 --- Books seats in batches of 64 over 8 connections, and returns the result of `usher bench`.
@@ -75,7 +65,7 @@ local function median(rounds, value)
     return list[(#list + 1) // 2]
 end
 
-options.old = options.old or build_release()
+options.old = options.old or build_release(RELEASE)
 for _, policy in ipairs(POLICIES) do
     local rounds = {}
     for n = 1, tonumber(options.rounds) do
