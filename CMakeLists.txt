@@ -183,9 +183,22 @@ add_custom_command(
           -P ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
   DEPENDS ${USHER_PAGE} ${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
           ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
+          ${PROJECT_SOURCE_DIR}/src/net/page/page_sources.cmake
   VERBATIM)
-usher_module(net EXTRA ${USHER_PAGE_FILES} LINK usher_service PkgConfig::UV PkgConfig::SSL
-             PkgConfig::CURL PkgConfig::ZLIB)
+# So are the shop's minified bundles.
+find_program(ESBUILD esbuild REQUIRED)
+set(USHER_PAGE_BUNDLES ${PROJECT_BINARY_DIR}/page_bundles.c)
+add_custom_command(
+  OUTPUT ${USHER_PAGE_BUNDLES}
+  COMMAND ${CMAKE_COMMAND} -DOUT=${USHER_PAGE_BUNDLES} -DROOT=${PROJECT_SOURCE_DIR}/src/page
+          -DESBUILD=${ESBUILD} -DCURRENCIES=${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
+          -P ${PROJECT_SOURCE_DIR}/src/net/page/page_bundles.cmake
+  DEPENDS ${USHER_PAGE} ${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
+          ${PROJECT_SOURCE_DIR}/src/net/page/page_bundles.cmake
+          ${PROJECT_SOURCE_DIR}/src/net/page/page_sources.cmake
+  VERBATIM)
+usher_module(net EXTRA ${USHER_PAGE_FILES} ${USHER_PAGE_BUNDLES}
+             LINK usher_service PkgConfig::UV PkgConfig::SSL PkgConfig::CURL PkgConfig::ZLIB)
 usher_module(node LINK usher_net)
 
 # A project that uses add_subdirectory() or FetchContent gets only the library.

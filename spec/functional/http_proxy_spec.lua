@@ -243,7 +243,7 @@ describe("behind a proxy", function()
             assert.equal(421, (web:get(1, "/", "-H", "Host: other.example")))
             for _, path in ipairs { "/", "/tickets", "/tickets/", "/tickets/events/1", "/events/1/" } do
                 local _, html, headers = web:get(1, path)
-                assert.matches('src="/tickets/page/shop/main.js"', html, 1, true)
+                assert.matches('src="/tickets/page/shop/main.js?', html, 1, true)
                 assert.matches("Path=/tickets;.*Secure", headers["set-cookie"])
             end
             assert.equal(404, (web:get(1, "/ticketsshop/settings")))

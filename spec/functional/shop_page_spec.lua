@@ -25,7 +25,9 @@ describe("the page", function()
         for path, wanted in pairs { ["/events/1"] = shop, ["/orders/5Y31KG22REDAN"] = shop,
             ["/page/shop.html"] = shop, ["/staff/orders/7"] = staff } do
             local status, text, headers = web:get(1, path)
-            local function without_depth(html) return (html:gsub('="[%./]*/page/', '="/page/')) end
+            local function without_depth(html)
+                return (html:gsub('="[%./]*/page/', '="/page/'):gsub("<script data%-root[^>]*>", ""))
+            end
             assert.same({ 200, without_depth(wanted) }, { status, without_depth(text) }, path)
             assert.equal("text/html; charset=utf-8", headers["content-type"])
             assert.equal("nosniff", headers["x-content-type-options"])
@@ -37,9 +39,10 @@ describe("the page", function()
     it("allows only its own scripts, and framing only by the listed sites", function()
         local _, _, headers = web:get(1, "/events/1")
         local policy = headers["content-security-policy"]
-        for _, rule in ipairs { "default-src 'none'", "script-src 'self'", "base-uri 'none'" } do
+        for _, rule in ipairs { "default-src 'none'", "style-src 'self'", "base-uri 'none'" } do
             assert.truthy((policy .. ";"):find(rule .. ";", 1, true), policy)
         end
+        assert.matches("; script%-src 'self' 'sha256%-[%w+/]+=';", policy)
         assert.truthy(ends_with(policy, "; frame-ancestors 'self' https://theatre.example"), policy)
         _, _, headers = web:get(1, "/staff")
         assert.truthy(ends_with(headers["content-security-policy"], "; frame-ancestors 'none'"))

@@ -43,7 +43,7 @@ function M.hall()
     return rows
 end
 
---- Starts a cluster of `n` nodes that serves the pages from src/page. `shop`, `web` and `profile` are Lua source for
+--- Starts a cluster of `n` nodes that serves the built-in pages. `shop`, `web` and `profile` are Lua source for
 --- extra keys in those tables. `new` replaces cluster.new. `own_url` sets `web.url` to the first node.
 ---@param options { n: integer?, shop: string?, web: string?, profile: string?, policy: string?, new: function?,
 --- own_url: boolean? }?
@@ -54,7 +54,7 @@ function M.open(options)
     cluster.write(dir .. "/policy.lua", options.policy or POLICY)
     local new = options.new or cluster.new
     local web = (options.own_url and ('url = "http://localhost:%d", '):format(port) or "") .. (options.web or "")
-    local c = new { n = n, start = false, profile = ([[web = { listen = "localhost:%d", files = "src/page",
+    local c = new { n = n, start = false, profile = ([[web = { listen = "localhost:%d",
         shop = { name = "The Playhouse", imprint = "The Playhouse, 12 Harbour Street", time_zone = "Europe/London",
             languages = { "en", "de", "fr", "es" }, %s }, %s }, policy = %q, %s]]):format(port, options.shop or "",
         web, dir .. "/policy.lua", options.profile or "") }

@@ -6,8 +6,10 @@
 #include <stdlib.h>
 
 #include "base/json.h"
+#include "base/text.h"
 
-#define SAMPLES_MAX 4096
+#define SAMPLES_MAX       4096
+#define NUMBER_DIGITS_MAX 9 /* A longer number in a label does not start a run. */
 
 static int compare_floats(const void *a, const void *b)
 {
@@ -38,9 +40,8 @@ static float seat_width(const struct chart *c)
     return samples[count / 2];
 }
 
-/* Appends one seat as a JSON object. Its coordinates are divided by `width`, the typical distance
- * between seats. */
-static void put_seat(struct buf *out, const struct chart *c, uint32_t number, float width)
+/* Starts the JSON object of a seat, with its label, category and features. */
+static void begin_seat(struct buf *out, const struct chart *c, struct chart_seat seat)
 {
     static const struct {
         const char *name;
@@ -49,13 +50,10 @@ static void put_seat(struct buf *out, const struct chart *c, uint32_t number, fl
                   { "companion", CHART_COMPANION },
                   { "restricted", CHART_RESTRICTED },
                   { "aisle_after", CHART_AISLE_AFTER } };
-    struct chart_seat seat;
-    chart_seat(c, number, &seat);
     json_put_comma(out);
     buf_put_u8(out, '{');
     json_field_string(out, "seat", seat.label);
     json_field_string(out, "category", chart_category_name(c, seat.category));
-    buf_printf(out, ",\"x\":%.5g,\"y\":%.5g", (double)(seat.x / width), (double)(seat.y / width));
     if (seat.table >= 0) {
         json_field_string(out, "table", chart_table_name(c, (uint32_t)seat.table));
     }
@@ -64,7 +62,98 @@ static void put_seat(struct buf *out, const struct chart *c, uint32_t number, fl
             json_field_bool(out, flags[i].name, true);
         }
     }
-    buf_put_u8(out, '}');
+}
+
+/* Appends the JSON member "seats" for a row. The coordinates are divided by `width`, the typical
+ * distance between seats. */
+static void put_seats(struct buf *out, const struct chart *c, struct chart_row row, float width)
+{
+    struct chart_seat seat;
+    json_put_key(out, "seats");
+    buf_put_u8(out, '[');
+    for (uint32_t i = 0; i < row.count; i++) {
+        chart_seat(c, row.first + i, &seat);
+        begin_seat(out, c, seat);
+        buf_printf(out, ",\"x\":%.5g,\"y\":%.5g}", (double)(seat.x / width),
+                   (double)(seat.y / width));
+    }
+    buf_put_u8(out, ']');
+}
+
+/* Returns the number at the end of a label, and removes it from the label. Leading zeros are not
+ * part of the number. Returns -1 if there is no such number, or if it is too long. */
+static int64_t cut_number(struct span *label)
+{
+    size_t at = label->len;
+    int64_t number;
+    while (at > 0 && label->data[at - 1] >= '0' && label->data[at - 1] <= '9') {
+        at--;
+    }
+    while (at < label->len && label->data[at] == '0') {
+        at++;
+    }
+    if (at == label->len || label->len - at > NUMBER_DIGITS_MAX ||
+        !text_int64(span_make(label->data + at, label->len - at), &number)) {
+        return -1;
+    }
+    label->len = at;
+    return number;
+}
+
+/* Returns by how much the number of seat `b` exceeds that of seat `a`. Returns 0 if the seats
+ * differ in more than their numbers and positions. */
+static int64_t step_between(struct chart_seat a, struct chart_seat b)
+{
+    int64_t from = cut_number(&a.label), to = cut_number(&b.label);
+    bool alike = from >= 0 && to >= 0 && span_eq(a.label, b.label) && a.category == b.category &&
+                 a.table == b.table && a.flags == b.flags;
+    return alike ? to - from : 0;
+}
+
+/* Appends the JSON member "runs" for a row. A run is a seat with a `count` and a `step`. It stands
+ * for `count` like seats, whose numbers increase by `step`. */
+static void put_runs(struct buf *out, const struct chart *c, struct chart_row row)
+{
+    struct chart_seat seat, next;
+    json_put_key(out, "runs");
+    buf_put_u8(out, '[');
+    for (uint32_t i = 0, count; i < row.count; i += count) {
+        int64_t step = 0;
+        chart_seat(c, row.first + i, &seat);
+        begin_seat(out, c, seat);
+        for (count = 1; i + count < row.count; count++, seat = next) {
+            chart_seat(c, row.first + i + count, &next);
+            int64_t found = step_between(seat, next);
+            if (found == 0 || (count > 1 && found != step)) {
+                break;
+            }
+            step = found;
+        }
+        if (count > 1) {
+            json_field_int(out, "count", count);
+            json_field_int(out, "step", step);
+        }
+        buf_put_u8(out, '}');
+    }
+    buf_put_u8(out, ']');
+}
+
+/* Appends the JSON member "moves" for a row. For each seat it has the distances in x and y from the
+ * previous seat, in hundredths of `width`. These small numbers repeat, so they compress well. */
+static void put_moves(struct buf *out, const struct chart *c, struct chart_row row, float width)
+{
+    struct chart_seat seat;
+    double x = 0, y = 0;
+    json_put_key(out, "moves");
+    buf_put_u8(out, '[');
+    for (uint32_t i = 0; i < row.count; i++) {
+        chart_seat(c, row.first + i, &seat);
+        double next_x = round(100.0 * seat.x / width), next_y = round(100.0 * seat.y / width);
+        buf_printf(out, "%s%.0f,%.0f", i > 0 ? "," : "", next_x - x, next_y - y);
+        x = next_x;
+        y = next_y;
+    }
+    buf_put_u8(out, ']');
 }
 
 /* Appends the JSON member "areas", which lists the chart's standing areas. */
@@ -86,7 +175,7 @@ static void put_areas(struct buf *out, const struct chart *c)
 
 /* Appends the JSON from which the seat map draws a chart: its rows, seats and standing areas.
  * `levels` is the optional JSON that says which sections are drawn side by side. */
-void layout_json_put(struct buf *out, const struct chart *c, struct span levels)
+void layout_json_put(struct buf *out, const struct chart *c, struct span levels, bool compact)
 {
     float width = seat_width(c);
     buf_put_str(out, "{\"rows\":[");
@@ -96,12 +185,15 @@ void layout_json_put(struct buf *out, const struct chart *c, struct span levels)
         buf_put_u8(out, '{');
         json_field_string(out, "row", row.name);
         json_field_string(out, "section", chart_section_name(c, row.section));
-        json_put_key(out, "seats");
-        buf_put_u8(out, '[');
-        for (uint32_t i = 0; i < row.count; i++) {
-            put_seat(out, c, row.first + i, width);
+        if (compact) {
+            put_runs(out, c, row);
+        } else {
+            put_seats(out, c, row, width);
         }
-        buf_put_str(out, "]}");
+        if (compact && chart_has_xy(c)) {
+            put_moves(out, c, row, width);
+        }
+        buf_put_u8(out, '}');
     }
     buf_put_u8(out, ']');
     put_areas(out, c);

@@ -16,6 +16,31 @@ int page_file_find(struct span name)
     return -1;
 }
 
+const struct page_bundle *page_bundle_find(struct span name, struct span language)
+{
+    for (const struct page_bundle *b = page_bundles; b->name != NULL; b++) {
+        if (span_is(name, b->name) && (b->language[0] == 0 || span_is(language, b->language))) {
+            return b;
+        }
+    }
+    return NULL;
+}
+
+static void note_override(void *overridden, const char *name)
+{
+    if (strcmp(name, "shop") == 0 || strcmp(name, "shared") == 0) {
+        *(bool *)overridden = true;
+    }
+}
+
+bool page_bundles_overridden(struct env *env, const char *folder)
+{
+    struct error e;
+    bool overridden = false;
+    int rc = env->ops->list_dir(env, folder, note_override, &overridden, &e);
+    return overridden || (rc != 0 && rc != ERR_NOTFOUND);
+}
+
 /* Returns true if `name` is a safe relative path. Its segments may contain only letters, digits,
  * hyphens, underscores and dots, and may not start with a dot. */
 static bool is_safe_path(struct span name)

@@ -17,6 +17,25 @@ struct page_file {
 
 extern const struct page_file page_files[]; /* The last element has a NULL name. */
 
+/* A file of the shop together with everything that it imports, minified and compressed with gzip at
+ * build time. The shop's script has one bundle for each language. */
+struct page_bundle {
+    const char *name;     /* The file that the bundle replaces, such as "shop/main.js". */
+    const char *language; /* Empty if the bundle is the same for all languages. */
+    const char *hash;     /* Identifies the contents. */
+    const unsigned char *compressed;
+    size_t len;
+};
+
+extern const struct page_bundle page_bundles[]; /* The last element has a NULL name. */
+/* The minified text of shop/preload.js, with a final NUL. */
+extern const unsigned char page_preload_script[];
+
+/* Returns the bundle of a file for a language, or NULL if there is none. */
+const struct page_bundle *page_bundle_find(struct span name, struct span language);
+/* Returns true if `folder` may override a file that is part of a bundle, which is the case if it
+ * contains `shop` or `shared`. This call blocks, so run it on a background thread. */
+bool page_bundles_overridden(struct env *env, const char *folder);
 /* Returns the index of a file in page_files, or -1 if it is not built in. */
 int page_file_find(struct span name);
 /* Returns the content type for a file's extension. Returns NULL if the file must not be served: its

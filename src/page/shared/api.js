@@ -37,9 +37,9 @@ let skewMs = 0; // How far the server's clock is ahead of the browser's, in ms.
 export function serverTime() { return Date.now() + skewMs; }
 
 /** Estimates the clock skew from a response. The Date header has whole seconds, so small differences are ignored.
- * @param {string|null} date The value of the Date header. */
-function updateSkew(date) {
-    const ahead = date ? Date.parse(date) + 500 - Date.now() : 0;
+ * @param {string|null} date The value of the Date header. @param {number} arrived When the response arrived. */
+function updateSkew(date, arrived) {
+    const ahead = date ? Date.parse(date) + 500 - arrived : 0;
     skewMs = Math.abs(ahead) > 1500 ? ahead : 0;
 }
 
@@ -64,18 +64,33 @@ export function randomKey() {
     return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-/** Sends a request once and returns the parsed response. Throws a Problem on failure.
- * @param {string} method @param {string} path @param {RequestInit} init */
-async function sendOnce(method, path, init) {
-    let response, text;
+/** @typedef {{ response: Response, arrived: number, text: string }} Received */
+/** The GET requests that shop/preload.js has started, by path. @typedef {Map<string, Promise<Received|undefined>>} Preloaded */
+
+/** @type {Preloaded} */
+const preloaded = Reflect.get(window, "usherPreloaded") ?? new Map();
+
+/** Returns the response to a request, and its body. A preloaded response is used only once.
+ * @param {string} method @param {string} path @param {RequestInit} init @returns {Promise<Received>} */
+async function receive(method, path, init) {
+    const early = method === "GET" ? preloaded.get(path) : undefined;
+    preloaded.delete(path);
     try {
-        response = await fetch(publicPath(path), { method, ...init });
-        text = await response.text();
+        const received = early && await early;
+        if (received) return received;
+        const response = await fetch(publicPath(path), { method, ...init });
+        return { response, arrived: Date.now(), text: await response.text() };
     } catch (error) {
         if (init.signal?.aborted) throw error;
         throw new Problem({ code: "OFFLINE", detail: "no response" });
     }
-    updateSkew(response.headers.get("Date"));
+}
+
+/** Sends a request once and returns the parsed response. Throws a Problem on failure.
+ * @param {string} method @param {string} path @param {RequestInit} init */
+async function sendOnce(method, path, init) {
+    const { response, arrived, text } = await receive(method, path, init);
+    updateSkew(response.headers.get("Date"), arrived);
     /** @type {any} */
     let json = null;
     try {

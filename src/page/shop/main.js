@@ -2,8 +2,9 @@
  * these URLs loads a new page, so the Back button, reloading and shared links work as usual. */
 import { Problem, request } from "../shared/api.js";
 import { h } from "../shared/dom.js";
-import { translate, loadTranslations } from "../shared/text.js";
+import { language, translate, loadTranslations } from "../shared/text.js";
 import { nodePath, publicPath } from "../shared/paths.js";
+import bundledWords from "./bundled_words.js";
 import { adoptLinkedCodes } from "./codes.js";
 import { showEvent } from "./event/event.js";
 import { loadFeatures } from "./features.js";
@@ -46,13 +47,25 @@ function showError(main, error) {
             h("a", { class: "button", href: publicPath("/") }, translate("all-events")))));
 }
 
+/** Returns the shop's settings, which are usually part of the HTML. @returns {Promise<Settings>} */
+async function loadSettings() {
+    const json = document.getElementById("settings")?.textContent;
+    return json ? JSON.parse(json) : request("GET", "/shop/settings").catch(() => ({ name: null }));
+}
+
+/** Returns a function that loads a language's messages from a folder, unless this script contains all messages of the
+ * page's language.
+ * @param {string} folder */
+const wordsIn = (folder) => async (/** @type {string} */ code) => {
+    const bundled = bundledWords[language()];
+    return bundled ? { default: bundled } : import(publicPath(`/page/${folder}/words/${code}.js`));
+};
+
 /** Loads the shop's settings and translations, and renders the page for the current URL. */
 async function start() {
     adoptLinkedCodes();
-    /** @type {Settings} */
-    const settings = await request("GET", "/shop/settings").catch(() => ({ name: null }));
-    await Promise.all([loadFeatures(), loadTranslations(settings.languages ?? ["en"],
-        (code) => import(`../shared/words/${code}.js`), (code) => import(`./words/${code}.js`))]);
+    const settings = await loadSettings();
+    await Promise.all([loadFeatures(), loadTranslations(settings.languages ?? ["en"], wordsIn("shared"), wordsIn("shop"))]);
     setZone(settings.time_zone);
     const main = frame(settings);
     try {

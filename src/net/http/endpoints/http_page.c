@@ -1,6 +1,7 @@
 /* Serves the files of the web pages: HTML, style sheets and JavaScript modules. Built-in files are
  * compressed once and cached. If the profile names a folder (`web.files`), a file in that folder
- * overrides the built-in one and is read again on every request.
+ * overrides the built-in one and is read again on every request. The shop loads its script and
+ * style sheets as bundles, unless the folder overrides a part of them.
  *
  * Security headers restrict a page to its own scripts and keep its URL from being sent to other
  * sites. Only the sites in `web.embed` may show the shop in a frame, and no site may frame the
@@ -9,7 +10,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
-#include "net/http/connection/http_conn.h"
+#include "net/http/shop/http_shop.h"
 #include "net/page/page_files.h"
 
 /* The cached hash and compressed form of a built-in file. */
@@ -23,8 +24,10 @@ struct cached_page_file {
 static void put_content_security_policy(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;
-    struct buf frames = BUF_INIT;
+    struct buf frames = BUF_INIT, scripts = BUF_INIT;
     if (span_is(name, "shop.html")) {
+        buf_put_u8(&scripts, ' ');
+        shop_put_script_hash(&scripts);
         buf_put_str(&frames, "'self'");
         for (char **one = web != NULL ? web->embed : NULL; one != NULL && *one != NULL; one++) {
             buf_printf(&frames, " %s", *one);
@@ -34,10 +37,11 @@ static void put_content_security_policy(struct http_exchange *x, struct span nam
     }
     response_add_header(
         x, "Content-Security-Policy",
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
+        "default-src 'none'; script-src 'self'%.*s; style-src 'self'; img-src 'self' data:; "
         "font-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'none'; "
         "frame-ancestors %.*s",
-        SPAN_ARG(buf_span(&frames)));
+        SPAN_ARG(buf_span(&scripts)), SPAN_ARG(buf_span(&frames)));
+    buf_free(&scripts);
     buf_free(&frames);
 }
 
@@ -125,6 +129,17 @@ static void send_text(struct http_exchange *x, struct span name, struct span tex
     respond(x, 200, page_file_type(name), text);
 }
 
+/* Sends HTML that was written for this request, and frees it. */
+static void send_html(struct http_exchange *x, struct span name, struct buf *html)
+{
+    if (html->failed) {
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
+    } else {
+        send_text(x, name, buf_span(html), hash64(html->data, html->len), SPAN_EMPTY);
+    }
+    buf_free(html);
+}
+
 /* Sends a file. HTML is rewritten for each request, so its precomputed hash and compressed form are
  * not used. */
 static void send_file(struct http_exchange *x, struct span name, struct span text, uint64_t hash,
@@ -136,13 +151,7 @@ static void send_file(struct http_exchange *x, struct span name, struct span tex
     }
     struct buf html = BUF_INIT;
     put_html(x, text, &html);
-    if (html.failed) {
-        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
-    } else {
-        text = buf_span(&html);
-        send_text(x, name, text, hash64(text.data, text.len), SPAN_EMPTY);
-    }
-    buf_free(&html);
+    send_html(x, name, &html);
 }
 
 /* ---- Built-in files -------------------------------------------------------------------------- */
@@ -196,6 +205,43 @@ static void send_built_in(struct http_exchange *x, struct span name)
     }
 }
 
+/* ---- Bundles --------------------------------------------------------------------------------- */
+
+/* Sends the shop's HTML in the form that loads the bundles. */
+static void send_bundled_shop(struct http_exchange *x, struct span name)
+{
+    const struct page_file *file = &page_files[page_file_find(name)];
+    struct buf root = BUF_INIT, html = BUF_INIT;
+    put_root(x, &root);
+    shop_put_page(x, span_make((const char *)file->bytes, file->len), buf_span(&root), &html);
+    html.failed = html.failed || root.failed;
+    buf_free(&root);
+    send_html(x, name, &html);
+}
+
+/* Sends the bundle that the query "v=LANGUAGE.HASH" selects. Returns false without responding if
+ * there is no such bundle, or if the client does not accept gzip. The plain file then works too. */
+static bool send_bundle(struct http_exchange *x, struct span name)
+{
+    struct span q = x->in.query;
+    const char *dot = q.len > 2 && memcmp(q.data, "v=", 2) == 0 ? memchr(q.data, '.', q.len) : NULL;
+    size_t n = dot != NULL ? (size_t)(dot - q.data) : 0;
+    const struct page_bundle *b =
+        dot != NULL ? page_bundle_find(name, span_make(q.data + 2, n - 2)) : NULL;
+    if (b == NULL || !accepts_gzip(x)) {
+        return false;
+    }
+    put_headers(x, name);
+    /* If a node of another version wrote the link, this response must not be kept under its URL. */
+    if (span_is(span_make(dot + 1, q.len - n - 1), b->hash)) {
+        x->cache = CACHE_CUSTOM;
+        response_add_header(x, "Cache-Control", "public, max-age=31536000, immutable");
+    }
+    response_add_header(x, "Content-Encoding", "gzip");
+    respond(x, 200, page_file_type(name), span_make((const char *)b->compressed, b->len));
+    return true;
+}
+
 /* ---- Files from `web.files` ------------------------------------------------------------------ */
 
 /* Reads and compresses a file from the `web.files` folder on a background thread. w->in holds the
@@ -209,6 +255,19 @@ static void read_file(struct http_work *w)
     }
 }
 
+/* Like read_file(), for the shop's HTML. If the folder overrides a part of the bundles, it reads
+ * the built-in HTML, which loads the plain files. */
+static void read_shop(struct http_work *w)
+{
+    read_file(w);
+    if (w->error.code == ERR_NOTFOUND &&
+        page_bundles_overridden(w->server->o.env, w->server->o.web->files)) {
+        const struct page_file *file = &page_files[page_file_find(buf_span(&w->in))];
+        buf_put(&w->out, file->bytes, file->len);
+        w->error.code = w->out.failed ? ERR_NOMEM : 0;
+    }
+}
+
 /* Sends the file that was read from `web.files`, or the built-in one if it was not found. `x` is
  * NULL if the client has disconnected. */
 static void on_file_read(struct http_work *w, struct http_exchange *x)
@@ -217,7 +276,9 @@ static void on_file_read(struct http_work *w, struct http_exchange *x)
     if (x == NULL) {
         return;
     }
-    if (w->error.code == ERR_NOTFOUND) {
+    if (w->error.code == ERR_NOTFOUND && w->run == read_shop) {
+        send_bundled_shop(x, name);
+    } else if (w->error.code == ERR_NOTFOUND) {
         send_built_in(x, name);
     } else if (w->error.code != 0) {
         respond_problem(x, 0, &w->error, SPAN_EMPTY);
@@ -253,11 +314,15 @@ void page_serve_login(struct http_exchange *x)
 void page_serve(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;
-    if (web == NULL || web->files == NULL || page_file_type(name) == NULL) {
-        send_built_in(x, name);
+    bool shop = span_is(name, "shop.html") && shop_is_open(x->conn->server);
+    if (send_bundle(x, name)) {
         return;
     }
-    struct http_work *w = http_work_new(x, read_file, on_file_read);
+    if (web == NULL || web->files == NULL || page_file_type(name) == NULL) {
+        (shop ? send_bundled_shop : send_built_in)(x, name);
+        return;
+    }
+    struct http_work *w = http_work_new(x, shop ? read_shop : read_file, on_file_read);
     if (w != NULL) {
         buf_put(&w->in, name.data, name.len);
         http_work_start(w);

@@ -96,10 +96,23 @@ void shop_add_limit_headers(struct http_exchange *x, int from, int to);
 /* Serves a read whose definition has `guest.shared`, from a recent response if there is one. */
 void shop_read_shared(struct http_exchange *x);
 
+/* http_shop_page.c */
+/* Appends the shop's HTML, which is made from the built-in shop.html in `html`. `root` is the URL
+ * of the node's root, without the final slash. */
+void shop_put_page(struct http_exchange *x, struct span html, struct span root, struct buf *out);
+/* Appends the Content-Security-Policy source that allows the inline script of that HTML. */
+void shop_put_script_hash(struct buf *out);
+
 /* http_shop_picture.c */
 void shop_picture(struct http_exchange *x);
 
 /* http_shop_read.c */
+/* Returns the languages that the shop offers. There is at least one, and the list ends with NULL.
+ */
+const char *const *shop_languages(const struct http *h);
+/* Appends the JSON object with the settings that the shop page needs, such as the venue's name,
+ * languages and time zone, and the URLs of the other nodes. It does not use x->shop. */
+void shop_put_settings(struct http_exchange *x, struct buf *b);
 void shop_settings(struct http_exchange *x);
 void shop_read(struct http_exchange *x);
 void shop_events(struct http_exchange *x);

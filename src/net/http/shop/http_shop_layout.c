@@ -30,13 +30,14 @@ struct layout_source {
      * `arrange-chart`. It may be empty. */
     struct span levels;
     struct span chart; /* The encoded chart. */
+    bool compact;      /* Whether the request is for the compact form. */
 };
 
 /* Returns the data from which an event's seat map layout is built: the encoded chart, and the
  * arrangement of its sections ("levels"). The spans point into the store. */
 static struct layout_source source_of_event(const struct store *s, const struct event *event)
 {
-    struct layout_source source = { SPAN_EMPTY, chart_encoded(event->chart) };
+    struct layout_source source = { .chart = chart_encoded(event->chart) };
     char key[ID_BYTES_MAX + 32];
     (void)snprintf(key, sizeof key, POLICY_INTERNAL_PREFIX "chart-levels:%.*s",
                    SPAN_ARG(event->chart_id));
@@ -47,14 +48,18 @@ static struct layout_source source_of_event(const struct store *s, const struct 
 }
 
 /* Returns the input of a background job that builds a seat map layout. w->in holds the JSON for the
- * arrangement of sections, a zero byte, and then the encoded chart. */
+ * arrangement of sections, a zero byte, a byte that is 1 for the compact form, and then the encoded
+ * chart. */
 static struct layout_source source_of_work(const struct http_work *w)
 {
     struct span in = buf_span(&w->in);
     size_t len = strnlen(in.data, in.len);
-    return len < in.len ? (struct layout_source){ span_make(in.data, len),
-                                                  span_make(in.data + len + 1, in.len - len - 1) }
-                        : (struct layout_source){ SPAN_EMPTY, SPAN_EMPTY };
+    if (len + 2 > in.len) {
+        return (struct layout_source){ SPAN_EMPTY, SPAN_EMPTY, false };
+    }
+    return (struct layout_source){ span_make(in.data, len),
+                                   span_make(in.data + len + 2, in.len - len - 2),
+                                   in.data[len + 1] != 0 };
 }
 
 /* Converts the source in w->in to layout JSON and compresses it, on a background thread. */
@@ -63,7 +68,7 @@ static void build_layout(struct http_work *w)
     struct chart *c = NULL;
     struct layout_source source = source_of_work(w);
     if (chart_decode(source.chart, &c, &w->error) == 0) {
-        layout_json_put(&w->out, c, source.levels);
+        layout_json_put(&w->out, c, source.levels, source.compact);
         gzip_put(&w->compressed, buf_span(&w->out));
         chart_free(c);
     }
@@ -117,7 +122,8 @@ void shop_layouts_free(struct http *h)
 /* Returns the cache key and ETag of a layout. */
 static uint64_t hash_of(struct layout_source source)
 {
-    uint64_t hash = hash64_seed(source.chart.data, source.chart.len, LAYOUT_FORMAT_VERSION);
+    uint64_t hash = hash64_seed(source.chart.data, source.chart.len,
+                                LAYOUT_FORMAT_VERSION + ((uint64_t)source.compact << 32));
     return source.levels.len > 0 ? hash64_seed(source.levels.data, source.levels.len, hash) : hash;
 }
 
@@ -167,6 +173,7 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
         return;
     }
     struct layout_source source = source_of_event(cluster_store(c), event);
+    source.compact = span_is(x->in.query, "compact=true");
     uint64_t hash = hash_of(source);
     response_add_etag(x, hash, tag);
     x->cache = CACHE_SHARED;
@@ -183,6 +190,7 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     if (w != NULL) {
         buf_put(&w->in, source.levels.data, source.levels.len);
         buf_put_u8(&w->in, 0);
+        buf_put_u8(&w->in, source.compact);
         buf_put(&w->in, source.chart.data, source.chart.len);
         http_work_start(w);
     }

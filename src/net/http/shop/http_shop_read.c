@@ -55,40 +55,48 @@ static void put_other_nodes(struct buf *b, struct http_exchange *x)
     buf_put_u8(b, ']');
 }
 
-/* Responds with the settings that the shop page needs, such as the venue's name, languages and time
- * zone, and the URLs of the other nodes. */
-void shop_settings(struct http_exchange *x)
+const char *const *shop_languages(const struct http *h)
 {
-    static const char *const languages[] = { "en", "de", "fr", "es", NULL };
+    static const char *const shipped[] = { "en", "de", "fr", "es", NULL };
+    char *const *listed = h->o.web != NULL ? h->o.web->shop.languages : NULL;
+    return listed != NULL && listed[0] != NULL ? (const char *const *)listed : shipped;
+}
+
+void shop_put_settings(struct http_exchange *x, struct buf *b)
+{
     static const struct config_web defaults;
     const struct config_web *web = x->conn->server->o.web;
     web = web != NULL ? web : &defaults;
     const struct config_shop *shop = &web->shop;
-    const char *const *language = shop->languages != NULL && shop->languages[0] != NULL
-                                      ? (const char *const *)shop->languages
-                                      : languages;
+    const char *const *language = shop_languages(x->conn->server);
+    const struct cluster *c = service_cluster(x->conn->server->o.service);
     char zone[256];
-    struct buf b = BUF_INIT;
-    buf_put_u8(&b, '{');
-    put_text(&b, "name", shop->name, NULL);
-    put_text(&b, "logo", shop->logo, NULL);
-    put_text(&b, "imprint", shop->imprint, NULL);
-    put_text(&b, "checkout", web->checkout, NULL);
-    json_put_key(&b, "languages");
-    buf_put_u8(&b, '[');
+    buf_put_u8(b, '{');
+    put_text(b, "name", shop->name, NULL);
+    put_text(b, "logo", shop->logo, NULL);
+    put_text(b, "imprint", shop->imprint, NULL);
+    put_text(b, "checkout", web->checkout, NULL);
+    json_put_key(b, "languages");
+    buf_put_u8(b, '[');
     for (; *language != NULL; language++) {
-        json_put_comma(&b);
-        json_put_string(&b, span_of(*language));
+        json_put_comma(b);
+        json_put_string(b, span_of(*language));
     }
-    buf_put_u8(&b, ']');
-    put_text(&b, "time_zone", shop->time_zone, local_time_zone(zone));
-    json_put_key(&b, "staff");
-    buf_printf(&b, "\"%.*s/staff\"", SPAN_ARG(proxy_prefix(x)));
-    json_field_bool(&b, "ticket_codes",
-                    cluster_feature_level(service_cluster(x->conn->server->o.service)) >=
-                        LEVEL_ORDERS_AND_PLUGINS);
-    put_other_nodes(&b, x);
-    buf_put_u8(&b, '}');
+    buf_put_u8(b, ']');
+    put_text(b, "time_zone", shop->time_zone, local_time_zone(zone));
+    json_put_key(b, "staff");
+    buf_printf(b, "\"%.*s/staff\"", SPAN_ARG(proxy_prefix(x)));
+    json_field_bool(b, "ticket_codes",
+                    c != NULL && cluster_feature_level(c) >= LEVEL_ORDERS_AND_PLUGINS);
+    put_other_nodes(b, x);
+    buf_put_u8(b, '}');
+}
+
+/* Responds with the shop's settings. */
+void shop_settings(struct http_exchange *x)
+{
+    struct buf b = BUF_INIT;
+    shop_put_settings(x, &b);
     if (!x->shop->had_cookie) {
         shop_put_cookies(x);
     }

@@ -16,6 +16,7 @@ import { describeSeat, availableCount, placeName, priceOf, rememberTypeNames, ti
 import { Basket, isHeld } from "./basket.js";
 import { createFinder, stepper } from "./finder.js";
 import { heading, legend } from "./heading.js";
+import { fetchLayout } from "./layout.js";
 import { createNotice } from "./notice.js";
 import { otherDateNote, pendingNote } from "./other_holds.js";
 import { createPanel } from "./panel.js";
@@ -384,8 +385,9 @@ function refreshWhenVisible({ id, basket }) {
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
 export async function showEvent(main, settings, id) {
     const path = `/shop/events/${encodeURIComponent(id)}`;
-    const [[event, layout, seats], performance, holds, forms] = await Promise.all([
-        Promise.all([request("GET", path), request("GET", `${path}/layout`), request("GET", `${path}/seats`)]),
+    const event = await request("GET", path);
+    const [[layout, seats], performance, holds, forms] = await Promise.all([
+        Promise.all([fetchLayout(path), request("GET", `${path}/seats`)]),
         fetchPerformance(id), fetchHolds(id).catch(() => null), fetchForms(id)]);
     document.title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
     rememberTypeNames(event);

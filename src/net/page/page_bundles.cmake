@@ -1,0 +1,52 @@
+# Makes a C file with the shop's bundles (page_bundles[]) and its inline script (page_preload_script).
+# Run as: cmake -DOUT=... -DROOT=... -DCURRENCIES=... -DESBUILD=... -P page_bundles.cmake
+include(${CMAKE_CURRENT_LIST_DIR}/page_sources.cmake)
+
+# esbuild works on a copy of the sources, to which the generated modules are added.
+set(copy ${OUT}.sources)
+file(REMOVE_RECURSE ${copy})
+file(COPY ${ROOT}/shop ${ROOT}/shared DESTINATION ${copy})
+currencies_module(${CURRENCIES} currencies)
+file(WRITE ${copy}/shared/currencies.js "${currencies}")
+
+# Writes the minified form of the file `name` and its imports to ${copy}/minified.
+function(minify name)
+  execute_process(COMMAND ${ESBUILD} ${name} --bundle --minify --charset=utf8 --target=es2022
+                          --log-level=warning ${ARGN}
+                  WORKING_DIRECTORY ${copy} OUTPUT_FILE ${copy}/minified COMMAND_ERROR_IS_FATAL ANY)
+endfunction()
+
+set(body "/* Made by src/net/page/page_bundles.cmake from src/page/. */\n#include \"net/page/page_files.h\"\n\n")
+set(rows "")
+set(n 0)
+
+macro(add_bundle name language)
+  minify(${name} ${ARGN})
+  file(SHA256 ${copy}/minified hash)
+  string(SUBSTRING ${hash} 0 16 hash)
+  execute_process(COMMAND gzip -9 -n INPUT_FILE ${copy}/minified OUTPUT_FILE ${copy}/compressed
+                  COMMAND_ERROR_IS_FATAL ANY)
+  file(READ ${copy}/compressed hex HEX)
+  c_array(bundle_${n} "${hex}" array len)
+  string(APPEND body "static ${array}")
+  string(APPEND rows "    { \"${name}\", \"${language}\", \"${hash}\", bundle_${n}, ${len} },\n")
+  math(EXPR n "${n} + 1")
+endmacro()
+
+file(GLOB languages RELATIVE ${copy}/shop/words ${copy}/shop/words/*.js)
+list(TRANSFORM languages REPLACE "[.]js$" "")
+foreach(language ${languages})
+  file(WRITE ${copy}/shop/bundled_words.js
+       "import shared from '../shared/words/${language}.js';\n"
+       "import shop from './words/${language}.js';\n"
+       "export default { ${language}: { ...shared, ...shop } };\n")
+  add_bundle(shop/main.js ${language} --format=esm)
+endforeach()
+add_bundle(shared/style.css "")
+add_bundle(shop/shop.css "")
+
+minify(shop/preload.js --format=iife)
+file(READ ${copy}/minified hex HEX)
+c_array(page_preload_script "${hex}" array len)
+file(WRITE ${OUT} "${body}${array}\nconst struct page_bundle page_bundles[] = {\n${rows}    { 0, 0, 0, 0, 0 },\n};\n")
+file(REMOVE_RECURSE ${copy})

@@ -1,0 +1,33 @@
+/* Loads an event's layout in the compact form, and expands it for the seat map. */
+import { request } from "../../shared/api.js";
+
+/** @typedef {import("../../shared/map/house.js").LayoutSeat} LayoutSeat */
+/** `count` like seats, whose numbers increase by `step`.
+ * @typedef {Omit<LayoutSeat, "x"|"y"> & { count?: number, step?: number }} Run */
+
+/** Returns the seats of a row.
+ * @param {Run[]} runs
+ * @param {number[]} [moves] For each seat, the distances in x and y from the previous seat, in hundredths of a seat. */
+function seatsOf(runs, moves = []) {
+    /** @type {LayoutSeat[]} */
+    const seats = [];
+    let x = 0, y = 0;
+    for (const { seat, count = 1, step = 0, ...features } of runs) {
+        const [, prefix, number] = /^(.*?)([1-9]\d*)$/.exec(seat) ?? [];
+        for (let i = 0; i < count; i++) {
+            x += moves[2 * seats.length] ?? 0;
+            y += moves[2 * seats.length + 1] ?? 0;
+            seats.push({ seat: i > 0 ? prefix + (Number(number) + i * step) : seat, x: x / 100, y: y / 100, ...features });
+        }
+    }
+    return seats;
+}
+
+/** Fetches an event's layout. A node of version 0.2.0 ignores `compact`, and sends rows that already have their seats.
+ * @param {string} path The event's path, such as "/shop/events/1".
+ * @returns {Promise<import("../../shared/map/house.js").Layout>} */
+export async function fetchLayout(path) {
+    const layout = await request("GET", `${path}/layout?compact=true`);
+    for (const row of layout.rows) row.seats ??= seatsOf(row.runs, row.moves);
+    return layout;
+}
