@@ -321,6 +321,7 @@ enable_testing()
 set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functional/clients_table
     spec/functional/command_reference spec/functional/cut_off spec/functional/deploy
     spec/functional/debug_adapter spec/functional/replay_window
+    spec/functional/seat_map spec/page/live_map
     spec/functional/archive spec/functional/erasure
     spec/functional/alerts spec/functional/reload spec/functional/rotation
     spec/functional/disk spec/functional/embed_build spec/functional/follow spec/functional/guide

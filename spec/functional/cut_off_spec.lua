@@ -46,7 +46,9 @@ describe("a node that is cut off", function()
     for seat, role in pairs { A1 = "follower", A2 = "leader" } do
         it("closes its streams and its shop if it was a " .. role, function()
             local i = c[role](c)
-            local streams = { open(i, "/shop/events/1/stream"), open(i, "/v1/events/1/stream") }
+            local streams = { open(i, "/shop/events/1/stream"), open(i, "/v1/events/1/stream"),
+                open(i, "/shop/events/1/map/stream") }
+            assert(streams[3]:receive(10))
             local subscriber = assert(c:connect(i))
             assert(subscriber:call("SUBSCRIBE", "event:1"))
             isolate(i)
@@ -58,7 +60,8 @@ describe("a node that is cut off", function()
             assert.same({ nil, "closed" }, { subscriber:receive(15) })
             subscriber:close()
 
-            for _, path in ipairs { "events", "events/1", "events/1/seats", "events/1/layout", "events/1/stream" } do
+            for _, path in ipairs { "events", "events/1", "events/1/seats", "events/1/layout", "events/1/stream",
+                "events/1/map", "events/1/map/stream" } do
                 local status, problem, headers = get(i, "/shop/" .. path)
                 assert.same({ 503, "NOTREADY", "1" }, { status, problem.code, headers["retry-after"] }, path)
             end

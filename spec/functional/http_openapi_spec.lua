@@ -239,6 +239,7 @@ describe("/openapi.json", function()
         send("getEvents", "/v1/events")
         send("getEvent", "/v1/events/2")
         send("getSeats", "/v1/events/2/seats?full=true")
+        send("getSeatMap", "/v1/events/2/map")
         send("getPrices", "/v1/events/2/prices")
         send("readyz", "/readyz")
         for _, action in ipairs { "create", "list", "revoke" } do run("key", { action = action, name = "app" }) end
@@ -267,6 +268,7 @@ describe("/openapi.json", function()
         send("shopGetEvents", "/shop/events")
         send("shopGetEvent", "/shop/events/5")
         send("shopGetSeats", "/shop/events/5/seats")
+        send("shopGetSeatMap", "/shop/events/5/map")
         send("shopGetLayout", "/shop/events/5/layout")
         post("shopSetKey", "key", send("shopGetKey", "/shop/key"))
         local order = post("shopHold", "hold", { event = "4", seats = { "A1" } }).order
@@ -321,17 +323,26 @@ describe("/openapi.json", function()
     it("describes the messages of streams in version 3.2", function()
         assert.equal("3.2.0", select(2, web:get(1, "/openapi.json?version=3.2")).openapi)
         c:must(1, "add-event", "live", json.encode(PLAN))
-        local reader = process.start({ "curl", "-sSN", web:address(1, "/v1/events/live/stream") },
-            { out = c.dir .. "/stream" })
-        finally(function() reader:kill() end)
-        local function wait_for(word)
-            process.wait_for(word, 20, function() return reader:output():find(word .. "[^\n]*\n") end)
+        local readers = {}
+        for operation, route in pairs { getChanges = "stream", getSeatMapChanges = "map/stream" } do
+            readers[operation] = process.start({ "curl", "-sSN", web:address(1, "/v1/events/live/" .. route) },
+                { out = c.dir .. "/" .. operation })
         end
-        wait_for "taken"
+        finally(function()
+            for _, reader in pairs(readers) do reader:kill() end
+        end)
+        local function wait_for(word)
+            for _, reader in pairs(readers) do
+                process.wait_for(word, 20, function() return reader:output():find(word .. "[^\n]*\n") end)
+            end
+        end
+        wait_for "counts"
         c:must(1, "hold", "live", "max", "A1", "FLOOR*1")
-        wait_for "changes"
-        for data in reader:output():gmatch 'data: ({"event"[^\n]+)' do recorder:add("getChanges", 200, data) end
-        assert.equal(2, #recorder.lines)
+        wait_for '"change[sd]"'
+        for operation, reader in pairs(readers) do
+            for data in reader:output():gmatch 'data: ({"event"[^\n]+)' do recorder:add(operation, 200, data) end
+        end
+        assert.equal(4, #recorder.lines)
         validate "?version=3.2"
         assert.equal(400, (web:get(1, "/openapi.json?version=2")))
     end)

@@ -66,7 +66,9 @@ describe("a production", function()
         local picture = add_draft "hidden"
         for _, path in ipairs { "/shop/events/%s-1", "/shop/events/%s-1/seats", "/shop/events/%s-1/layout",
             "/shop/events/%s-1/stream", "/shop/events/%s-1/stream?after=1", "/shop/production?id=%s",
-            "/shop/programme?event=%s-1", "/v1/events/%s-1", "/v1/events/%s-1/prices", "/v1/events/%s-1/stream" } do
+            "/shop/programme?event=%s-1", "/v1/events/%s-1", "/v1/events/%s-1/prices", "/v1/events/%s-1/stream",
+            "/shop/events/%s-1/map", "/shop/events/%s-1/map/stream", "/v1/events/%s-1/map",
+            "/v1/events/%s-1/map/stream?after=1" } do
             local status, draft = web:get(1, path:format "hidden")
             local _, missing = web:get(1, path:format "absent")
             assert.same({ 404, (missing.detail:gsub("absent", "hidden")) }, { status, draft.detail }, path)
@@ -78,7 +80,9 @@ describe("a production", function()
         assert.equal(404, (web:get(1, picture)))
         assert.equal(404, (web:post(1, "/shop/hold", { event = "hidden-1", seats = { "A1" } })))
         for name, expected in pairs { app = 404, dora = 404, carl = 200, mara = 200 } do
-            assert.equal(expected, (web:get(1, "/v1/events/hidden-1", "-u", name .. ":secret of " .. name)), name)
+            for _, path in ipairs { "/v1/events/hidden-1", "/v1/events/hidden-1/map" } do
+                assert.equal(expected, (web:get(1, path, "-u", name .. ":secret of " .. name)), name)
+            end
         end
     end)
 
@@ -103,6 +107,18 @@ describe("a production", function()
         local map = assert(stream.open(port, "/shop/events/quiet-1/stream"))
         assert.same({ A1 = "blocked", A2 = "blocked" }, map:receive(10).taken)
         map:close()
+    end)
+
+    it("ends the map streams of guests when it becomes a draft again", function()
+        add_draft "back"
+        must("set-production", "back", "--status", "published")
+        local map = assert(stream.open(port, "/shop/events/back-1/map/stream"))
+        finally(function() map:close() end)
+        assert.equal(8, map:receive(10).counts.free)
+        must("set-production", "back", "--status", "draft")
+        must("block", "back-1", "A1")
+        assert.is_true(map:receive(10).removed)
+        assert.equal(404, (web:get(1, "/shop/events/back-1/map")))
     end)
 
     it("has a cacheable picture while it is published", function()

@@ -1,13 +1,20 @@
-/* Measures a sale with many watchers. It opens STREAMS event streams on a local node, and then
- * CLIENTS book SEATS seats of the event.
+/* Measures a sale with many watchers. It opens STREAMS map streams on a local node, and then
+ * CLIENTS book the event's SEATS seats, one per request, for at most SECONDS.
  *
- *     bench_streams WEB_PORT PORT RUN STREAMS CLIENTS SEATS
+ *     bench_streams WEB_PORT PORT EVENT STREAMS CLIENTS SEATS SECONDS ordered|scattered
  *
- * It prints the booking rate and the delay from a commit to the last stream, as JSON. The commit
- * time is taken from a RESP subscriber, which is notified in the same event loop iteration. The
- * event is bench-RUN-1, with the same seats as the events of `usher bench`. */
+ * An ordered sale books in chart order, as fast as possible. A scattered sale books in random
+ * order, and is paced so that it sells out after SECONDS. The event has rows R1-, R2-, ... of 100
+ * seats.
+ *
+ * The program prints the booking rate, and the delay from a booking's response until the last
+ * stream has that booking, as JSON. It fails unless every stream ends with the right map.
+ *
+ * To leave the processor to the nodes, the program decodes nothing during the sale. It stores the
+ * messages in a tree, in which streams that have received the same messages share a path. */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -18,34 +25,61 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/base64.h"
 #include "console/programs/bench/bench_load.h"
 
-#define PATIENCE_S  120
-#define ENTRIES_MAX ((uint64_t)2 * BENCH_SEATS_PER_EVENT)
+#define PATIENCE_S 120
+#define BOOKED     2
+#define SAME       4
+
+struct message {
+    struct message *child, *sibling;
+    uint64_t index;
+    uint64_t last_ns; /* When the last stream on this path received the message. */
+    size_t len;
+    char text[];
+};
 
 struct stream {
     int fd;
-    char line[32]; /* The start of the line that is being read. */
-    size_t line_len;
-    uint64_t id, known; /* The IDs of the current message and of the last complete one. */
+    struct buf partial; /* The start of a message that has not arrived completely. */
+    struct message *newest;
+};
+
+struct booking {
+    uint64_t index, responded_ns;
 };
 
 static struct {
+    const char *event;
+    size_t streams_count, clients, seats;
+    double seconds;
+    bool scattered;
     int poll_fd;
-    size_t count;
     struct stream *streams;
-    struct bench_load load;
-    uint64_t bytes;
-    uint64_t first;        /* The last log index before the sale, or 0 until the sale starts. */
-    _Atomic uint64_t last; /* The index of the last booking, or 0 until it has committed. */
-    /* Indexed by the log index minus `first`. */
-    uint64_t committed_ns[ENTRIES_MAX], delivered_ns[ENTRIES_MAX];
+    struct message *root;
+    uint64_t bytes, messages;
+    uint32_t *order; /* The seat numbers in the order of the sale. */
+    struct booking *bookings;
+    size_t sent, booked;
+    uint64_t begin_ns, end_ns;
+    uint64_t first;        /* The last log index before the sale. */
+    _Atomic uint64_t last; /* The index of the last booking, or 0 until the sale has ended. */
 } all;
 
 static _Noreturn void die(const char *what)
 {
     fprintf(stderr, "bench_streams: %s (%s)\n", what, strerror(errno));
     exit(1);
+}
+
+static void *must_alloc(size_t count, size_t size)
+{
+    void *p = calloc(count, size);
+    if (p == NULL) {
+        die("out of memory");
+    }
+    return p;
 }
 
 static int dial(const char *port)
@@ -59,12 +93,11 @@ static int dial(const char *port)
     return fd;
 }
 
-static size_t entry_of(uint64_t index)
+/* Returns the text after the first occurrence of `key`, or NULL. */
+static const char *after(const char *text, const char *key)
 {
-    if (index - all.first >= ENTRIES_MAX) {
-        die("somebody else writes to this cluster");
-    }
-    return index - all.first;
+    const char *at = strstr(text, key);
+    return at != NULL ? at + strlen(key) : NULL;
 }
 
 /* ---- Streams ---- */
@@ -73,63 +106,85 @@ static void open_stream(struct stream *s, const char *port)
 {
     struct epoll_event on = { .events = EPOLLIN, .data.ptr = s };
     s->fd = dial(port);
-    if (dprintf(s->fd, "GET /v1/events/bench-%s-1/stream HTTP/1.1\r\nHost: localhost\r\n\r\n",
-                all.load.run) < 0 ||
+    s->newest = all.root;
+    if (dprintf(s->fd,
+                "GET /v1/events/%s/map/stream?heartbeat=true HTTP/1.1\r\nHost: localhost\r\n\r\n",
+                all.event) < 0 ||
         epoll_ctl(all.poll_fd, EPOLL_CTL_ADD, s->fd, &on) != 0) {
         die("no stream");
     }
 }
 
-/* Handles a complete line. A message may contain the whole state, so it counts as delivering all
- * entries up to its ID. */
-static void end_line(struct stream *s, uint64_t now)
+static void add_message(struct stream *s, const char *text, size_t len, uint64_t now)
 {
-    s->line[s->line_len] = 0;
-    if (strncmp(s->line, "id: ", 4) == 0) {
-        s->id = strtoull(s->line + 4, NULL, 10);
-    } else if (s->line_len == 0) {
-        for (uint64_t i = s->id; all.first != 0 && i > s->known && i > all.first; i--) {
-            all.delivered_ns[entry_of(i)] = now;
-        }
-        s->known = s->id;
+    struct message *m = s->newest->child;
+    while (m != NULL && (m->len != len || memcmp(m->text, text, len) != 0)) {
+        m = m->sibling;
     }
-    s->line_len = 0;
+    if (m == NULL) {
+        m = must_alloc(1, sizeof *m + len + 1);
+        *m = (struct message){ .sibling = s->newest->child, .len = len };
+        memcpy(m->text, text, len);
+        m->index = strtoull(m->text + strlen("id: "), NULL, 10);
+        s->newest->child = m;
+    }
+    m->last_ns = now;
+    s->newest = m;
+    all.messages++;
+}
+
+/* Returns the position of the next blank line, or NULL. */
+static const char *find_blank_line(const char *p, const char *end)
+{
+    while ((p = memchr(p, '\n', (size_t)(end - p))) != NULL && p + 1 < end) {
+        if (*++p == '\n') {
+            return p;
+        }
+    }
+    return NULL;
 }
 
 static void read_stream(struct stream *s)
 {
-    static char bytes[256 * 1024];
-    ssize_t n = read(s->fd, bytes, sizeof bytes);
+    static char bytes[1024 * 1024];
+    size_t kept = s->partial.len;
+    ssize_t n = recv(s->fd, bytes + kept, sizeof bytes - kept, 0);
     if (n <= 0) {
         die("a stream ended");
     }
+    if (kept > 0) {
+        memcpy(bytes, s->partial.data, kept);
+    }
     uint64_t now = bench_now_ns();
-    all.bytes += (size_t)n;
-    for (const char *p = bytes, *end = bytes + n; p < end;) {
-        const char *lf = memchr(p, '\n', (size_t)(end - p));
-        size_t len = (size_t)((lf != NULL ? lf : end) - p), room = sizeof s->line - 1 - s->line_len;
-        memcpy(s->line + s->line_len, p, len < room ? len : room);
-        s->line_len += len < room ? len : room;
-        p += len + (lf != NULL);
-        if (lf != NULL) {
-            end_line(s, now);
+    const char *p = bytes, *end = bytes + kept + n;
+    for (const char *blank; (blank = find_blank_line(p, end)) != NULL; p = blank + 1) {
+        if (strncmp(p, "id: ", 4) == 0) {
+            add_message(s, p, (size_t)(blank - p), now);
         }
     }
+    all.bytes += (size_t)n;
+    buf_clear(&s->partial);
+    buf_put(&s->partial, p, (size_t)(end - p));
 }
 
+/* Reads what has arrived. It then sleeps briefly, because waking this thread for every message
+ * would add work to the node's system calls that a real network does not add. */
 static void read_streams(void)
 {
     struct epoll_event events[512];
-    int n = epoll_wait(all.poll_fd, events, 512, 100);
+    int n = epoll_wait(all.poll_fd, events, 512, 20);
     for (int i = 0; i < n; i++) {
         read_stream(events[i].data.ptr);
     }
+    if (n < 512) {
+        usleep(2000);
+    }
 }
 
-static void wait_known(uint64_t index)
+static void wait_for_index(uint64_t index)
 {
-    for (size_t i = 0; i < all.count; i++) {
-        while (all.streams[i].known < index) {
+    for (size_t i = 0; i < all.streams_count; i++) {
+        while (all.streams[i].newest->index < index) {
             read_streams();
         }
     }
@@ -137,110 +192,202 @@ static void wait_known(uint64_t index)
 
 /* ---- The sale ---- */
 
-static FILE *subscribe(const char *port)
+static void choose_order(void)
 {
-    int fd = dial(port);
-    FILE *in = fdopen(fd, "r");
-    if (in == NULL || dprintf(fd, "SUBSCRIBE event:bench-%s-1\r\n", all.load.run) < 0 ||
-        fgetc(in) != '*') {
-        die("no subscription");
+    unsigned seed = 1;
+    all.order = must_alloc(all.seats, sizeof *all.order);
+    for (uint32_t i = 0; i < all.seats; i++) {
+        uint32_t other = all.scattered ? (uint32_t)rand_r(&seed) % (i + 1) : i;
+        all.order[i] = all.order[other];
+        all.order[other] = i;
     }
-    return in;
 }
 
-static void *note_commits(void *subscription)
+static void send_booking(int fd)
 {
-    char *line = NULL;
-    size_t cap = 0;
-    uint64_t index = 0;
-    for (uint64_t seats = 0; seats < all.load.requests;) {
-        if (getline(&line, &cap, subscription) < 0) {
-            die("the subscription ended");
+    char line[256];
+    uint32_t seat = all.order[all.sent++];
+    int len = snprintf(line, sizeof line, "BOOK %s u%u R%u-%u\r\n", all.event, seat,
+                       seat / BENCH_SEATS_PER_ROW + 1, seat % BENCH_SEATS_PER_ROW + 1);
+    if (send(fd, line, (size_t)len, 0) != len) {
+        die("cannot send a booking");
+    }
+}
+
+/* Reads a booking's response, which is small enough to arrive in one piece. */
+static void read_booking(int fd)
+{
+    char text[4096];
+    ssize_t n = recv(fd, text, sizeof text - 1, 0);
+    text[n > 0 ? n : 0] = 0;
+    const char *index = after(text, "\"index\":");
+    if (index == NULL || text[0] != '$') {
+        die(n > 0 ? text : "a connection ended");
+    }
+    all.bookings[all.booked++] = (struct booking){ strtoull(index, NULL, 10), bench_now_ns() };
+}
+
+/* Returns how many bookings may have been sent by now, and sets *over if no more will follow. */
+static size_t bookings_due(bool *over)
+{
+    double part = (double)(bench_now_ns() - all.begin_ns) / 1e9 / all.seconds;
+    *over = all.sent == all.seats || (!all.scattered && part >= 1);
+    if (*over) {
+        return all.sent;
+    }
+    return all.scattered && part < 1 ? (size_t)(part * (double)all.seats) : all.seats;
+}
+
+static void *sell(void *port)
+{
+    int poll_fd = epoll_create1(EPOLL_CLOEXEC), *idle = must_alloc(all.clients, sizeof *idle);
+    size_t idle_count = 0;
+    while (idle_count < all.clients) {
+        int fd = idle[idle_count++] = dial(port);
+        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
+        epoll_ctl(poll_fd, EPOLL_CTL_ADD, fd,
+                  &(struct epoll_event){ .events = EPOLLIN, .data.fd = fd });
+    }
+    all.begin_ns = bench_now_ns();
+    for (bool over = false; !over || all.booked < all.sent;) {
+        for (size_t due = bookings_due(&over); idle_count > 0 && all.sent < due;) {
+            send_booking(idle[--idle_count]);
         }
-        const char *at = strstr(line, "\"index\":");
-        if (at != NULL) {
-            index = strtoull(at + strlen("\"index\":"), NULL, 10);
-            all.committed_ns[entry_of(index)] = bench_now_ns();
-        }
-        while (at != NULL && (at = strstr(at + 1, "\"seat\":")) != NULL) {
-            seats++;
+        struct epoll_event events[64];
+        int n = epoll_wait(poll_fd, events, 64, 1);
+        for (int i = 0; i < n; i++) {
+            read_booking(events[i].data.fd);
+            idle[idle_count++] = events[i].data.fd;
         }
     }
-    free(line);
-    all.last = index;
+    all.end_ns = bench_now_ns();
+    uint64_t last = 0;
+    for (size_t i = 0; i < all.booked; i++) {
+        last = all.bookings[i].index > last ? all.bookings[i].index : last;
+    }
+    all.last = last;
+    free(idle);
     return NULL;
 }
 
-static void *book_seats(void *port)
+/* ---- Checking and reporting ---- */
+
+/* Decodes the member `key` of a message into `bytes`. Returns false if there is no such member. */
+static bool read_member(const struct message *m, const char *key, struct buf *bytes)
 {
-    char address[64];
-    struct error e;
-    error_clear(&e);
-    snprintf(address, sizeof address, "localhost:%s", (const char *)port);
-    if (bench_load_connect(&all.load, address, &e) != 0 || bench_load_run(&all.load, &e) != 0) {
-        die(e.message);
+    const char *text = after(m->text, key);
+    if (text != NULL && !base64_read(bytes, span_make(text, strcspn(text, "\"")))) {
+        die("a message has invalid base64");
     }
-    if (all.load.failed + all.load.rejected > 0) {
-        die("not all seats were booked");
-    }
-    return NULL;
+    return text != NULL;
 }
 
-static void print_report(void)
+static void apply_message(const struct message *m, uint8_t *map)
 {
-    static struct histogram took;
-    const struct bench_load *l = &all.load;
-    for (size_t i = 0; i < ENTRIES_MAX; i++) {
-        uint64_t from = all.committed_ns[i], to = all.delivered_ns[i];
-        if (from != 0) {
-            histogram_add(&took, to > from ? to - from : 0);
+    struct buf bytes = BUF_INIT;
+    size_t seat = 0;
+    if (read_member(m, "\"bits\":\"", &bytes)) {
+        for (; seat < all.seats && seat / 4 < bytes.len; seat++) {
+            map[seat] = bytes.data[seat / 4] >> seat % 4 * 2 & 3;
+        }
+    } else if (read_member(m, "\"runs\":\"", &bytes) || read_member(m, "\"changed\":\"", &bytes)) {
+        struct reader r = { .p = bytes.data, .end = bytes.data + bytes.len };
+        for (uint64_t run; (run = reader_varint(&r)) > 0 && seat + run / 8 <= all.seats;) {
+            if (run % 8 != SAME) {
+                memset(map + seat, (int)(run % 8), run / 8);
+            }
+            seat += run / 8;
         }
     }
-    printf("{\"streams\":%zu,\"clients\":%zu,\"per_second\":%.0f,\"p50_us\":%.0f,\"p99_us\":%.0f,"
-           "\"told_mb\":%.0f,\"all_told_p50_ms\":%.1f,\"all_told_p99_ms\":%.1f}\n",
-           all.count, l->clients, (double)l->requests * 1e9 / (double)(l->end_ns - l->begin_ns),
-           histogram_us(&l->latency, 0.5), histogram_us(&l->latency, 0.99), (double)all.bytes / 1e6,
-           histogram_us(&took, 0.5) / 1e3, histogram_us(&took, 0.99) / 1e3);
+    buf_free(&bytes);
+    if (seat != all.seats) {
+        die("a message does not cover all seats");
+    }
+}
+
+/* Applies the messages below `m` to `before`, and checks that each path ends with `expected`. Also
+ * sets delivered_ns[index - all.first] to the time at which the last stream reached `index`. */
+static void check_paths(const struct message *m, const uint8_t *before, const uint8_t *expected,
+                        uint64_t *delivered_ns)
+{
+    uint8_t *map = must_alloc(all.seats, 1);
+    for (const struct message *next = m->child; next != NULL; next = next->sibling) {
+        memcpy(map, before, all.seats);
+        apply_message(next, map);
+        if (next->index >= all.last && memcmp(map, expected, all.seats) != 0) {
+            die("a stream ended with the wrong map");
+        }
+        for (uint64_t i = m->index > all.first ? m->index : all.first;
+             i < next->index && i < all.last; i++) {
+            uint64_t *at = &delivered_ns[i + 1 - all.first];
+            *at = next->last_ns > *at ? next->last_ns : *at;
+        }
+        check_paths(next, map, expected, delivered_ns);
+    }
+    free(map);
+}
+
+static void check_and_report(void)
+{
+    static struct histogram delay;
+    uint8_t *empty = must_alloc(all.seats, 1), *expected = must_alloc(all.seats, 1);
+    uint64_t *delivered_ns = must_alloc(all.last - all.first + 1, sizeof *delivered_ns);
+    for (size_t i = 0; i < all.booked; i++) {
+        expected[all.order[i]] = BOOKED;
+    }
+    check_paths(all.root, empty, expected, delivered_ns);
+    for (const struct booking *b = all.bookings; b < all.bookings + all.booked; b++) {
+        uint64_t at = delivered_ns[b->index - all.first];
+        histogram_add(&delay, at > b->responded_ns ? at - b->responded_ns : 0);
+    }
+    double seconds = (double)(all.end_ns - all.begin_ns) / 1e9;
+    printf("{\"streams\":%zu,\"clients\":%zu,\"bookings\":%zu,\"seconds\":%.2f,\"per_second\":%.0f,"
+           "\"messages\":%llu,\"mb\":%.1f,\"delay_p50_ms\":%.1f,\"delay_p99_ms\":%.1f}\n",
+           all.streams_count, all.clients, all.booked, seconds, (double)all.booked / seconds,
+           (unsigned long long)all.messages, (double)all.bytes / 1e6,
+           histogram_us(&delay, 0.5) / 1e3, histogram_us(&delay, 0.99) / 1e3);
+    free(empty);
+    free(expected);
+    free(delivered_ns);
 }
 
 int main(int argc, char **argv)
 {
-    if (argc != 7 || atoi(argv[4]) < 1) {
-        fprintf(stderr, "usage: bench_streams WEB_PORT PORT RUN STREAMS CLIENTS SEATS\n");
+    if (argc != 9 || atoi(argv[4]) < 1 || atoi(argv[5]) < 1 || atoi(argv[6]) < 1) {
+        fprintf(stderr, "usage: bench_streams WEB_PORT PORT EVENT STREAMS CLIENTS SEATS SECONDS "
+                        "ordered|scattered\n");
         return 2;
     }
     alarm(PATIENCE_S);
-    all.count = strtoul(argv[4], NULL, 10);
-    all.load = (struct bench_load){ .mode = BENCH_BOOK,
-                                    .verb = { span_of("BOOK") },
-                                    .run = argv[3],
-                                    .clients = strtoul(argv[5], NULL, 10),
-                                    .pipeline = 1,
-                                    .batch = 1,
-                                    .requests = strtoul(argv[6], NULL, 10),
-                                    .seconds = PATIENCE_S };
+    all.event = argv[3];
+    all.streams_count = strtoul(argv[4], NULL, 10);
+    all.clients = strtoul(argv[5], NULL, 10);
+    all.seats = strtoul(argv[6], NULL, 10);
+    all.seconds = strtod(argv[7], NULL);
+    all.scattered = strcmp(argv[8], "scattered") == 0;
     struct rlimit files;
     getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = files.rlim_max;
     setrlimit(RLIMIT_NOFILE, &files);
     all.poll_fd = epoll_create1(EPOLL_CLOEXEC);
-    all.streams = calloc(all.count, sizeof *all.streams);
-    for (size_t i = 0; i < all.count; i++) {
+    all.root = must_alloc(1, sizeof *all.root);
+    all.bookings = must_alloc(all.seats, sizeof *all.bookings);
+    all.streams = must_alloc(all.streams_count, sizeof *all.streams);
+    choose_order();
+    for (size_t i = 0; i < all.streams_count; i++) {
         open_stream(&all.streams[i], argv[1]);
     }
-    wait_known(1);
-    all.first = all.streams[0].known;
-    pthread_t subscriber, clients;
-    if (pthread_create(&subscriber, NULL, note_commits, subscribe(argv[2])) != 0 ||
-        pthread_create(&clients, NULL, book_seats, argv[2]) != 0) {
+    wait_for_index(1);
+    all.first = all.streams[0].newest->index;
+    pthread_t clients;
+    if (pthread_create(&clients, NULL, sell, argv[2]) != 0) {
         die("no thread");
     }
     while (all.last == 0) {
         read_streams();
     }
-    wait_known(all.last);
-    pthread_join(subscriber, NULL);
+    wait_for_index(all.last);
     pthread_join(clients, NULL);
-    print_report();
+    check_and_report();
     return 0;
 }

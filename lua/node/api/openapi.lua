@@ -112,20 +112,21 @@ local function command_response(command)
         content = content("application/json", ok and result or {}) }
 end
 
---- Returns the OpenAPI content of an event stream. Its messages are described only if input.streams is set.
-local function stream_content(input)
+--- Returns the OpenAPI content of an event stream. `messages` is the type of its messages, which are described only
+--- if input.streams is set.
+local function stream_content(input, messages)
     if not input.streams then return content("text/event-stream", { type = "string" }) end
     return { ["text/event-stream"] = { itemSchema = { type = "object", required = { "data" }, properties = {
         id = { type = "string", description = "The log index." },
         retry = { type = "integer", description = "How long to wait before reconnecting, in milliseconds." },
-        data = { type = "string", contentMediaType = "application/json", contentSchema = schema.of "Seats|Changes" },
+        data = { type = "string", contentMediaType = "application/json", contentSchema = schema.of(messages) },
     } } } }
 end
 
 --- Returns the OpenAPI responses of a route, by HTTP status.
 local function route_responses(input, route, command)
     local responses, success = error_responses(input, command), { description = "The request succeeded." }
-    success.content = route.stream and stream_content(input)
+    success.content = route.stream and stream_content(input, route.stream)
         or content(route.media or "application/json", schema.of(route.response or "string"))
     success.headers = route.paged and { Link = ref("headers", "Link"),
         ["Usher-Changed-Since"] = ref("headers", "ChangedSince") } or nil

@@ -9,7 +9,7 @@
 ---@field description? string
 ---@field response? string The type of a JSON response.
 ---@field media? string The media type of a response that is not JSON.
----@field stream? boolean The response is a stream of server-sent events.
+---@field stream? string If the response is a stream of server-sent events, the type of its messages.
 ---@field command? string The command that the route runs. Its definition describes `arguments` and the errors.
 ---@field arguments? string The names of the accepted query parameters or body fields, separated by spaces.
 --- The default is what the command's `guest` declaration allows.
@@ -22,6 +22,8 @@
 local READ = " min_index local linearizable"
 local STREAM = "Sends the current state as `Seats`, and then each committed change as `Changes`. The ID of each "
     .. "message is its log index, so a client can resume at any node."
+local MAP_STREAM = "Sends the current state as `SeatMap`. It then sends at most five messages per second, each of "
+    .. "which is `SeatMapChanges` or a new `SeatMap`. If the event is removed, the last message is `Changes`."
 
 ---@type ApiRoute[]
 local routes = {
@@ -34,7 +36,11 @@ local routes = {
     { "GET", "/v1/events/{event}/prices", "getPrices", summary = "Get an event's prices", response = "Prices",
         command = "prices", arguments = READ, cached = true },
     { "GET", "/v1/events/{event}/stream", "getChanges", summary = "Follow the changes to an event's seats",
-        description = STREAM, stream = true },
+        description = STREAM, stream = "Seats|Changes" },
+    { "GET", "/v1/events/{event}/map", "getSeatMap", summary = "Get an event's compact seat map",
+        response = "SeatMap", command = "seats", arguments = "min_index", cached = true },
+    { "GET", "/v1/events/{event}/map/stream", "getSeatMapChanges", summary = "Follow an event's compact seat map",
+        description = MAP_STREAM, stream = "SeatMap|SeatMapChanges|Changes" },
     { "GET", "/v1/orders/{order}", "getOrder", summary = "Get an order", response = "Order",
         command = "order", arguments = READ, cached = true },
     { "GET", "/v1/orders/{order}/ticket.svg", "getTicket", summary = "Get an order's QR code", media = "image/svg+xml",
@@ -65,7 +71,11 @@ local routes = {
     { "GET", "/shop/events/{event}/layout", "shopGetLayout", summary = "Get an event's seating chart",
         response = "Layout", cached = true },
     { "GET", "/shop/events/{event}/stream", "shopGetChanges", summary = "Follow the changes to an event's seats",
-        description = STREAM, stream = true },
+        description = STREAM, stream = "Seats|Changes" },
+    { "GET", "/shop/events/{event}/map", "shopGetSeatMap", summary = "Get an event's compact seat map",
+        response = "SeatMap", command = "seats", arguments = "min_index", cached = true },
+    { "GET", "/shop/events/{event}/map/stream", "shopGetSeatMapChanges", summary = "Follow an event's compact seat map",
+        description = MAP_STREAM, stream = "SeatMap|SeatMapChanges|Changes" },
     { "GET", "/shop/pictures/{name}", "shopGetPicture", summary = "Get the picture of a published production",
         media = "image/*" },
     { "GET", "/shop/orders", "shopGetOrders", summary = "List the guest's held, booked and cancelled orders",

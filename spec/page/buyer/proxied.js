@@ -48,7 +48,7 @@ exports.survives = async ({ buyer, open, command, urls }) => {
     const { page, checkLinks } = await visitor(buyer);
     let streaming = -1, polls = 0; // `streaming` is the index of the node that serves the map's stream.
     page.on("response", (response) => {
-        if (response.url().includes("/seats?")) polls++;
+        if (response.url().includes("?min_index=")) polls++;
         if (!response.url().includes("/stream") || !response.ok()) return;
         const port = response.headers()["x-upstream"].split(":").pop();
         streaming = urls.findIndex((url) => url.endsWith(`:${port}`));

@@ -14,6 +14,7 @@
 
 #include "base/json_read.h"
 #include "net/http/connection/http_conn.h"
+#include "net/http/endpoints/http_map.h"
 #include "net/http/endpoints/http_ticket.h"
 #include "net/http/reading/named_arguments.h"
 
@@ -28,6 +29,7 @@ struct route {
     exchange_result_fn on_result;
     const char *file;                         /* For run_page: the file to serve. */
     void (*handler)(struct http_exchange *x); /* For run_plain: the handler. */
+    void (*event_handler)(struct http_exchange *x, struct span event); /* For run_event. */
 };
 
 /* ---- Commands ----------------------------------------------------------------------------- */
@@ -107,11 +109,10 @@ static void run_report(struct http_exchange *x, const struct route *r, const str
     }
 }
 
-/* Opens the stream of changes for the event that the path names. */
-static void run_stream(struct http_exchange *x, const struct route *r, const struct span *parts)
+/* Runs a handler for the event that the path names. */
+static void run_event(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
-    (void)r;
-    http_stream_open(x, parts[0]);
+    r->event_handler(x, parts[0]);
 }
 
 /* Serves the page file that the route specifies. If the route specifies none, serves the file named
@@ -136,7 +137,9 @@ static const struct route routes[] = {
     { "GET", "/v1/events/*", run_read, .command = "event" },
     { "GET", "/v1/events/*/seats", run_read, .command = "seats" },
     { "GET", "/v1/events/*/prices", run_read, .command = "prices" },
-    { "GET", "/v1/events/*/stream", .run = run_stream },
+    { "GET", "/v1/events/*/stream", run_event, .event_handler = http_stream_open },
+    { "GET", "/v1/events/*/map", run_event, .event_handler = http_map_serve },
+    { "GET", "/v1/events/*/map/stream", run_event, .event_handler = http_map_stream_open },
     { "GET", "/v1/orders/*", run_read, .command = "order" },
     { "GET", "/v1/orders/*/ticket.svg", run_read, .command = "order",
       .on_result = on_ticket_result },

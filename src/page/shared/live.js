@@ -3,13 +3,17 @@
  *
  * A stream can fail without an error: a proxy may buffer it, or its node may hang. The node therefore sends heartbeats
  * on an idle stream, and the page reopens a stream that stays silent. While no stream is working, the page polls the
- * seats. */
+ * seats.
+ *
+ * The page follows the compact seat map as long as it can decode it. Otherwise it switches to the stream of individual
+ * changes, which every node has. */
 import { Problem, request, setUnreachable } from "./api.js";
 import { publicPath } from "./paths.js";
+import { requestMap } from "./seat_states.js";
 
 /** A change in availability: either `seat` has a new status, or some standing places in `area` have. For an area,
- * `count` is the number of places and `was` is their previous status.
- * @typedef {{ seat?: string, area?: string, status: string, count?: number, was?: string }} Change */
+ * `count` is the number of places and `was` is their previous status, or else `free` is the number of free places now.
+ * @typedef {{ seat?: string, area?: string, status: string, count?: number, was?: string, free?: number }} Change */
 
 const OPEN_MS = 4000; // The timeout for opening the stream. A node sends the response headers within 3 s.
 // The stream is reopened after this long without a message, which means two missed heartbeats.
@@ -23,8 +27,9 @@ const PAUSE_MS = 1000;
  * @param {string} path The event's path, such as "/shop/events/1".
  * @param {number} after The log index of the state that the page already shows.
  * @param {{ changed(changes: Change[], index: number): void, replaced(seats: any): void, removed?(): void }} on
+ * @param {import("./seat_states.js").SeatDecoder} [decoder] The decoder of the state that the page already shows.
  * @returns {{ close(): void }} */
-export function follow(path, after, on) {
+export function follow(path, after, on, decoder) {
     /** @type {EventSource|undefined} */
     let source;
     /** @type {AbortController|undefined} */
@@ -39,14 +44,28 @@ export function follow(path, after, on) {
         clearTimeout(timer);
         timer = setTimeout(step, ms);
     }
-    /** Passes an update to the matching callback. @param {any} data A stream message, or the response of `seats`. */
+    /** Passes an update to the matching callback. @param {any} data A stream message, or the result of pollSeats(). */
     function apply(data) {
+        if (decoder && data.counts && !data.taken && !decoder.accepts(data)) {
+            decoder = undefined;
+            delivered = false; // This makes recover() load the seats by label.
+            recover();
+            return;
+        }
         if (data.index) index = data.index;
         if (data.removed) {
             close();
             on.removed?.();
         } else if (data.changes) on.changed(data.changes, index);
-        else if (data.taken) on.replaced(data);
+        else if (data.taken) {
+            decoder = undefined;
+            on.replaced(data);
+        } else if (data.counts && decoder) on.changed(decoder.apply(data), index);
+    }
+    /** Requests the compact seat map if possible, and otherwise the response of `seats`. @param {AbortSignal} signal */
+    async function pollSeats(signal) {
+        const map = decoder && await requestMap(`${path}/map?min_index=${index}`, signal);
+        return map ?? request("GET", `${path}/seats?min_index=${index}`, undefined, { signal });
     }
     /** Applies a message from the event stream, and restarts the timer that detects a silent connection.
      * @param {MessageEvent<string>} message */
@@ -60,7 +79,7 @@ export function follow(path, after, on) {
     function open() {
         stop();
         if (document.hidden) return;
-        source = new EventSource(publicPath(`${path}/stream?after=${index}&heartbeat=true`));
+        source = new EventSource(publicPath(`${path}${decoder ? "/map" : ""}/stream?after=${index}&heartbeat=true`));
         source.onopen = () => schedule(SILENCE_MS, recover);
         source.onmessage = receive;
         source.addEventListener("heartbeat", receive);
@@ -74,7 +93,7 @@ export function follow(path, after, on) {
         const { signal } = poll = new AbortController();
         if (stale) {
             schedule(POLL_MS, open);
-            const data = await request("GET", `${path}/seats?min_index=${index}`, undefined, { signal })
+            const data = await pollSeats(signal)
                 .catch((error) => ({ removed: error instanceof Problem && error.code === "NOTFOUND" }));
             if (!signal.aborted) apply(data);
         }

@@ -23,7 +23,7 @@ function preloadEvent(id) {
     const path = `/shop/events/${encodeURIComponent(id)}`, query = new URLSearchParams({ event: id });
     preload(path).then((event) => {
         if (!event?.response.ok || JSON.parse(event.text).waiting_room) return;
-        [`${path}/seats`, `${path}/layout?compact=true`, `/shop/usher:programme?${query}`, "/shop/orders",
+        [`${path}/map`, `${path}/layout?compact=true`, `/shop/usher:programme?${query}`, "/shop/orders",
             `/shop/usher:guest-forms?${query}`].forEach(preload);
     }).catch(() => { /* The page reports a malformed response. */ });
 }

@@ -26,6 +26,7 @@
 #include "base/mem.h"
 #include "service/watching/change_record.h"
 #include "service/watching/event_state.h"
+#include "service/watching/map_reader.h"
 #include "store/event_catalog.h"
 
 #define BUCKETS 256
@@ -54,6 +55,7 @@ struct watching {
     struct watch *lists[LISTS];
     struct change_history *history;
     struct event_state *states;
+    struct shared_maps *maps;
     /* Scratch buffers for the entry being delivered, reused between entries. */
     struct buf changes, record, text;
     bool notifying, any_dead;
@@ -77,6 +79,8 @@ struct watching *watching_new(void)
 struct change_history *watch_history(const struct service *s) { return s->watching->history; }
 
 struct event_state **watch_states(struct service *s) { return &s->watching->states; }
+
+struct shared_maps **watch_maps(struct service *s) { return &s->watching->maps; }
 
 /* Gets the range of log indexes, (from, reached], for which the history has every seat change.
  * Returns false while the node is starting or stopping. */
@@ -498,7 +502,8 @@ void watch_notify_commit(struct service *s, uint64_t index)
     buf_recycle(&watching->text, WATCH_BUFFER_KEPT_BYTES);
 }
 
-/* Frees all watches, the cached event states and the change history. `w` may be NULL. */
+/* Frees all watches, the cached event states and seat maps, and the change history. `w` may be
+ * NULL. */
 void watching_free(struct watching *w)
 {
     if (w == NULL) {
@@ -511,6 +516,7 @@ void watching_free(struct watching *w)
         }
     }
     event_states_free(&w->states);
+    shared_maps_free(w->maps);
     history_free(w->history);
     buf_free(&w->changes);
     buf_free(&w->record);

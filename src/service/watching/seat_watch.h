@@ -6,6 +6,7 @@
 #include "service/watching/change_history.h"
 
 struct event_state;
+struct shared_maps;
 
 struct watching *watching_new(void); /* Returns NULL if memory runs out. */
 void watching_free(struct watching *w);
@@ -16,6 +17,8 @@ struct change_history *watch_history(const struct service *s);
 bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached);
 /* Returns the head of the list of cached full states of events, which is sorted newest first. */
 struct event_state **watch_states(struct service *s);
+/* Returns the address of the cache of seat maps, which is NULL until map_reader.c creates it. */
+struct shared_maps **watch_maps(struct service *s);
 
 /* Pauses or resumes a watch of an event. A paused watch gets no notifications and adds no cost to a
  * commit. During a notification, a callback may pause only its own watch. */

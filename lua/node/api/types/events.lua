@@ -140,6 +140,35 @@ object("Changes", "The changes that one log entry made to the seats of an event.
     { "removed?", "boolean", "True if the event was removed. This is the last message." },
 })
 
+local RUNS = "Base64 of LEB128 varints. Each is `length * 8 + code`, and covers the next `length` seats in chart order."
+
+object("SeatMap", "The status of the seats of an event, in compact form. It has either `bits` or `runs`. The status "
+    .. "codes are 0 for free, 1 for held, 2 for booked and 3 for blocked.", {
+    EVENT,
+    { "chart", "string", "The ID of the seating chart that determines the order of the seats." },
+    { "seats", "integer", "The number of seats in the chart." },
+    { "counts", "Counts", "The numbered seats by status." },
+    { "bits?", "string", "Base64 of two bits per seat in chart order, starting with the lowest bits of each byte." },
+    { "runs?", "string", RUNS },
+    { "areas?", "AreaCounts[]", "The general admission areas, if there are any." },
+    { "index", "integer", "The log index of the state that the response shows." },
+})
+
+object("SeatMapChanges", "The changes to a seat map since the previous message of the stream.", {
+    EVENT,
+    { "counts", "Counts", "The numbered seats by status, after the changes." },
+    { "changed", "string", RUNS .. " The code is the new status, or 4 for seats that have not changed." },
+    { "areas?", "AreaCounts[]", "The areas that have changed." },
+    { "index", "integer", "The log index of the state after the changes." },
+})
+
+object("AreaCounts", "The places of a general admission area, by status.", {
+    { "area", "string", "The area's name." },
+    { "held", "integer", "The number of held places." },
+    { "booked", "integer", "The number of booked places." },
+    { "free", "integer", "The number of free places. It is negative if the area is overbooked." },
+})
+
 object("SeatChange", "A change to one seat, or to places in an area.", {
     { "seat?", "string", "The seat's label. Only for a seat." },
     { "area?", "string", "The area's label. Only for an area." },

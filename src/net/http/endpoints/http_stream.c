@@ -17,6 +17,11 @@
  * meantime are sent in the same write. A stream whose output buffer is full is skipped until it
  * drains.
  *
+ * GET /v1/events/ID/map/stream sends the compact seat map instead. After each message, such a
+ * stream rests for MAP_PERIOD_MS, and its next message combines all changes since then. Each stream
+ * has its own schedule and gets the state as of its own turn, so the time that it takes to serve
+ * all streams does not add to the delay.
+ *
  * The stream and its connection end when the event is removed, the node stops or the client
  * disconnects. A browser then reconnects automatically with the last ID it received. */
 
@@ -26,33 +31,46 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "net/http/connection/http_conn.h"
-#include "service/watching/event_reader.h"
+#include "net/http/endpoints/http_map.h"
+#include "service/watching/map_reader.h"
 
 /* How long a new stream may wait for the event's seat statuses, which normally arrive within
  * milliseconds. After this time, the response headers are sent anyway, so that the client knows
  * that the stream is open. */
-#define BEGIN_MS     2000
+#define BEGIN_MS      2000
 /* Interval between heartbeat events. A page can treat the stream as dead after it has missed a
  * few. */
-#define HEARTBEAT_MS 5000
+#define HEARTBEAT_MS  5000
+/* The minimum time between two messages of a map stream. */
+#define MAP_PERIOD_MS 200
 
 struct http_stream {
-    struct http_stream *older, *newer; /* Links in the ready list. */
+    struct http_stream *older, *newer; /* Links in the ready list or the resting list. */
     struct http_exchange *exchange;
+    /* A stream has exactly one of these readers. */
     struct event_reader *reader;
+    struct map_reader *map;
+    /* A map stream waits for the log index `min_index`, but only until `min_index_ms`, because the
+     * index may be from another cluster. */
+    uint64_t min_index, min_index_ms;
+    uint64_t rest_end_ms;
     uint64_t last_write_ms; /* Time of the last write. */
     /* True if heartbeats are sent as server-sent events. By default they are comment lines, which
      * JavaScript cannot see. */
     bool heartbeat;
     bool full; /* True if serving stopped because the output buffer was full. */
-    bool ready, headers_sent;
+    bool ready, resting, headers_sent;
+    bool map_sent;  /* The stream has sent a seat map. */
+    bool confirmed; /* The command `event` has found the event. */
+    uint32_t event_len;
+    char event[ID_BYTES_MAX];
 };
 
 struct http_streams {
     struct http *server;
-    DEQUE(struct http_stream) ready; /* The streams that may have something to send. */
-    struct env_timer *timer;
+    DEQUE(struct http_stream) ready;   /* The streams that may have something to send. */
+    DEQUE(struct http_stream) resting; /* Map streams, in the order of `rest_end_ms`. */
+    struct env_timer *timer, *rest_timer;
     size_t round_bytes; /* Bytes written in the current call of serve_ready_streams(). */
     bool scheduled;
 };
@@ -70,24 +88,54 @@ static void schedule(struct http_streams *streams, uint64_t after_ms)
     }
 }
 
-/* Queues a stream to be served, unless it is already queued. */
+/* Queues a stream to be served, unless it is already queued or is resting. */
 static void make_ready(struct http_stream *s)
 {
     struct http_streams *streams = s->exchange->conn->server->streams;
-    if (!s->ready) {
+    if (!s->ready && !s->resting) {
         s->ready = true;
         DEQUE_APPEND(&streams->ready, s);
         schedule(streams, 0);
     }
 }
 
-/* Removes a stream from the queue of streams to be served. */
+/* Removes a stream from the ready list or the resting list. */
 static void make_unready(struct http_stream *s)
 {
     struct http_streams *streams = s->exchange->conn->server->streams;
     if (s->ready) {
         s->ready = false;
         DEQUE_UNLINK(&streams->ready, s);
+    } else if (s->resting) {
+        s->resting = false;
+        DEQUE_UNLINK(&streams->resting, s);
+    }
+}
+
+/* Makes a map stream wait for MAP_PERIOD_MS before it is served again. */
+static void start_rest(struct http_stream *s)
+{
+    struct http *h = s->exchange->conn->server;
+    if (h->streams->resting.first == NULL) {
+        h->o.env->ops->timer_start(h->streams->rest_timer, MAP_PERIOD_MS);
+    }
+    s->resting = true;
+    s->rest_end_ms = now_ms(h) + MAP_PERIOD_MS;
+    DEQUE_APPEND(&h->streams->resting, s);
+}
+
+/* Queues the streams whose rest has ended. */
+static void end_rests(void *arg)
+{
+    struct http_streams *streams = arg;
+    uint64_t now = now_ms(streams->server);
+    struct http_stream *s;
+    while ((s = streams->resting.first) != NULL && s->rest_end_ms <= now) {
+        make_unready(s);
+        make_ready(s);
+    }
+    if (s != NULL) {
+        streams->server->o.env->ops->timer_start(streams->rest_timer, s->rest_end_ms - now);
     }
 }
 
@@ -205,6 +253,94 @@ static bool has_buffer_space(const struct http_exchange *x)
     return !c->closing && c->queued + c->out.len + x->response.len < HTTP_STREAM_BYTES;
 }
 
+/* Writes a message of a map stream. item->json lacks the log index and the closing brace. */
+static void put_map_event(struct http_stream *s, const struct event_update *item)
+{
+    begin_stream(s);
+    struct buf *b = exchange_out(s->exchange);
+    (void)buf_reserve(b, item->json.len + 80);
+    buf_put_str(b, "id: ");
+    json_put_int(b, (int64_t)item->index);
+    buf_put_str(b, "\ndata: ");
+    buf_put(b, item->json.data, item->json.len);
+    buf_put_str(b, ",\"index\":");
+    json_put_int(b, (int64_t)item->index);
+    buf_put_str(b, "}\n\n");
+    s->exchange->conn->server->streams->round_bytes += item->json.len;
+    record_write(s);
+}
+
+/* Tells the client of a map stream that the event no longer exists, and ends the stream. */
+static void end_removed(struct http_stream *s, uint64_t index)
+{
+    struct buf json = BUF_INIT;
+    buf_put_u8(&json, '{');
+    json_field_string(&json, "event", span_make(s->event, s->event_len));
+    buf_put_str(&json, ",\"changes\":[],\"removed\":true");
+    if (!json.failed && !is_head(s->exchange)) {
+        put_map_event(s, &(struct event_update){ .index = index, .json = buf_span(&json) });
+    }
+    buf_free(&json);
+    end_stream(s->exchange);
+}
+
+/* Continues a map stream whose event was missing on this node, once the leader has been asked. */
+static void on_event_result(struct http_exchange *x, const struct answer *a)
+{
+    struct http_stream *s = x->stream;
+    if (s == NULL) {
+        return; /* The stream has ended, and its response is waiting behind an earlier one. */
+    }
+    if (a->code == 0) {
+        s->confirmed = true;
+        s->min_index = a->index;
+        s->min_index_ms = UINT64_MAX;
+        make_ready(s);
+    } else if (error_http(a->code) >= 500 && !tolerates_503(x)) {
+        end_stream(x);
+    } else {
+        fail_stream(s, a->error);
+    }
+}
+
+/* Handles a map stream whose event is missing on this node at log index `index`. May free `s`. */
+static void handle_missing(struct http_stream *s, uint64_t index)
+{
+    if (s->map_sent || s->confirmed) {
+        end_removed(s, index);
+    } else {
+        http_map_look_up(s->exchange, span_make(s->event, s->event_len), 0, on_event_result);
+    }
+}
+
+/* Writes the next message of a map stream. Returns false if there was none. May free `s`. */
+static bool serve_map_stream(struct http_stream *s)
+{
+    struct http_exchange *x = s->exchange;
+    struct event_update item;
+    /* While any output is unsent, nothing is added, so a slow client skips to the newest state. */
+    s->full = x->conn->closing || x->conn->queued + x->response.len > 0;
+    if (s->full || x->submitted) {
+        return false;
+    }
+    bool waits = !s->map_sent && now_ms(x->conn->server) < s->min_index_ms;
+    switch (map_reader_next(s->map, waits ? s->min_index : 0, &item)) {
+    case MAP_UPDATED: break;
+    case MAP_UNCHANGED: return false;
+    case MAP_MISSING: handle_missing(s, item.index); return true;
+    case MAP_BEHIND:
+    case MAP_NO_MEMORY: start_rest(s); return false;
+    }
+    if (is_head(x)) {
+        end_stream(x);
+        return true;
+    }
+    put_map_event(s, &item);
+    s->map_sent = true;
+    start_rest(s);
+    return true;
+}
+
 /* Writes the available changes to one stream. Returns false if the stream had nothing to send. May
  * free `s`. */
 static bool serve_stream(struct http_stream *s)
@@ -222,6 +358,9 @@ static bool serve_stream(struct http_stream *s)
             fail_stream(s, &e);
         }
         return true;
+    }
+    if (s->map != NULL) {
+        return serve_map_stream(s);
     }
     while (has_buffer_space(x) && (update = event_reader_next(s->reader, &item)) > UPDATE_LATER) {
         wrote_any = true;
@@ -303,11 +442,11 @@ static struct http_streams *streams_of(struct http *h)
         }
         streams->server = h;
         streams->timer = h->o.env->ops->timer_new(h->o.env, serve_ready_streams, streams);
-        if (streams->timer == NULL) {
-            mem_free(streams);
-            return NULL;
-        }
+        streams->rest_timer = h->o.env->ops->timer_new(h->o.env, end_rests, streams);
         h->streams = streams;
+        if (streams->timer == NULL || streams->rest_timer == NULL) {
+            http_streams_free(h);
+        }
     }
     return h->streams;
 }
@@ -315,7 +454,12 @@ static struct http_streams *streams_of(struct http *h)
 void http_streams_free(struct http *h)
 {
     if (h->streams != NULL) {
-        h->o.env->ops->timer_free(h->streams->timer);
+        if (h->streams->timer != NULL) {
+            h->o.env->ops->timer_free(h->streams->timer);
+        }
+        if (h->streams->rest_timer != NULL) {
+            h->o.env->ops->timer_free(h->streams->rest_timer);
+        }
         mem_free(h->streams);
         h->streams = NULL;
     }
@@ -363,8 +507,9 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
     return true;
 }
 
-/* Starts a response that streams an event's seat changes as server-sent events. */
-void http_stream_open(struct http_exchange *x, struct span event)
+/* Starts a response that streams an event's seat changes as server-sent events. If `compact` is
+ * true, it is a map stream. */
+static void open_stream(struct http_exchange *x, struct span event, bool compact)
 {
     struct http *h = x->conn->server;
     uint64_t after;
@@ -377,10 +522,12 @@ void http_stream_open(struct http_exchange *x, struct span event)
         return;
     }
     struct http_stream *s = streams_of(h) != NULL ? mem_zalloc(sizeof *s) : NULL;
-    if (s != NULL) {
+    if (s != NULL && compact) {
+        s->map = map_reader_open(h->o.service, event, &x->user, on_changes, s);
+    } else if (s != NULL) {
         s->reader = event_reader_open(h->o.service, event, after, &x->user, on_changes, s);
     }
-    if (s == NULL || s->reader == NULL) {
+    if (s == NULL || (s->reader == NULL && s->map == NULL)) {
         mem_free(s);
         respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return;
@@ -388,9 +535,22 @@ void http_stream_open(struct http_exchange *x, struct span event)
     s->exchange = x;
     s->heartbeat = heartbeat;
     s->last_write_ms = now_ms(h);
+    s->min_index = after == EVENT_READER_NEW ? 0 : after;
+    s->min_index_ms = s->last_write_ms + BEGIN_MS;
+    s->event_len = (uint32_t)event.len;
+    memcpy(s->event, event.data, event.len);
     x->stream = s;
     x->conn->ending = true; /* The stream is the last response on this connection. */
     make_ready(s);
+}
+
+void http_stream_open(struct http_exchange *x, struct span event) { open_stream(x, event, false); }
+
+void http_map_stream_open(struct http_exchange *x, struct span event)
+{
+    if (http_map_check_access(x)) {
+        open_stream(x, event, true);
+    }
 }
 
 void http_stream_free(struct http_exchange *x)
@@ -399,7 +559,11 @@ void http_stream_free(struct http_exchange *x)
     if (s != NULL) {
         make_unready(s);
         x->stream = NULL;
-        event_reader_close(s->reader);
+        if (s->map != NULL) {
+            map_reader_close(s->map);
+        } else {
+            event_reader_close(s->reader);
+        }
         mem_free(s);
     }
 }

@@ -28,6 +28,8 @@ static const struct shop_route {
     { "GET", "/shop/events/*/seats", shop_read, "seats" },
     { "GET", "/shop/events/*/layout", shop_layout, NULL },
     { "GET", "/shop/events/*/stream", shop_stream, NULL },
+    { "GET", "/shop/events/*/map", shop_map, "seats" },
+    { "GET", "/shop/events/*/map/stream", shop_map_stream, "seats" },
     { "GET", "/shop/pictures/*", shop_picture, NULL },
     { "GET", "/shop/orders", shop_orders, "orders" },
     { "GET", "/shop/orders/*", shop_order, "order" },

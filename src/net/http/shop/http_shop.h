@@ -119,6 +119,8 @@ void shop_events(struct http_exchange *x);
 void shop_event(struct http_exchange *x);
 void shop_layout(struct http_exchange *x);
 void shop_stream(struct http_exchange *x);
+void shop_map(struct http_exchange *x);
+void shop_map_stream(struct http_exchange *x);
 void shop_orders(struct http_exchange *x);
 void shop_order(struct http_exchange *x);
 void shop_ticket(struct http_exchange *x);

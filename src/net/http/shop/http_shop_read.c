@@ -8,6 +8,7 @@
 #include "base/json_read.h"
 #include "base/text.h"
 #include "cluster/core/feature.h"
+#include "net/http/endpoints/http_map.h"
 #include "net/http/shop/http_shop.h"
 #include "sandbox/qr_code.h"
 
@@ -243,9 +244,10 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
 /* Serves one event, together with its prices, to a guest of the shop. */
 void shop_event(struct http_exchange *x) { submit_route_command(x, on_event_result); }
 
-/* Opens a shop guest's stream of seat changes, unless the guest's IP address already has too many
- * open streams. */
-void shop_stream(struct http_exchange *x)
+/* Opens a shop guest's stream by calling `open_stream`, unless the guest's IP address already has
+ * too many open streams. */
+static void open_counted(struct http_exchange *x,
+                         void (*open_stream)(struct http_exchange *x, struct span event))
 {
     struct shop_request *visit = x->shop;
     const struct guest_def stream = { .args = (char *[]){ "after", "heartbeat", NULL } };
@@ -253,8 +255,23 @@ void shop_stream(struct http_exchange *x)
         shop_check_quota(x, QUOTA_STREAMS, 1, "too many streams are open")) {
         visit->streams = true;
         visitors_count_stream(x->conn->server->visitors, visit->address, true);
-        http_stream_open(x, buf_span(&visit->path_id));
+        open_stream(x, buf_span(&visit->path_id));
     }
+}
+
+void shop_stream(struct http_exchange *x) { open_counted(x, http_stream_open); }
+
+/* Serves the compact seat map, with the access level that `seats` declares for guests. */
+void shop_map(struct http_exchange *x)
+{
+    x->user.access = x->shop->command->guest->access;
+    http_map_serve(x, buf_span(&x->shop->path_id));
+}
+
+void shop_map_stream(struct http_exchange *x)
+{
+    x->user.access = x->shop->command->guest->access;
+    open_counted(x, http_map_stream_open);
 }
 
 /* ---- Orders --------------------------------------------------------------------------------- */

@@ -4,6 +4,7 @@ import { announce, fill, h } from "../../shared/dom.js";
 import { follow } from "../../shared/live.js";
 import { money } from "../../shared/money.js";
 import { createSeatMap } from "../../shared/seat_map.js";
+import { loadSeats } from "../../shared/seat_states.js";
 import { translate } from "../../shared/text.js";
 import { createCodeField, hasPendingCode } from "../codes.js";
 import { createForm, fetchForms } from "../forms.js";
@@ -12,7 +13,7 @@ import { notifyEmbedder } from "../frame.js";
 import { rememberOrder } from "../order/own_link.js";
 import { isBeingPaid, orderPath } from "../payment/attempts.js";
 import { fetchPerformance } from "../sale.js";
-import { describeSeat, availableCount, placeName, priceOf, rememberTypeNames, titleOf, typesOf } from "../what.js";
+import { describeSeat, placeName, priceOf, rememberTypeNames, titleOf, typesOf } from "../what.js";
 import { Basket, isHeld } from "./basket.js";
 import { createFinder, stepper } from "./finder.js";
 import { heading, legend } from "./heading.js";
@@ -27,6 +28,7 @@ import { createWaiting } from "./waiting.js";
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
 /** @typedef {import("../../shared/map/house.js").Layout} Layout */
 /** @typedef {import("../../shared/live.js").Change} Change */
+/** @typedef {import("../../shared/seat_states.js").Seats} Seats */
 /** @typedef {import("../what.js").Prices} Prices */
 /** @typedef {import("./basket.js").Place} Place */
 
@@ -41,21 +43,24 @@ function categoriesByPrice(layout, prices) {
 
 /** Tracks which seats of an event are taken and how many places are left, as updates arrive. */
 class Availability {
-    /** @param {ShopEvent} event @param {Record<string, string>} taken */
-    constructor(event, taken) {
-        this.taken = new Map(Object.entries(taken));
-        this.freeByArea = new Map((event.areas ?? []).map((area) => [area.area, area.free]));
-        /** The number of available seats and standing places together. */
-        this.free = availableCount(event);
-    }
+    /** @type {Map<string, string>} */
+    taken = new Map();
+    /** @type {Map<string, number>} */
+    freeByArea = new Map();
+    /** The number of available seats and standing places together. */
+    free = 0;
+
+    /** @param {Seats} seats */
+    constructor(seats) { this.replace(seats); }
 
     /** Applies a status change of a seat or a standing area. Returns true if the change made an available seat
      * unavailable.
      * @param {Change} change */
-    apply({ seat, area, status, was, count = 0 }) {
+    apply({ seat, area, status, was, count = 0, free }) {
         if (area) {
-            const gained = (Number(status === "free") - Number(was === "free")) * count;
-            this.freeByArea.set(area, (this.freeByArea.get(area) ?? 0) + gained);
+            const before = this.freeByArea.get(area) ?? 0;
+            const gained = free !== undefined ? free - before : (Number(status === "free") - Number(was === "free")) * count;
+            this.freeByArea.set(area, before + gained);
             this.free += gained;
             return false;
         }
@@ -66,8 +71,7 @@ class Availability {
         return wasFree && status !== "free";
     }
 
-    /** Replaces the whole state with a response of the `seats` command.
-     * @param {{ taken: Record<string, string>, counts: { free: number }, areas?: { area: string, free: number }[] }} seats */
+    /** Replaces the whole state with a response of the `seats` command. @param {Seats} seats */
     replace({ taken, counts, areas = [] }) {
         this.taken = new Map(Object.entries(taken));
         this.free = areas.reduce((sum, area) => sum + area.free, counts.free);
@@ -91,21 +95,21 @@ class EventPage {
     #refreshTimer = 0;
 
     /** @param {ShopEvent} event @param {import("../sale.js").Performance|undefined} performance @param {Layout} layout
-     * @param {Record<string, string>} taken @param {HTMLElement[]} forms The forms of the custom commands that the
+     * @param {Seats} seats @param {HTMLElement[]} forms The forms of the custom commands that the
      * venue offers to buyers. */
-    constructor(event, performance, layout, taken, forms) {
+    constructor(event, performance, layout, seats, forms) {
         const id = this.id = event.event;
         this.event = event;
         this.layout = layout;
         this.sale = new SaleNote(event, performance, () => this.#render());
         this.categories = categoriesByPrice(layout, event.prices);
-        this.availability = new Availability(event, taken);
+        this.availability = new Availability(seats);
         const accessible = layout.rows.some((row) => row.seats.some((seat) => seat.accessible));
 
         this.notice = createNotice({ nameOf: (label) => this.#seatName(label), onAccept: (places) => this.addPlaces(places) });
         this.basket = new Basket(id, { changed: () => this.#render(), rejected: (problem) => this.#showRejection(problem),
             expired: (places) => this.#showExpired(places) });
-        this.map = this.#createMap(taken);
+        this.map = this.#createMap(seats.taken);
         this.mapBox = h("div", { class: "house-map" }, this.map.element);
         this.panel = this.#createPanel();
         this.finder = createFinder({ prices: event.prices, categories: this.categories, accessible,
@@ -350,8 +354,7 @@ class EventPage {
         this.#scheduleRefresh();
     }
 
-    /** Replaces the availability of all seats, and updates the page.
-     * @param {Parameters<Availability["replace"]>[0]} seats */
+    /** Replaces the availability of all seats, and updates the page. @param {Seats} seats */
     replaceSeats(seats) {
         this.availability.replace(seats);
         this.map.replace(seats.taken);
@@ -386,16 +389,17 @@ function refreshWhenVisible({ id, basket }) {
 export async function showEvent(main, settings, id) {
     const path = `/shop/events/${encodeURIComponent(id)}`;
     const event = await request("GET", path);
+    const loadingLayout = fetchLayout(path);
     const [[layout, seats], performance, holds, forms] = await Promise.all([
-        Promise.all([fetchLayout(path), request("GET", `${path}/seats`)]),
+        Promise.all([loadingLayout, loadSeats(path, event.chart, loadingLayout)]),
         fetchPerformance(id), fetchHolds(id).catch(() => null), fetchForms(id)]);
     document.title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
     rememberTypeNames(event);
-    const page = new EventPage(event, performance, layout, seats.taken,
+    const page = new EventPage(event, performance, layout, seats,
         [...forms.map((form) => createForm(form, { venue: settings.name, currency: event.currency })),
             ...slot("event", { event })]);
     follow(path, seats.index, { changed: (changes) => page.applyChanges(changes), replaced: (all) => page.replaceSeats(all),
-        removed: () => location.reload() });
+        removed: () => location.reload() }, seats.decoder);
     const production = performance?.production;
     const notes = await Promise.all([...holds?.beingPaid.map(pendingNote) ?? [], ...holds?.elsewhere.map((order) =>
         production ? otherDateNote(order, production, (places) => page.addPlaces(places)) : null) ?? []]);

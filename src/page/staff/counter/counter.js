@@ -1,9 +1,9 @@
 /* The box office view of one event. Staff sell, reserve and block available seats here, and manage existing orders. The seat map
  * is on one side, and a panel with the actions for the selected seats is on the other. */
-import { request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { follow } from "../../shared/live.js";
 import { createSeatMap } from "../../shared/seat_map.js";
+import { loadSeats } from "../../shared/seat_states.js";
 import { seatName } from "../../shared/seat_names.js";
 import { runCommand, fetchEvent, orderAt } from "../data/ask.js";
 import { hasTicketCodes } from "../data/code.js";
@@ -241,8 +241,9 @@ async function startExchange(desk, query, isFree) {
  * @param {import("../staff.js").Context} context */
 export async function open({ params: [id], query }) {
     const event = await fetchEvent(id), path = `/v1/events/${encodeURIComponent(id)}`;
-    const [layout, seats, prices, questions, hasLedger] = await Promise.all([fetchLayout(event.chart),
-        request("GET", `${path}/seats`), runCommand("usher:prices", { event: id, staff: true }).catch(() => null),
+    const loading = fetchLayout(event.chart);
+    const [layout, seats, prices, questions, hasLedger] = await Promise.all([loading,
+        loadSeats(path, event.chart, loading), runCommand("usher:prices", { event: id, staff: true }).catch(() => null),
         loadQuestions(id), hasTicketCodes()]);
     const counts = countsLine(event), categories = categoriesByPrice(layout, prices);
     const panel = h("section", { class: "panel", tabindex: -1, "aria-label": t("selection") });
@@ -257,7 +258,7 @@ export async function open({ params: [id], query }) {
         },
         replaced(all) { map.replace(all.taken); },
         removed() { fill(panel, h("p", { class: "note bad" }, t("event-removed"))); },
-    });
+    }, seats.decoder);
 
     desk.set({ kind: "start" });
     await desk.refresh();

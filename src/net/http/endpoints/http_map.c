@@ -1,0 +1,139 @@
+/* Implements GET /v1/events/ID/map and its twin in the shop, which return the status of an event's
+ * seats in the compact format.
+ *
+ * The response normally comes straight from the shared seat map, and no command runs. If this node
+ * is behind or does not have the event, the command `event` runs first. The route thus has the same
+ * guarantees and errors as any other local read. */
+#include "net/http/endpoints/http_map.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/json.h"
+#include "base/text.h"
+#include "command/permission.h"
+#include "service/watching/map_reader.h"
+
+/* The position of the event's ID among the arguments that http_map_look_up() submits. */
+#define EVENT_ARGUMENT 4
+
+bool http_map_check_access(struct http_exchange *x)
+{
+    const struct registry *registry = service_registry(x->conn->server->o.service);
+    const struct command_def *seats = registry_find(registry, span_of("seats"));
+    struct error e;
+    error_clear(&e);
+    if (seats != NULL && user_check_command(&x->user, seats, &e) != 0) {
+        respond_problem(x, 0, &e, SPAN_EMPTY);
+        return false;
+    }
+    return true;
+}
+
+void http_map_look_up(struct http_exchange *x, struct span event, uint64_t min_index,
+                      exchange_result_fn on_result)
+{
+    char index[24];
+    (void)snprintf(index, sizeof index, "%llu", (unsigned long long)min_index);
+    arg_list_clear(&x->args);
+    arg_list_add(&x->args, span_of("event"));
+    arg_list_add(&x->args, span_of("--min-index"));
+    arg_list_add(&x->args, span_of(index));
+    arg_list_add(&x->args, span_of("--"));
+    arg_list_add(&x->args, event);
+    exchange_submit(x, on_result);
+}
+
+/* Sends a seat map, or 304. The ETag leaves out the log index, which changes with every entry. */
+static void send_map(struct http_exchange *x, const struct event_update *map)
+{
+    char tag[ETAG_BYTES];
+    struct buf body = BUF_INIT;
+    x->conn->seen_index = map->index > x->conn->seen_index ? map->index : x->conn->seen_index;
+    x->cache = CACHE_PRIVATE;
+    response_add_etag(x, hash64(map->json.data, map->json.len), tag);
+    if (respond_if_not_modified(x, tag)) {
+        return;
+    }
+    (void)buf_reserve(&body, map->json.len + 32);
+    buf_put(&body, map->json.data, map->json.len);
+    json_field_int(&body, "index", (int64_t)map->index);
+    buf_put_u8(&body, '}');
+    x->conn->out.failed = x->conn->out.failed || body.failed;
+    respond_json(x, buf_span(&body));
+    buf_free(&body);
+}
+
+/* Responds with the event's seat map as of `min_index` or later. If the result is MAP_BEHIND or
+ * MAP_MISSING, the request has not received a response. */
+static enum map_result try_to_send(struct http_exchange *x, struct span event, uint64_t min_index)
+{
+    struct event_update map;
+    struct map_reader *r = map_reader_open(x->conn->server->o.service, event, &x->user, NULL, NULL);
+    enum map_result result = r != NULL ? map_reader_next(r, min_index, &map) : MAP_NO_MEMORY;
+    if (result == MAP_UPDATED) {
+        send_map(x, &map);
+    } else if (result == MAP_NO_MEMORY) {
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
+    }
+    if (r != NULL) {
+        map_reader_close(r);
+    }
+    return result;
+}
+
+/* Sends the seat map after the command `event` has found the event. */
+static void on_event_result(struct http_exchange *x, const struct answer *a)
+{
+    if (a->code != 0) {
+        respond_problem(x, 0, a->error, a->fields);
+        return;
+    }
+    struct span event = x->request.argv[EVENT_ARGUMENT];
+    enum map_result result = try_to_send(x, event, a->index);
+    if (result == MAP_BEHIND) {
+        /* The result came from the leader. The connection has now seen its log index, so the same
+         * read waits until this node has caught up. */
+        exchange_submit(x, on_event_result);
+    } else if (result == MAP_MISSING) {
+        respond_error(x, 0, ERR_NOTFOUND, "", "there is no event '%.*s'", SPAN_ARG(event));
+    }
+}
+
+/* Parses the query, which is empty or `min_index=N`. Returns false after responding with an
+ * error. */
+static bool read_min_index(struct http_exchange *x, uint64_t *min_index)
+{
+    struct span query = x->in.query;
+    struct span name = span_make(query.data, strlen("min_index="));
+    int64_t index = 0;
+    if (query.len > 0 &&
+        (query.len < name.len || !(span_is(name, "min_index=") || span_is(name, "min-index=")) ||
+         !text_int64(span_make(query.data + name.len, query.len - name.len), &index) ||
+         index < 0)) {
+        respond_error(x, 0, ERR_BADARG, "use min_index=INDEX",
+                      "a seat map does not support the query '%.*s'",
+                      SPAN_ARG(text_beginning(query, 60)));
+        return false;
+    }
+    *min_index = (uint64_t)index;
+    return true;
+}
+
+void http_map_serve(struct http_exchange *x, struct span event)
+{
+    uint64_t min_index, seen = map_reader_responded_index(x->conn->server->o.service);
+    if (!text_is_id(event)) {
+        respond_error(x, 0, ERR_BADARG, "", "this is not a valid event id");
+        return;
+    }
+    if (!http_map_check_access(x) || !read_min_index(x, &min_index)) {
+        return;
+    }
+    seen = x->conn->seen_index > seen ? x->conn->seen_index : seen;
+    enum map_result result = try_to_send(x, event, min_index > seen ? min_index : seen);
+    if (result == MAP_BEHIND || result == MAP_MISSING) {
+        http_map_look_up(x, event, min_index, on_event_result);
+    }
+}

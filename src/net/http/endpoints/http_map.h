@@ -1,0 +1,21 @@
+/* The routes that serve an event's seats in the compact format. */
+#ifndef USHER_NET_HTTP_MAP_H
+#define USHER_NET_HTTP_MAP_H
+
+#include "net/http/connection/http_conn.h"
+
+/* http_map.c */
+/* Responds with the event's seat map. */
+void http_map_serve(struct http_exchange *x, struct span event);
+/* Returns true if x->user may run `seats`. Otherwise responds with an error and returns false. */
+bool http_map_check_access(struct http_exchange *x);
+/* Submits the command `event`, which waits until this node has reached `min_index`, and asks the
+ * leader if this node does not have the event. `event` must not point into x->args. */
+void http_map_look_up(struct http_exchange *x, struct span event, uint64_t min_index,
+                      exchange_result_fn on_result);
+
+/* http_stream.c */
+/* Responds with a stream of the event's seat map and its combined changes. */
+void http_map_stream_open(struct http_exchange *x, struct span event);
+
+#endif

@@ -1,0 +1,88 @@
+/* Loads and decodes the compact seat map, which identifies seats by their position in the chart. The pages work with
+ * labels, so the decoder converts each message to the form of the `seats` command or of a list of changes. If the node is
+ * too old for the compact map, or the event no longer has the chart that the page shows, the page uses `seats` instead. */
+import { Problem, request } from "./api.js";
+
+/** @typedef {import("./map/house.js").Layout} Layout */
+/** @typedef {{ area: string, free: number }} AreaState */
+/** @typedef {{ taken: Record<string, string>, counts: { free: number }, areas?: AreaState[], index: number }} Seats */
+/** A whole seat map, which has `bits` or `runs`, or the changes since the previous message, which have `changed`.
+ * @typedef {{ chart?: string, seats?: number, counts: { free: number }, bits?: string, runs?: string, changed?: string,
+ *   areas?: AreaState[], index: number }} MapMessage */
+
+const STATUSES = ["free", "held", "booked", "blocked"];
+const SAME = 4; // The code of a run of unchanged seats.
+
+/** Calls `visit` with the position and the status code of each seat that a message includes.
+ * @param {MapMessage} message @param {number} count The number of seats.
+ * @param {(position: number, code: number) => void} visit */
+function eachSeat({ bits, runs, changed }, count, visit) {
+    const bytes = atob(bits ?? runs ?? changed ?? "");
+    if (bits !== undefined) {
+        for (let i = 0; i < count; i++) visit(i, (bytes.charCodeAt(i >> 2) >> (2 * (i & 3))) & 3);
+        return;
+    }
+    for (let i = 0, position = 0, run = 0, shift = 0; i < bytes.length; i++) {
+        const byte = bytes.charCodeAt(i);
+        run |= (byte & 127) << shift;
+        shift += 7;
+        if (byte > 127) continue;
+        const code = run & 7, end = position + (run >> 3);
+        while (code !== SAME && position < end) visit(position++, code);
+        position = end;
+        run = shift = 0;
+    }
+}
+
+/** Keeps the status of an event's seats, as given by a sequence of compact messages. */
+export class SeatDecoder {
+    #chart;
+    #labels;
+    #codes;
+
+    /** @param {string|undefined} chart The ID of the chart that `layout` shows. @param {Layout} layout */
+    constructor(chart, layout) {
+        this.#chart = chart;
+        this.#labels = layout.rows.flatMap((row) => row.seats.map((seat) => seat.seat));
+        this.#codes = new Uint8Array(this.#labels.length);
+    }
+
+    /** Returns false if the message is for another chart, so that it cannot be decoded. @param {MapMessage} message */
+    accepts({ chart, seats, changed }) {
+        return changed !== undefined || (chart === this.#chart && seats === this.#labels.length);
+    }
+
+    /** Applies a message. Returns the seats whose status has changed, followed by the areas that the message lists.
+     * @param {MapMessage} message @returns {import("./live.js").Change[]} */
+    apply(message) {
+        /** @type {import("./live.js").Change[]} */
+        const changes = [];
+        eachSeat(message, this.#labels.length, (position, code) => {
+            if (this.#codes[position] !== code) changes.push({ seat: this.#labels[position], status: STATUSES[code] });
+            this.#codes[position] = code;
+        });
+        return changes.concat((message.areas ?? []).map(({ area, free }) => ({ area, free, status: "free" })));
+    }
+}
+
+/** Requests an event's compact seat map. Resolves to null if the node does not have that route or that event.
+ * @param {string} url @param {AbortSignal} [signal] @returns {Promise<MapMessage|null>} */
+export function requestMap(url, signal) {
+    return request("GET", url, undefined, { signal }).catch((error) => {
+        if (error instanceof Problem && error.json.status === 404) return null;
+        throw error;
+    });
+}
+
+/** Loads the status of an event's seats. Pass the result's `decoder` to follow().
+ * @param {string} path The event's path, such as "/shop/events/1".
+ * @param {string|undefined} chart The ID of the event's chart.
+ * @param {Layout|Promise<Layout>} layout
+ * @returns {Promise<Seats & { decoder?: SeatDecoder }>} */
+export async function loadSeats(path, chart, layout) {
+    const [map, shown] = await Promise.all([requestMap(`${path}/map`), layout]);
+    const decoder = new SeatDecoder(chart, shown);
+    if (!map || !decoder.accepts(map)) return request("GET", `${path}/seats`);
+    const taken = Object.fromEntries(decoder.apply(map).flatMap(({ seat, status }) => seat ? [[seat, status]] : []));
+    return { taken, counts: map.counts, areas: map.areas, index: map.index, decoder };
+}

@@ -1,0 +1,310 @@
+/* Keeps a copy of an event's seat statuses, and encodes it.
+ *
+ * Each seat and area has a stamp, which identifies the version in which it last changed. The
+ * changes since any version are therefore found in one pass, and no history is needed. A block of
+ * seats has the newest stamp of its seats, so that the pass can skip unchanged blocks.
+ *
+ * A stamp is the version minus `first`. When the chart changes or the stamps run out, the map
+ * restarts with a new `first`, and clients with an older version get the whole state. */
+#include "service/watching/seat_map.h"
+
+#include <string.h>
+
+#include "base/base64.h"
+#include "base/hash.h"
+#include "base/json.h"
+#include "base/mem.h"
+
+#define BLOCK_SEATS 64
+/* Streams are served in the order of their previous message, so consecutive streams need the same
+ * text, and a few cached texts are enough. */
+#define TEXTS_KEPT  4
+/* A run is the varint `length * RUN_CODES + code`. The code is an enum seat_status or RUN_SAME. */
+#define RUN_CODES   8
+#define RUN_SAME    4
+
+struct map_area {
+    struct area_use use;
+    uint32_t capacity, stamp;
+    size_t name_end; /* The name is in seat_map.names, and starts where the previous name ends. */
+};
+
+struct cached_text {
+    uint64_t since, version;
+    struct buf json;
+};
+
+struct seat_map {
+    uint64_t version, first;
+    uint64_t chart_hash; /* Hash of the chart's ID. */
+    uint32_t seats_count, areas_count;
+    uint32_t counts[SEAT_STATUS_COUNT];
+    /* `areas` is the start of one allocation that holds all of these arrays. */
+    struct map_area *areas;
+    uint32_t *stamps, *block_stamps;
+    uint8_t *statuses, *fresh; /* `fresh` is scratch space for seat_map_update(). */
+    /* The event's ID, the chart's ID, and the names of the areas. */
+    struct buf names;
+    size_t event_end, chart_end;
+    struct buf packed; /* Scratch space for the bytes that are then encoded as base64. */
+    struct cached_text whole, changes[TEXTS_KEPT];
+    unsigned next_text; /* The element of `changes` that is replaced next. */
+};
+
+struct seat_map *seat_map_new(void) { return mem_zalloc(sizeof(struct seat_map)); }
+
+void seat_map_free(struct seat_map *m)
+{
+    if (m != NULL) {
+        for (size_t i = 0; i < TEXTS_KEPT; i++) {
+            buf_free(&m->changes[i].json);
+        }
+        buf_free(&m->whole.json);
+        buf_free(&m->packed);
+        buf_free(&m->names);
+        mem_free(m->areas);
+        mem_free(m);
+    }
+}
+
+uint64_t seat_map_version(const struct seat_map *m) { return m->version; }
+
+uint32_t seat_map_seats(const struct seat_map *m) { return m->seats_count; }
+
+static uint32_t block_end(const struct seat_map *m, uint32_t start)
+{
+    return m->seats_count - start > BLOCK_SEATS ? start + BLOCK_SEATS : m->seats_count;
+}
+
+/* ---- Copying the state ----------------------------------------------------------------------- */
+
+static uint64_t chart_hash_of(const struct event *ev)
+{
+    return hash64(ev->chart_id.data, ev->chart_id.len);
+}
+
+static bool needs_restart(const struct seat_map *m, const struct event *ev)
+{
+    return m->version == SEAT_MAP_NO_VERSION || m->version - m->first == UINT32_MAX ||
+           m->chart_hash != chart_hash_of(ev) || m->seats_count != chart_seats(ev->chart) ||
+           m->areas_count != chart_areas(ev->chart);
+}
+
+/* Starts a new version that has the event's chart, with all seats free. Returns false if memory
+ * runs out. */
+static bool restart(struct seat_map *m, const struct event *ev)
+{
+    size_t seats = chart_seats(ev->chart), areas = chart_areas(ev->chart);
+    size_t stamps = seats + seats / BLOCK_SEATS + 1;
+    struct map_area *all = mem_zalloc(areas * sizeof *all + stamps * sizeof(uint32_t) + 2 * seats);
+    struct buf names = BUF_INIT;
+    buf_put(&names, ev->id.data, ev->id.len);
+    buf_put(&names, ev->chart_id.data, ev->chart_id.len);
+    for (uint32_t i = 0; all != NULL && i < areas; i++) {
+        struct chart_area area = chart_area(ev->chart, i);
+        buf_put(&names, area.name.data, area.name.len);
+        all[i] = (struct map_area){ .capacity = area.capacity, .name_end = names.len };
+    }
+    if (all == NULL || names.failed) {
+        mem_free(all);
+        buf_free(&names);
+        return false;
+    }
+    mem_free(m->areas);
+    buf_free(&m->names);
+    m->first = ++m->version;
+    m->chart_hash = chart_hash_of(ev);
+    m->seats_count = (uint32_t)seats;
+    m->areas_count = (uint32_t)areas;
+    m->areas = all;
+    m->stamps = (uint32_t *)(void *)(all + areas);
+    m->block_stamps = m->stamps + seats;
+    m->statuses = (uint8_t *)(m->stamps + stamps);
+    m->fresh = m->statuses + seats;
+    m->names = names;
+    m->event_end = ev->id.len;
+    m->chart_end = ev->id.len + ev->chart_id.len;
+    return true;
+}
+
+/* Copies m->fresh to m->statuses, and stamps the seats that differ. Returns true if any do. */
+static bool update_seats(struct seat_map *m, uint32_t stamp)
+{
+    bool changed = false;
+    for (uint32_t start = 0; start < m->seats_count; start += BLOCK_SEATS) {
+        uint32_t end = block_end(m, start);
+        if (memcmp(m->statuses + start, m->fresh + start, end - start) == 0) {
+            continue;
+        }
+        for (uint32_t i = start; i < end; i++) {
+            m->stamps[i] = m->statuses[i] != m->fresh[i] ? stamp : m->stamps[i];
+        }
+        memcpy(m->statuses + start, m->fresh + start, end - start);
+        m->block_stamps[start / BLOCK_SEATS] = stamp;
+        changed = true;
+    }
+    return changed;
+}
+
+bool seat_map_update(struct seat_map *m, const struct store *s, const struct event *ev)
+{
+    if (needs_restart(m, ev) && !restart(m, ev)) {
+        return false;
+    }
+    uint32_t stamp = (uint32_t)(m->version + 1 - m->first);
+    store_seats(s, ev, m->fresh);
+    bool changed = update_seats(m, stamp);
+    for (uint32_t i = 0; i < m->areas_count; i++) {
+        struct area_use use = store_area(s, ev, i);
+        if (use.held != m->areas[i].use.held || use.booked != m->areas[i].use.booked) {
+            m->areas[i].use = use;
+            m->areas[i].stamp = stamp;
+            changed = true;
+        }
+    }
+    memcpy(m->counts, ev->counts, sizeof m->counts);
+    m->version += changed;
+    return true;
+}
+
+/* ---- Encoding -------------------------------------------------------------------------------- */
+
+/* Returns the size of the statuses at two bits per seat. */
+static size_t bits_size(const struct seat_map *m) { return (m->seats_count + 3) / 4; }
+
+/* Fills m->packed with two bits per seat, starting at the lowest bits of each byte. */
+static void pack_bits(struct seat_map *m)
+{
+    buf_clear(&m->packed);
+    for (uint32_t i = 0; i < m->seats_count; i += 4) {
+        uint8_t four[4] = { 0 };
+        const uint8_t *p = m->statuses + i;
+        if (m->seats_count - i < 4) {
+            p = memcpy(four, p, m->seats_count - i);
+        }
+        buf_put_u8(&m->packed, (uint8_t)(p[0] | p[1] << 2 | p[2] << 4 | p[3] << 6));
+    }
+}
+
+struct run {
+    uint32_t length;
+    uint8_t code;
+};
+
+/* Adds seats to the current run. If their code differs, it first writes that run to `out`. */
+static inline void extend_run(struct buf *out, struct run *run, uint8_t code, uint32_t length)
+{
+    if (code != run->code && run->length > 0) {
+        buf_put_varint(out, (uint64_t)run->length * RUN_CODES + run->code);
+        run->length = 0;
+    }
+    run->code = code;
+    run->length += length;
+}
+
+/* Fills m->packed with runs that cover all seats. A seat whose stamp is below `oldest` has the code
+ * RUN_SAME. Returns false if the runs are larger than two bits per seat. */
+static bool pack_runs(struct seat_map *m, uint64_t oldest)
+{
+    struct run run = { 0 };
+    buf_clear(&m->packed);
+    for (uint32_t start = 0; start < m->seats_count && m->packed.len <= bits_size(m);
+         start += BLOCK_SEATS) {
+        uint32_t end = block_end(m, start);
+        if (m->block_stamps[start / BLOCK_SEATS] < oldest) {
+            extend_run(&m->packed, &run, RUN_SAME, end - start);
+            continue;
+        }
+        for (uint32_t i = start; i < end; i++) {
+            extend_run(&m->packed, &run, m->stamps[i] < oldest ? RUN_SAME : m->statuses[i], 1);
+        }
+    }
+    extend_run(&m->packed, &run, RUN_CODES, 0); /* No run has this code, so the last run ends. */
+    return m->packed.len <= bits_size(m);
+}
+
+static struct span name_between(const struct seat_map *m, size_t start, size_t end)
+{
+    return span_make((const char *)m->names.data + start, end - start);
+}
+
+/* Appends the member "areas" with the areas whose stamp is at least `oldest`, if there are any. */
+static void put_areas(struct buf *out, const struct seat_map *m, uint64_t oldest)
+{
+    bool any = false;
+    for (uint32_t i = 0; i < m->areas_count; i++) {
+        const struct map_area *area = &m->areas[i];
+        if (area->stamp < oldest) {
+            continue;
+        }
+        size_t name_start = i > 0 ? m->areas[i - 1].name_end : m->chart_end;
+        buf_put_str(out, any ? ",{" : ",\"areas\":[{");
+        json_field_string(out, "area", name_between(m, name_start, area->name_end));
+        json_field_int(out, "held", area->use.held);
+        json_field_int(out, "booked", area->use.booked);
+        json_field_int(out, "free", (int64_t)area->capacity - area->use.held - area->use.booked);
+        buf_put_u8(out, '}');
+        any = true;
+    }
+    buf_put_str(out, any ? "]" : "");
+}
+
+/* Builds a text in which m->packed is the member `key`. `oldest` is the oldest stamp to include,
+ * and is 0 for the whole state. Returns an empty span if memory runs out. */
+static struct span build_text(struct seat_map *m, struct cached_text *text, const char *key,
+                              uint64_t oldest)
+{
+    struct buf *out = &text->json;
+    buf_clear(out);
+    buf_put_u8(out, '{');
+    json_field_string(out, "event", name_between(m, 0, m->event_end));
+    if (oldest == 0) {
+        json_field_string(out, "chart", name_between(m, m->event_end, m->chart_end));
+        json_field_int(out, "seats", m->seats_count);
+    }
+    buf_put_str(out, ",\"counts\":{");
+    for (int i = 0; i < SEAT_STATUS_COUNT; i++) {
+        json_field_int(out, seat_status_name(i), m->counts[i]);
+    }
+    buf_printf(out, "},\"%s\":\"", key);
+    base64_put(out, buf_span(&m->packed));
+    buf_put_u8(out, '"');
+    put_areas(out, m, oldest);
+    bool failed = out->failed || m->packed.failed;
+    text->version = failed ? SEAT_MAP_NO_VERSION : m->version;
+    return failed ? SPAN_EMPTY : buf_span(out);
+}
+
+static struct span whole_text(struct seat_map *m)
+{
+    if (m->whole.version == m->version) {
+        return buf_span(&m->whole.json);
+    }
+    bool runs = pack_runs(m, 0);
+    if (!runs) {
+        pack_bits(m);
+    }
+    return build_text(m, &m->whole, runs ? "runs" : "bits", 0);
+}
+
+struct span seat_map_text(struct seat_map *m, uint64_t since)
+{
+    if (since < m->first) {
+        return whole_text(m);
+    }
+    for (const struct cached_text *t = m->changes; t < m->changes + TEXTS_KEPT; t++) {
+        if (t->since == since && t->version == m->version) {
+            return t->json.len > 0 ? buf_span(&t->json) : whole_text(m);
+        }
+    }
+    struct cached_text *text = &m->changes[m->next_text++ % TEXTS_KEPT];
+    uint64_t oldest = since - m->first + 1;
+    text->since = since;
+    if (pack_runs(m, oldest)) {
+        return build_text(m, text, "changed", oldest);
+    }
+    /* An empty text records that the whole state is smaller than these changes. */
+    text->version = m->version;
+    buf_clear(&text->json);
+    return whole_text(m);
+}
