@@ -133,6 +133,14 @@ local function at_event(places, event)
     return out, size
 end
 
+--- Returns the metatable that `complete` sets, so that C can set it without calling Lua.
+---@param tx Tx
+---@return table
+function M.ask_metatable(tx)
+    current_tx = tx
+    return ask_meta
+end
+
 --- Completes the request table `ask` that C has built. It sets the field `after`, the status that the seats will have,
 --- and adds the methods and the lazily computed fields.
 function M.complete(tx, ask)
@@ -334,12 +342,12 @@ local function add_trace(trace, rule, event, denial, exempt)
 end
 
 -- Runs the rules for one event and returns the first rejection, or nil. If `trace` is given, it runs all rules and
--- records each result there. This is the hot path of every booking, so keep the successful case short.
-local function judge_at(tx, ask, event, trace)
+-- records each result there. It skips the first `passed` rules, which C has found to allow the request.
+local function judge_at(tx, ask, event, trace, passed)
     local first
     local rules = tx:settings(event).judges[ask.verb]
     if plugins.rules then rules = plugins.add_rules(rules, ask.verb) end
-    for i = 1, #rules do
+    for i = passed + 1, #rules do
         local rule = rules[i]
         if not rule.exempts or not is_exempt(rule, ask) then
             M.begin_rule(rule.name)
@@ -362,37 +370,56 @@ local function judge_at(tx, ask, event, trace)
     return first
 end
 
+--- Converts the results of a `check` function that C has called to a rejection, or to nil if the request is allowed.
+---@param tx Tx
+---@param rule Rule
+---@param ... any The results, as `pcall` returns them.
+---@return table|nil denial
+function M.denial_of(tx, rule, ...)
+    local denial = check_result(rule, ...)
+    return denial and not overrides.skips(tx, rule) and with_defaults(tx, rule, denial) or nil
+end
+
 --- Evaluates a request. In a dry run, `trace` is a list that receives the result of every rule.
 ---@param tx Tx
 ---@param ask table The request to evaluate, as the engine built it. It has `event`, or `events` if there are several.
 ---@param trace? table[]
+---@param passed? integer The number of leading rules to skip. It is 0 if the request has several events.
 ---@return table|nil denial The first rejection, or nil if the request is allowed.
-function M.judge(tx, ask, trace)
+function M.judge(tx, ask, trace, passed)
     M.complete(tx, ask)
     local events = rawget(ask, "events")
-    if not events then return judge_at(tx, ask, ask.event, trace) end
+    if not events then return judge_at(tx, ask, ask.event, trace, passed or 0) end
     local first
     for _, event in ipairs(events_to_evaluate(ask, events)) do
-        local denial = judge_at(tx, ask_for_event(ask, event), event, trace)
+        local denial = judge_at(tx, ask_for_event(ask, event), event, trace, 0)
         if denial and not trace then return denial end
         first = first or denial
     end
     return first
 end
 
---- Calls a policy's `charges` function and returns its result in the form that C reads. Raises an error if it is
---- invalid.
+--- Returns `result`, which a policy's `charges` function `f` has returned, in the form that C reads. Raises an error if
+--- it is invalid.
+---@param f function
+---@param result any
+---@return table[]
+function M.read_charges(f, result)
+    local list, wrong = charges.read(result)
+    if not list then
+        error(("the charges function (%s) returned invalid charges: %s"):format(M.where(f), wrong), 0)
+    end
+    return list
+end
+
+--- Calls a policy's `charges` function and returns its result in the form that C reads.
 ---@param f fun(tx: Tx, ask: Ask, event: Event): Charge[]|nil
 ---@param price integer The total price of the tickets.
 ---@return table[]
 function M.charges(tx, ask, f, event, price)
     M.complete(tx, ask)
     ask.price = price
-    local list, wrong = charges.read(f(tx, ask, event))
-    if not list then
-        error(("the charges function (%s) returned invalid charges: %s"):format(M.where(f), wrong), 0)
-    end
-    return list
+    return M.read_charges(f, (f(tx, ask, event)))
 end
 
 -- ---- Suggesting the nearest alternative that all rules allow ------------------------

@@ -1,6 +1,7 @@
 --- Rules that limit the number of places per customer, per order and per event.
 local common = require "usher.rules.common"
 local rule = require("engine.policy").rule
+local shortcuts = require "engine.shortcuts"
 local heads = common.heads
 
 ---@class (partial) Rules
@@ -26,7 +27,7 @@ function M.max_per_customer(n, spec)
         end
         return sum
     end
-    return rule {
+    return shortcuts.allows(not category and { customer_max = n } or nil, rule {
         name = "max_per_customer", code = "LIMIT", exempt = given.exempt, on = common.GETS,
         check = function(tx, ask)
             local is_change = ask.verb ~= "take"
@@ -45,7 +46,7 @@ function M.max_per_customer(n, spec)
                     or "release or cancel a seat first",
             }
         end,
-    }
+    })
 end
 
 --- Limits the number of places that one order can have at an event. The rule is checked again when a hold is confirmed,
@@ -61,7 +62,7 @@ function M.party(spec)
     local min, max, step = given.min or 1, given.max, given.step or 1
     if max and max < min then common.misuse(2, "party: max is less than min") end
     if given.at and given.at ~= "confirm" then common.misuse(2, 'party: at must be "confirm"') end
-    return rule {
+    return shortcuts.allows(step == 1 and { size_min = min, size_max = max } or nil, rule {
         name = "party", exempt = given.exempt,
         on = common.PARTY,
         check = function(_, ask)
@@ -80,7 +81,7 @@ function M.party(spec)
             end
             return true
         end,
-    }
+    })
 end
 
 --- Limits the total number of held and booked places at an event.
@@ -150,7 +151,7 @@ function M.quota(types, spec)
         names[#names + 1], limit[kind] = kind, common.need("quota", kind, "count", n)
     end
     table.sort(names)
-    return rule {
+    return shortcuts.allows({ untyped = true }, rule {
         name = "quota", code = "LIMIT", exempt = common.read("quota", spec, {}).exempt,
         check = function(tx, ask)
             if not has_any_type(ask.seats, limit) then return true end
@@ -178,7 +179,7 @@ function M.quota(types, spec)
             end
             return true
         end,
-    }
+    })
 end
 
 --- Limits the number of places that one customer can hold at an event at the same time. Bookings do not count. A move
@@ -189,7 +190,7 @@ end
 function M.hold_cap(n, spec)
     n = common.need("hold_cap", "the cap", "count", n)
     local given = common.read("hold_cap", spec, {})
-    return rule {
+    return shortcuts.allows({ held_max = n }, rule {
         name = "hold_cap", code = "LIMIT", exempt = given.exempt, on = common.GETS,
         check = function(tx, ask)
             if ask.after == "booked" or common.adds_nothing(ask) then return true end
@@ -203,7 +204,7 @@ function M.hold_cap(n, spec)
                 hint = held > 0 and "confirm or release a hold first" or ("hold at most %d"):format(n),
             }
         end,
-    }
+    })
 end
 
 --- Raises an error if the rule `overbook` was given a list of exempt roles.

@@ -280,6 +280,17 @@ static void put_ticket_answers(struct buf *out, const struct order *o, struct sp
     buf_put_u8(out, ']');
 }
 
+/* Returns false if the order certainly has none of the fields that put_optional_fields() writes.
+ * Most orders have no fields, or only their charges. */
+static bool may_have_optional_fields(const struct order *o)
+{
+    if (!order_typed(o) || o->fields_len == 0) {
+        return !order_typed(o);
+    }
+    struct span fields = order_fields(o), charges = order_fields_find(fields, ORDER_CHARGES);
+    return charges.len == 0 || charges.data + charges.len != fields.data + fields.len;
+}
+
 /* Writes [,"refunds":[..]][,"contact":{..}][,"answers":{..}][,"ticket_answers":[..]]. */
 static void put_optional_fields(struct buf *out, const struct store *s, const struct order *o)
 {
@@ -323,7 +334,7 @@ void render_order_as_of(struct buf *out, struct store *s, const struct order *o,
     if (to != NULL) {
         out->len = (size_t)(to - out->data);
     }
-    if (o->fields_len > 0 || !order_typed(o)) {
+    if (may_have_optional_fields(o)) {
         put_optional_fields(out, s, o);
     }
     if (index > 0 && buf_reserve(out, PART_BYTES_MAX)) {

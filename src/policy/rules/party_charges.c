@@ -159,6 +159,22 @@ static const struct ruleset *shared_ruleset(lua_State *L, const struct ask *ask)
     return !several_events || events_share_charges(L, ask, first) ? first : NULL;
 }
 
+/* Calls the ruleset's `charges` function for the request table on top of the stack, and pushes its
+ * result without validating it. `price` is the total price of the tickets. */
+static void call_charges_directly(lua_State *L, const struct ruleset *set, const struct event *ev,
+                                  int64_t price)
+{
+    int ask = lua_gettop(L);
+    lua_pushinteger(L, price);
+    lua_setfield(L, ask, "price");
+    rules_complete_ask(L, ask);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    lua_pushvalue(L, ask);
+    object_push_event(L, ev);
+    rules_call(L, 3, 1);
+}
+
 /* Calls the ruleset's `charges` function and appends the result to `out`. `event` is 0 if the
  * charges apply to the whole order. */
 static void call_charges_function(lua_State *L, const struct ask *ask, const struct ruleset *set,
@@ -171,13 +187,27 @@ static void call_charges_function(lua_State *L, const struct ask *ask, const str
         const struct place *one = &ask->seats->place[i];
         price += event == 0 || one->event == event ? one->price : 0;
     }
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.charges);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+    const struct event *ev = vm_event(L, event != 0 ? event : ask->seats->place[0].event);
     rules_push_ask(L, ask);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
-    object_push_event(L, vm_event(L, event != 0 ? event : ask->seats->place[0].event));
-    lua_pushinteger(L, price);
-    rules_call(L, 5, 1);
+    if (shortcuts_allowed(p)) {
+        call_charges_directly(L, set, ev, price);
+        if (shortcuts_charges(L, event, out)) {
+            lua_settop(L, top);
+            return;
+        }
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.read_charges);
+        lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
+        lua_pushvalue(L, -3);
+        rules_call(L, 2, 1);
+    } else {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.charges);
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+        lua_pushvalue(L, top + 1);
+        lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
+        object_push_event(L, ev);
+        lua_pushinteger(L, price);
+        rules_call(L, 5, 1);
+    }
     charges_read(L, -1, event, out);
     lua_settop(L, top);
 }

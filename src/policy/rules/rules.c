@@ -14,6 +14,8 @@
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 
+#define TICKET_PRICE_MAX (INT64_MAX / 1000000)
+
 /* ---- Attributing the budget to rules ---- */
 
 /* Updates the cost of the running rule with the instructions used since the last update. If the
@@ -42,14 +44,14 @@ static void charge_running_rule(struct policy *p)
     }
 }
 
-/* Implements begin_rule(name). The Lua instructions that run from now on are counted as the cost of
- * the rule `name`. */
-static int begin_rule(lua_State *L)
+/* Counts the Lua instructions that run from now on as the cost of the rule whose name is at stack
+ * index `index`. */
+static void set_running_rule(lua_State *L, int index)
 {
     struct policy *p = vm_of(L);
     struct rule_cost *running = &p->rule_state.costs.running;
     size_t len;
-    const char *name = luaL_checklstring(L, 1, &len);
+    const char *name = luaL_checklstring(L, index, &len);
     charge_running_rule(p);
     len = len < sizeof running->name ? len : sizeof running->name - 1;
     while (len > 0 && (name[len] & 0xc0) == 0x80) { /* Do not cut a UTF-8 character in half. */
@@ -57,6 +59,12 @@ static int begin_rule(lua_State *L)
     }
     memcpy(running->name, name, len);
     running->name[len] = 0;
+}
+
+/* Implements begin_rule(name). */
+static int begin_rule(lua_State *L)
+{
+    set_running_rule(L, 1);
     return 0;
 }
 
@@ -96,7 +104,7 @@ static int ref_function(lua_State *L, const char *name)
 }
 
 /* Connects the C code to engine/rule_runner.lua, whose module table is on top of the stack. */
-void rules_open(lua_State *L)
+void rules_open(lua_State *L, bool is_builtin)
 {
     struct rule_state *rule_state = &vm_of(L)->rule_state;
     lua_pushcfunction(L, begin_rule);
@@ -110,6 +118,15 @@ void rules_open(lua_State *L)
     rule_state->filter = ref_function(L, "filter");
     rule_state->alternative = ref_function(L, "alternative");
     rule_state->charges = ref_function(L, "charges");
+    rule_state->has_shortcuts = is_builtin;
+    if (is_builtin) {
+        rule_state->denial_of = ref_function(L, "denial_of");
+        rule_state->read_charges = ref_function(L, "read_charges");
+        lua_getfield(L, -1, "ask_metatable");
+        lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+        lua_call(L, 1, 1);
+        rule_state->ask_metatable = luaL_ref(L, LUA_REGISTRYINDEX);
+    }
 }
 
 /* Calls a Lua function with `*depth` incremented, and restores `*depth` even after an error. */
@@ -123,8 +140,9 @@ void rules_call_nested(lua_State *L, int args, int results, int *depth)
     }
 }
 
-/* Calls a rule, price or score function like lua_call(). The function cannot change the state. */
-void rules_call(lua_State *L, int args, int results)
+/* Calls a rule, price or score function like lua_pcall(). The function cannot change the state.
+ * `name` is the stack index of the name of the rule that the cost is counted for, or 0. */
+static int try_call(lua_State *L, int args, int results, int name)
 {
     struct policy *p = vm_of(L);
     if (p->rule_state.depth >= POLICY_JUDGE_DEPTH_MAX) {
@@ -134,14 +152,43 @@ void rules_call(lua_State *L, int args, int results)
                    POLICY_JUDGE_DEPTH_MAX);
     }
     struct rule_cost *running = &p->rule_state.costs.running, caller = *running;
+    if (name != 0) {
+        set_running_rule(L, name);
+    }
     p->rule_state.depth++;
     int status = diagnostics_pcall(L, args, results);
     p->rule_state.depth--;
     charge_running_rule(p);
     memcpy(running->name, caller.name, sizeof caller.name);
-    if (status != LUA_OK) {
+    return status;
+}
+
+/* Calls a rule, price or score function like lua_call(). The function cannot change the state. */
+void rules_call(lua_State *L, int args, int results)
+{
+    if (try_call(L, args, results, 0) != LUA_OK) {
         lua_error(L);
     }
+}
+
+void rules_complete_ask(lua_State *L, int ask)
+{
+    struct policy *p = vm_of(L);
+    int top = lua_gettop(L);
+    if (lua_getmetatable(L, ask)) {
+        lua_pop(L, 1);
+        return;
+    }
+    if (shortcuts_allowed(p) && lua_getfield(L, ask, "after") != LUA_TNIL) {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.ask_metatable);
+        lua_setmetatable(L, ask);
+    } else {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.complete);
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+        lua_pushvalue(L, ask);
+        rules_call(L, 2, 0);
+    }
+    lua_settop(L, top);
 }
 
 /* Sets `*judge` to whether any of the places' events has rules for requests of the kind `verb`, and
@@ -179,12 +226,94 @@ bool rules_overbook(lua_State *L, const struct places *seats)
 
 /* ---- Evaluating rules ------------------------------------------------------------------------ */
 
-/* Evaluates the rules for the request table at stack index `ask`, and pushes the rejection or nil.
- * If `traced` is true, a dry run reports each rule's result. */
-void rules_try(lua_State *L, int ask, bool traced)
+/* Returns whether the rule at stack index `rule` needs more than a call of its `check` function: it
+ * has a `seat` function, or the user may be exempt from it. */
+static bool needs_runner(lua_State *L, int ask, int rule)
+{
+    const struct policy *p = vm_of(L);
+    int top = lua_gettop(L);
+    bool needs = lua_getfield(L, rule, "seat") != LUA_TNIL;
+    if (!needs && lua_getfield(L, rule, "exempts") != LUA_TNIL) {
+        /* Once a script has seen the user's table, or has set one, it may have added roles. */
+        lua_pushliteral(L, "user");
+        needs = lua_rawget(L, ask) != LUA_TNIL || p->user_table.epoch == p->epoch ||
+                (p->user != NULL && p->user->roles != NULL && p->user->roles[0] != NULL);
+    }
+    lua_settop(L, top);
+    return needs;
+}
+
+/* Calls the `check` function of the rule on top of the stack. If it rejects the request, replaces
+ * the rule with the rejection and returns false. Otherwise pops the rule. */
+static bool passes_check(lua_State *L, int ask)
+{
+    const struct policy *p = vm_of(L);
+    int rule = lua_gettop(L), name = rule + 1, results = rule + 2;
+    lua_getfield(L, rule, "name");
+    lua_getfield(L, rule, "check");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+    lua_pushvalue(L, ask);
+    bool ok = try_call(L, 2, LUA_MULTRET, name) == LUA_OK;
+    bool passes = ok && lua_type(L, results) == LUA_TBOOLEAN && lua_toboolean(L, results);
+    if (!passes) {
+        luaL_checkstack(L, LUA_MINSTACK, NULL);
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.denial_of);
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+        lua_pushvalue(L, rule);
+        lua_pushboolean(L, ok);
+        lua_rotate(L, results, 4);
+        if (try_call(L, lua_gettop(L) - results, 1, name) != LUA_OK) {
+            lua_error(L);
+        }
+        passes = lua_isnil(L, -1);
+        lua_replace(L, rule);
+    }
+    lua_settop(L, passes ? rule - 1 : rule);
+    return passes;
+}
+
+static bool plugins_have_rules(const struct policy *p)
+{
+    return memchr(p->plugins.rules.verbs, true, VERBS) != NULL;
+}
+
+/* Runs the rules after the first `*passed` for as long as they need only a call of `check`, which
+ * is much cheaper from C than from engine/rule_runner.lua. If that decides the request, pushes the
+ * rejection or nil and returns true. Otherwise updates `*passed` and pushes nothing. */
+static bool run_plain_rules(lua_State *L, int ask, int *passed)
+{
+    int top = lua_gettop(L), list = top + 5;
+    luaL_checkstack(L, LUA_MINSTACK, NULL);
+    if (lua_getfield(L, ask, "event") != LUA_TUSERDATA) { /* The request has several events. */
+        lua_settop(L, top);
+        return false;
+    }
+    lua_getfield(L, ask, "verb");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, ruleset_of(L, object_event(L, top + 1))->ref);
+    lua_getfield(L, -1, "judges");
+    lua_pushvalue(L, top + 2);
+    lua_gettable(L, -2);
+    rules_complete_ask(L, ask);
+    bool rejected = false;
+    while (!rejected && lua_geti(L, list, *passed + 1) == LUA_TTABLE &&
+           !needs_runner(L, ask, list + 1)) {
+        rejected = !passes_check(L, ask);
+        ++*passed;
+    }
+    bool decided = rejected || (lua_isnil(L, -1) && !plugins_have_rules(vm_of(L)));
+    lua_copy(L, -1, top + 1);
+    lua_settop(L, decided ? top + 1 : top);
+    return decided;
+}
+
+/* Implements rules_try() for the rules after the first `passed`. */
+static void try_after(lua_State *L, int ask, bool traced, int passed)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
+    if (shortcuts_allowed(p) && run_plain_rules(L, ask, &passed)) {
+        return;
+    }
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.judge);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, ask);
@@ -193,16 +322,23 @@ void rules_try(lua_State *L, int ask, bool traced)
     } else {
         lua_pushnil(L);
     }
-    rules_call(L, 3, 1);
+    lua_pushinteger(L, passed);
+    rules_call(L, 4, 1);
 }
+
+/* Evaluates the rules for the request table at stack index `ask`, and pushes the rejection or nil.
+ * If `traced` is true, a dry run reports each rule's result. */
+void rules_try(lua_State *L, int ask, bool traced) { try_after(L, ask, traced, 0); }
 
 /* Evaluates the rules for the request table at stack index `ask`. If a rule rejects the request,
  * looks for alternative seats and raises the rejection. */
-void rules_enforce(lua_State *L, int ask)
+void rules_enforce(lua_State *L, int ask) { rules_enforce_after(L, ask, 0); }
+
+void rules_enforce_after(lua_State *L, int ask, int passed)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
-    rules_try(L, ask, true);
+    try_after(L, ask, true, passed);
     if (!lua_isnil(L, -1)) {
         int denial = lua_gettop(L);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.alternative);
@@ -243,24 +379,34 @@ static void raise_invalid_price(lua_State *L, const struct ruleset *set)
                where, text ? "the string '" : "", value, text ? "'" : "");
 }
 
-/* Calls the price functions of the policy and the plugins for place `i`, and returns the price
- * multiplied by the place's count. */
-static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
-                           const struct places *all, uint32_t i)
+/* Calls the ruleset's price function for place `i`, and returns the price of one ticket. */
+static int64_t call_price(lua_State *L, int ask, const struct ruleset *set,
+                          const struct places *all, uint32_t i)
 {
-    struct policy *p = vm_of(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, set->price);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
     lua_pushvalue(L, ask);
     object_push_place(L, &all->place[i], all->type[i], place_data(all, i));
     rules_call(L, 3, 1);
     /* Numeric strings such as "5" are not accepted as prices. */
     int exact = lua_type(L, -1) == LUA_TNUMBER;
     lua_Integer each = exact ? lua_tointegerx(L, -1, &exact) : 0;
-    if (!exact || each < 0 || each > INT64_MAX / 1000000) {
+    if (!exact || each < 0 || each > TICKET_PRICE_MAX) {
         raise_invalid_price(L, set);
     }
     lua_pop(L, 1);
+    return each;
+}
+
+/* Returns the price that the policy and the plugins set for place `i`, multiplied by its count. */
+static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
+                           const struct places *all, uint32_t i)
+{
+    struct policy *p = vm_of(L);
+    int64_t each = shortcuts_price(L, set, &all->place[i], all->type[i]);
+    if (each < 0 || each > TICKET_PRICE_MAX) {
+        each = call_price(L, ask, set, all, i);
+    }
     if (p->plugins.has_price) { /* engine/plugin_runner.lua validates the plugins' results. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->plugins.price);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
@@ -274,19 +420,21 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
     return each * all->place[i].count;
 }
 
-/* Adds the Lua methods to the table at stack index `ask`, which describes the request to rules.
- * Does nothing if the table already has them. */
-static void add_ask_methods(lua_State *L, int ask)
+/* Returns whether the ruleset has a price function that can read its argument `ask`. */
+static bool price_reads_ask(const struct policy *p, const struct ruleset *set)
 {
-    struct policy *p = vm_of(L);
-    if (lua_getmetatable(L, ask)) {
-        lua_pop(L, 1);
-        return;
+    return set->price != LUA_NOREF &&
+           (set->zones == LUA_NOREF || p->plugins.has_price || !shortcuts_allowed(p));
+}
+
+bool rules_price_reads_ask(lua_State *L, const struct places *seats)
+{
+    bool reads = false;
+    for (uint32_t i = 0; i < seats->count && !reads; i++) {
+        reads = (i == 0 || seats->place[i].event != seats->place[i - 1].event) &&
+                price_reads_ask(vm_of(L), ruleset_of(L, vm_event(L, seats->place[i].event)));
     }
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.complete);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
-    lua_pushvalue(L, ask);
-    rules_call(L, 2, 0);
+    return reads;
 }
 
 /* Sets each place's price by calling the price function of its event, and returns the total. `ask`
@@ -295,10 +443,15 @@ int64_t rules_price(lua_State *L, int ask, struct places *seats)
 {
     int64_t total = 0;
     ask = lua_absindex(L, ask);
+    const struct ruleset *set = NULL;
     for (uint32_t i = 0; i < seats->count; i++) {
-        const struct ruleset *set = ruleset_of(L, vm_event(L, seats->place[i].event));
+        if (i == 0 || seats->place[i].event != seats->place[i - 1].event) {
+            set = ruleset_of(L, vm_event(L, seats->place[i].event));
+            if (price_reads_ask(vm_of(L), set)) {
+                rules_complete_ask(L, ask);
+            }
+        }
         if (set->price != LUA_NOREF) {
-            add_ask_methods(L, ask);
             seats->place[i].price = price_place(L, ask, set, seats, i);
         }
         if (total > INT64_MAX - seats->place[i].price) {

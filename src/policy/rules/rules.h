@@ -40,8 +40,11 @@ void rules_push_ask(lua_State *L, const struct ask *ask);
  * Rules and price functions may only read; attempting an effect raises an error. In this section,
  * `ask` is always the stack index of the table that describes the request to the rules. */
 
-/* Stores references to the functions of engine/rule_runner.lua, whose table is on top. [-0, +0] */
-void rules_open(lua_State *L);
+/* Stores references to the functions of engine/rule_runner.lua, whose table is on top.
+ * `is_builtin` says that no file in lua_dir can replace the built-in Lua code. [-0, +0] */
+void rules_open(lua_State *L, bool is_builtin);
+/* Adds the methods and the lazily computed fields to `ask`, unless it has them. [-0, +0] */
+void rules_complete_ask(lua_State *L, int ask);
 
 /* Resets the instruction counts of the rules. Call it each time the engine starts running Lua
  * code. */
@@ -68,10 +71,15 @@ void rules_try(lua_State *L, int ask, bool traced);
 /* Evaluates the rules. If one rejects the request, raises that rejection and includes alternative
  * seats if any are found. [-0, +0] */
 void rules_enforce(lua_State *L, int ask);
+/* Like rules_enforce(), but skips the first `passed` rules. See shortcuts_passed_rules(). */
+void rules_enforce_after(lua_State *L, int ask, int passed);
 /* Evaluates the `seat` rules for one candidate seat of a search. Pushes whether the seat is allowed
  * and, if it is not, the name of the rule that rejects it. [-0, +2] */
 void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat);
 
+/* Returns whether a price function of these places can read its argument `ask`. If not,
+ * rules_price() accepts nil in its place. */
+bool rules_price_reads_ask(lua_State *L, const struct places *seats);
 /* Sets the price of each place and returns the total. A price function may raise a rejection. */
 int64_t rules_price(lua_State *L, int ask, struct places *seats);
 /* Like rules_price(), but pushes a price function's rejection, or nil, instead of raising it. Other
@@ -106,6 +114,28 @@ bool charges_apply(lua_State *L, const struct places *seats);
 void charges_find(lua_State *L, const struct ask *ask, struct charges *out);
 /* Like charges_find(), but pushes the rejection, or nil, instead of raising it. [-0, +1] */
 void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
+
+/* ---- Shortcuts around Lua (shortcuts.c) ------------------------------------------------------ */
+
+#define ALL_RULES (-1)
+
+/* Returns whether the current call may use C code in place of built-in Lua code. */
+static inline bool shortcuts_allowed(const struct policy *p)
+{
+    return p->rule_state.has_shortcuts && !p->dry_run && !p->sb.counts_exactly &&
+           p->sb.on_line == NULL;
+}
+/* Sets `bounds` and `zones` in `set` from the ruleset's table at index `table`. [-0, +0] */
+void shortcuts_read(lua_State *L, int table, struct ruleset *set);
+/* Returns how many of the first rules certainly allow the request, or ALL_RULES. [-0, +0] */
+int shortcuts_passed_rules(lua_State *L, const struct ask *ask);
+/* Returns the price of one ticket from the ruleset's price list. Returns a negative number if the
+ * price function must run instead. [-0, +0] */
+int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct place *place,
+                        struct span type);
+/* Appends to `out` the charges that a `charges` function has returned on top of the stack. Returns
+ * false, with `out` unchanged, if engine/charges.lua must validate them instead. [-0, +0] */
+bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out);
 
 /* ---- Hooks that run after an order changes (order_hooks.c) ----------------------------------- */
 

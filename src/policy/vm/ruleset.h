@@ -57,6 +57,15 @@ struct rule_flags {
     bool overbook;     /* Some rule lets areas exceed their capacity. */
 };
 
+/* Conditions under which the first rules of a ruleset certainly allow a new order. The class Bounds
+ * in lua/engine/shortcuts.lua describes them. */
+struct take_bounds {
+    int rules;     /* The number of rules that these bounds cover. */
+    bool complete; /* The ruleset has no further rule for new orders. */
+    bool untyped;
+    lua_Integer size_min, size_max, customer_max, held_max;
+};
+
 struct charges; /* Defined in policy/objects/orders/charges.h. */
 
 /* The `int` fields are Lua registry references, with LUA_NOREF meaning that there is none. */
@@ -65,8 +74,10 @@ struct ruleset {
     int ref;                 /* The ruleset's Lua table. */
     int hooks[HOOKS];        /* The hook functions. */
     int price;               /* The price function. */
+    int zones;               /* The price list, if `price_zones` created the price function. */
     int charges_function;    /* The function that computes an order's charges. */
     struct charges *charges; /* Alternatively, a fixed list of charges (owned), or NULL. */
+    struct take_bounds bounds;
     /* `own_rules` describes only this ruleset's rules. `has_rules` and `seat_rules` also include
      * the rules of plugins. */
     struct rule_flags own_rules;

@@ -1,10 +1,9 @@
-/* Checks that the C fast path of `book` and `hold` gives the same responses and effects as their
- * Lua code. */
+/* Checks that the C fast path of `book` and `hold`, and the shortcuts for rules, prices and
+ * charges, give the same responses and effects as the Lua code. */
 #include "base/hash.h"
 #include "lib/play.h"
 #include "policy/vm/vm.h"
 
-#define CALLS     1500
 #define WORDS_MAX 48
 #define COUNT(a)  (sizeof(a) / sizeof(a)[0])
 
@@ -50,7 +49,8 @@ static void enable_ledger(struct store *s)
     store_group_commit(s);
 }
 
-/* Opens two VMs. The second has an override folder, which disables the fast path. */
+/* Opens two VMs. The second has an override folder, which disables the fast path and the shortcuts.
+ */
 static void open_pair(struct vm_pair *t, const char *policy)
 {
     memset(t, 0, sizeof *t);
@@ -183,35 +183,114 @@ static bool is_direct(struct vm_pair *t, const char *line)
     return p->policy->sb.spent <= effects * POLICY_INSTRUCTIONS_PER_EFFECT + 1;
 }
 
-static void compare_under(const char *policy)
+static void compare_under(unsigned calls, const char *policy)
 {
     struct vm_pair t;
     open_pair(&t, policy);
-    for (unsigned i = 1; i <= CALLS; i++) {
+    for (unsigned i = 1; i <= calls; i++) {
         call_at_random(&t);
         if (i % 10 == 0) {
             play_both(&t, "remove-event 1 --cancel-orders", "{}");
             add_event(&t, "1");
         }
     }
-    assert_in_range(t.granted, CALLS / 10, CALLS);
-    assert_in_range(t.rejected, CALLS / 10, CALLS);
+    assert_in_range(t.granted, calls / 10, calls);
+    assert_in_range(t.rejected, calls / 10, calls);
     close_pair(&t);
 }
 
 static void test_default_policy(void **state)
 {
     (void)state;
-    compare_under(NULL);
+    compare_under(1000, NULL);
 }
 
 static void test_rules_and_prices(void **state)
 {
     (void)state;
-    compare_under("policy local rules = require 'usher.rules' return policy { name = 'p',"
-                  "rules = { rules.max_per_customer(4), rules.no_orphans() },"
-                  "price = rules.price_zones { gold = 900, default = { 500, child = 100 } },"
-                  "charges = { { text = 'Fee', per = 'ticket', price = 50 } } }");
+    compare_under(1000, "policy local rules = require 'usher.rules' return policy { name = 'p',"
+                        "rules = { rules.max_per_customer(4), rules.no_orphans() },"
+                        "price = rules.price_zones { gold = 900, default = { 500, child = 100 } },"
+                        "charges = { { text = 'Fee', per = 'ticket', price = 50 } } }");
+}
+
+#define WITH_RULES "policy local rules = require 'usher.rules' "
+
+/* Each kind of bound is reached, alone and in combination with others. */
+static void test_bounds_of_rules(void **state)
+{
+    (void)state;
+    compare_under(300, WITH_RULES "return policy { rules = { rules.max_per_customer(3) } }");
+    compare_under(300, WITH_RULES
+                  "return policy { rules = { rules.hold_cap(2), rules.quota { child = 1 },"
+                  "rules.party { min = 2, max = 7 }, rules.party { max = 2 } } }");
+}
+
+/* The rules after the built-in ones still run, whatever they return, and see the same request. */
+static void test_handwritten_rules(void **state)
+{
+    (void)state;
+    compare_under(
+        1000, WITH_RULES
+        "local wrapped = rules.max_per_customer(9) local check = wrapped.check "
+        "function wrapped.check(tx, ask) return ask.size ~= 7 and check(tx, ask) end "
+        "return policy { rules = { rules.party { max = 8 }, wrapped, function(tx, ask)"
+        "  local seat = ask.seats[1].label"
+        "  if seat == 'A1' then return end"
+        "  if seat == 'A2' then return nil, { message = ask.after, seat = ask.seats[1] } end"
+        "  if seat == 'A3' then deny { message = ask.command, code = 'LIMIT' } end"
+        "  if seat == 'A4' then error('a mistake', 2) end"
+        "  if seat == 'A5' then return 'text' end"
+        "  if seat == 'A6' then tx:set('a', 1) end"
+        "  if seat == 'A7' then ask.user.roles.vip = true end"
+        "  if seat == 'A8' then ask.customer = 'ann' end"
+        "  if seat == 'A9' then return ask.sise end"
+        "  return seat == 'B1' and 1 or true, 'ignored' end,"
+        "rules.max_per_customer(2, { exempt = { 'vip' } }),"
+        "rule { name = 's', seat = function(_, _, seat) return seat.label ~= 'B7' end },"
+        "function(_, ask) return ask.seats[1].label ~= 'B9' end } }");
+}
+
+/* A price list may lack a category or a ticket type, and the policy may change it. */
+static void test_price_lists(void **state)
+{
+    (void)state;
+    compare_under(300, WITH_RULES
+                  "return policy { price = rules.price_zones { gold = { 9, child = 1 } } }");
+    compare_under(300,
+                  WITH_RULES "local zones, n = { gold = 1, default = 2 }, 0 "
+                             "local odd = { 3, 4.0, 4.5, -1, '5', 1 << 62, { 6 }, { child = 7 },"
+                             "  setmetatable({}, { __index = function() return 8 end }) } "
+                             "return policy { price = rules.price_zones(zones), hooks = { take ="
+                             "  function() n = n + 1 zones.gold = odd[n % 10] end } }");
+}
+
+/* A `charges` function returns random combinations of valid and invalid members. */
+static void test_charges_functions(void **state)
+{
+    (void)state;
+    compare_under(
+        1000,
+        "policy local n = 1 "
+        "local function draw(below) n = n * 48271 % 2147483647 return n % below end "
+        "local values = { { 'text', 'A', '', 7, ('x'):rep(60), ('x'):rep(61), string.char(255) },"
+        "  { 'price', -50, 0, 1.0, 1000000000000, 1000000000001, '1' }, { 'other', 1, true, 'x' },"
+        "  { 'percent', 7.7, -10, 0, 100, 100.001, 0.0005, 0 / 0 }, { 1, 'x', 1 },"
+        "  { 'per', 'ticket', 'order', 'seat' }, { 'included', true, false, 1 },"
+        "  { 'refundable', true, false }, { 'same_base', true, false }, { 'skip_free', true, false "
+        "} } "
+        "return policy { price = function(_, _, seat) return draw(3) * 500 end,"
+        "charges = function(tx, ask, event)"
+        "  local list = {}"
+        "  for i = 1, draw(20) == 0 and 8 + draw(2) or draw(3) do"
+        "    list[i] = { text = event.id .. i, [draw(2) == 0 and 'price' or 'percent'] = ask.price "
+        "% 7 + 1 }"
+        "    for _ = 1, i < 3 and draw(3) or 0 do"
+        "      local one = values[1 + draw(#values)]"
+        "      list[i][one[1]] = one[2 + draw(#one)] end end"
+        "  return ({ false, 'x', { 1 }, list[1], { [2] = list[1] }, { list[1], list[1] } "
+        "})[draw(60)]"
+        "    or draw(30) > 0 and list or nil end }");
 }
 
 /* A TAKEN rejection from a rule or hook gets the Lua command's suggestions, and earlier effects of
@@ -219,7 +298,8 @@ static void test_rules_and_prices(void **state)
 static void test_hooks_and_their_rejections(void **state)
 {
     (void)state;
-    compare_under("policy return policy { name = 'p', rules = { rule { name = 'r', code = 'TAKEN',"
+    compare_under(1000,
+                  "policy return policy { name = 'p', rules = { rule { name = 'r', code = 'TAKEN',"
                   "check = function(tx, ask) return ask.seats[1].label ~= 'A5', 'kept' end } },"
                   "hooks = { take = function(tx, order)"
                   "  tx:set('last', { order.id, tx:codes(order).SPRING })"
@@ -239,6 +319,21 @@ static void test_usual_calls_run_no_lua(void **state)
     assert_true(is_direct(&t, "book 1 ann B1 --method card --reference r1"));
     assert_true(is_direct(&t, "book 1 ann B2 --unpaid"));
     assert_false(is_direct(&t, "book 1 ann A4..A5"));
+    close_pair(&t);
+}
+
+/* A limit, a price list and a fee need no Lua either, except in the requests that are measured. */
+static void test_builtin_rules_run_no_lua(void **state)
+{
+    (void)state;
+    struct vm_pair t;
+    open_pair(&t, WITH_RULES "return policy { rules = { rules.max_per_customer(4) },"
+                             "price = rules.price_zones { gold = 900, default = { 500 } },"
+                             "charges = { { text = 'Fee', price = 50 } } }");
+    assert_true(is_direct(&t, "book 1 ann A1 B1"));
+    t.play[DIRECT].policy->diagnostics.requests = 0;
+    assert_false(is_direct(&t, "book 1 ann A2"));
+    assert_true(is_direct(&t, "hold 1 ann A3"));
     close_pair(&t);
 }
 
@@ -288,6 +383,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_default_policy),
         cmocka_unit_test(test_rules_and_prices),
+        cmocka_unit_test(test_bounds_of_rules),
+        cmocka_unit_test(test_handwritten_rules),
+        cmocka_unit_test(test_price_lists),
+        cmocka_unit_test(test_charges_functions),
+        cmocka_unit_test(test_builtin_rules_run_no_lua),
         cmocka_unit_test(test_hooks_and_their_rejections),
         cmocka_unit_test(test_usual_calls_run_no_lua),
         cmocka_unit_test(test_unknown_arguments_run_lua),

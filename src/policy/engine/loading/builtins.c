@@ -172,7 +172,7 @@ void builtins_open(lua_State *L)
     modules_require(L, "engine.rule_runner");
     lua_pushcfunction(L, builtins_where);
     lua_setfield(L, -2, "where");
-    rules_open(L);
+    rules_open(L, engine_of(vm_of(L))->lua_dir == NULL);
     modules_require(L, "usher.rules.common");
     if (lua_getfield(L, -1, "start_of") != LUA_TFUNCTION) {
         luaL_error(L, "usher/rules/common.lua has no function 'start_of'");

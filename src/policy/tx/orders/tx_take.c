@@ -70,9 +70,14 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     if (!judge && !t->priced) {
         return;
     }
-    rules_push_ask(L, &t->ask);
-    if (judge) {
-        rules_enforce(L, -1);
+    int passed = judge ? shortcuts_passed_rules(L, &t->ask) : ALL_RULES;
+    if (passed != ALL_RULES || rules_price_reads_ask(L, t->places)) {
+        rules_push_ask(L, &t->ask);
+    } else {
+        lua_pushnil(L);
+    }
+    if (passed != ALL_RULES) {
+        rules_enforce_after(L, -1, passed);
     }
     if (t->priced) {
         int64_t amounts[ORDER_CHARGES_MAX];

@@ -1,0 +1,43 @@
+--- Lets built-in rules and price functions describe their usual case as data, so that src/policy/rules/shortcuts.c can
+--- handle that case without running Lua. The functions still define the behavior, and run in every other case.
+local price_warnings = require "engine.price_warnings"
+
+local M = {}
+
+--- Conditions under which a rule certainly allows a new order at one event. An omitted field is no condition.
+---@class Bounds
+---@field size_min? integer The fewest places in the order.
+---@field size_max? integer The most places in the order.
+---@field customer_max? integer The most places that the customer has at the event, including the order's.
+---@field held_max? integer The most places that the customer holds, including the order's. It applies only to holds.
+---@field untyped? true No place has a ticket type.
+
+---@type table<function, Bounds>
+local bounds_of = setmetatable({}, { __mode = "k" })
+
+--- Declares that a rule's `check` function returns true, and has no side effects, for new orders within `bounds`.
+--- The declaration belongs to the function, so it does not apply if a policy wraps or replaces `check`.
+---@param bounds Bounds|nil
+---@param rule Rule
+---@return Rule rule The same rule.
+function M.allows(bounds, rule)
+    bounds_of[rule.check] = bounds
+    return rule
+end
+
+--- Returns the bounds of a ruleset's leading rules for new orders. It stops at the first rule that has none, because
+--- that rule could change the request that later rules see.
+---@param set Settings
+---@return Bounds[] bounds
+---@return boolean complete Whether all of the ruleset's rules for new orders have bounds.
+---@return table|nil zones The price list, if `price_zones` created the ruleset's price function.
+function M.of_ruleset(set)
+    local list, rules = {}, set.judges and set.judges.take
+    for i, rule in ipairs(rules or {}) do
+        list[i] = not rule.seat and bounds_of[rule.check] or nil
+        if not list[i] then break end
+    end
+    return list, rules ~= nil and #list == #rules, price_warnings.zones[set.price]
+end
+
+return M

@@ -1,0 +1,263 @@
+/* Evaluates the usual cases of built-in rules, price lists and charges without running Lua.
+ * lua/engine/shortcuts.lua describes the rules and price lists. Building the table `ask` and
+ * calling one Lua function cost about as much as the rest of a booking.
+ *
+ * A shortcut never rejects a request. If it does not apply, the Lua function runs.
+ *
+ * SC1: Responses and effects equal those of the Lua functions (see test_direct_take.c).
+ * SC2: Dry runs, the debugger, profiles and the requests sampled for the metrics use no shortcut,
+ *      so they see every rule run. */
+#include "policy/rules/rules.h"
+
+#include <lauxlib.h>
+#include <math.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "policy/vm/vm_values.h"
+
+/* ---- Loading ---- */
+
+/* Returns an integer field of the table on top of the stack, or `fallback` if it has none. */
+static lua_Integer integer_or(lua_State *L, const char *name, lua_Integer fallback)
+{
+    lua_Integer value = lua_getfield(L, -1, name) == LUA_TNUMBER ? lua_tointeger(L, -1) : fallback;
+    lua_pop(L, 1);
+    return value;
+}
+
+/* Lowers `*max` to the field `name` of the table on top of the stack, if that is smaller. */
+static void lower_to_field(lua_State *L, const char *name, lua_Integer *max)
+{
+    lua_Integer value = integer_or(L, name, *max);
+    *max = value < *max ? value : *max;
+}
+
+/* Narrows `b` to the bounds of one more rule, which are in the table on top of the stack. */
+static void add_bounds(lua_State *L, struct take_bounds *b)
+{
+    lua_Integer size_min = integer_or(L, "size_min", 0);
+    b->size_min = size_min > b->size_min ? size_min : b->size_min;
+    lower_to_field(L, "size_max", &b->size_max);
+    lower_to_field(L, "customer_max", &b->customer_max);
+    lower_to_field(L, "held_max", &b->held_max);
+    b->untyped |= lua_getfield(L, -1, "untyped") != LUA_TNIL;
+    lua_pop(L, 1);
+    b->rules++;
+}
+
+void shortcuts_read(lua_State *L, int table, struct ruleset *set)
+{
+    if (!vm_of(L)->rule_state.has_shortcuts) {
+        return;
+    }
+    int list = lua_gettop(L) + 1;
+    vm_push_builtin_function(L, "engine.shortcuts", "of_ruleset");
+    lua_pushvalue(L, table);
+    lua_call(L, 1, 3);
+    set->zones = lua_istable(L, -1) ? luaL_ref(L, LUA_REGISTRYINDEX) : LUA_NOREF;
+    set->bounds = (struct take_bounds){ .complete = lua_toboolean(L, list + 1),
+                                        .size_max = LUA_MAXINTEGER,
+                                        .customer_max = LUA_MAXINTEGER,
+                                        .held_max = LUA_MAXINTEGER };
+    for (lua_Integer i = 1; lua_rawgeti(L, list, i) == LUA_TTABLE; i++) {
+        add_bounds(L, &set->bounds);
+        lua_pop(L, 1);
+    }
+    lua_settop(L, list - 1);
+}
+
+/* ---- Rules ---- */
+
+/* Returns whether a new order of `size` places at the event `ev` is within the bounds `b`. */
+static bool is_within(const struct store *s, const struct take_bounds *b, const struct ask *ask,
+                      const struct event *ev, lua_Integer size)
+{
+    if (size < b->size_min || size > b->size_max || (b->untyped && ask->seats->typed)) {
+        return false;
+    }
+    if (b->customer_max == LUA_MAXINTEGER && b->held_max == LUA_MAXINTEGER) {
+        return true;
+    }
+    struct customer_use use = store_customer(s, ev, ask->customer, -1);
+    return size + use.held + use.booked <= b->customer_max &&
+           (ask->until_ms == 0 || size + use.held <= b->held_max);
+}
+
+int shortcuts_passed_rules(lua_State *L, const struct ask *ask)
+{
+    const struct policy *p = vm_of(L);
+    const struct places *seats = ask->seats;
+    if (ask->verb != VERB_TAKE || ask->order != 0 || seats->count == 0 || !shortcuts_allowed(p)) {
+        return 0;
+    }
+    const struct event *ev = vm_event(L, seats->place[0].event);
+    const struct take_bounds *b = &ruleset_of(L, ev)->bounds;
+    lua_Integer size = 0;
+    for (uint32_t i = 0; i < seats->count; i++) {
+        if (seats->place[i].event != ev->number) {
+            return 0;
+        }
+        size += seats->place[i].count;
+    }
+    if (b->rules == 0 || !is_within(p->store, b, ask, ev, size)) {
+        return 0;
+    }
+    return b->complete && !p->plugins.rules.verbs[VERB_TAKE] ? ALL_RULES : b->rules;
+}
+
+/* ---- Prices ---- */
+
+/* Pushes the value of `key` in the table on top of the stack, or the table's first element if `key`
+ * is empty, and returns its type. Returns LUA_TNONE if the table has a metatable, which could run
+ * Lua code. [-0, +1] */
+static int push_entry(lua_State *L, struct span key)
+{
+    if (lua_getmetatable(L, -1)) {
+        return LUA_TNONE;
+    }
+    if (key.len == 0) {
+        return lua_rawgeti(L, -1, 1);
+    }
+    vm_push_span(L, key);
+    return lua_rawget(L, -2);
+}
+
+int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct place *place,
+                        struct span type)
+{
+    if (set->zones == LUA_NOREF || !shortcuts_allowed(vm_of(L))) {
+        return -1;
+    }
+    const struct event *ev = vm_event(L, place->event);
+    struct span category = chart_category_name(ev->chart, place_category(ev, place->number));
+    int top = lua_gettop(L);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, set->zones);
+    int found = category.len > 0 ? push_entry(L, category) : LUA_TNONE;
+    if (found == LUA_TNIL) {
+        lua_pop(L, 1);
+        found = lua_getfield(L, -1, "default");
+    }
+    if (found == LUA_TTABLE) {
+        found = push_entry(L, type);
+    }
+    int64_t price = found == LUA_TNUMBER && lua_isinteger(L, -1) ? lua_tointeger(L, -1) : -1;
+    lua_settop(L, top);
+    return price;
+}
+
+/* ---- Charges ---- */
+
+/* The limits in lua/engine/charges.lua, and the rate that means 1%. */
+#define CHARGES_MAX      8
+#define CHARGE_PRICE_MAX 1000000000000
+#define PERCENT          1000
+
+/* The members of a charge that the validation must know to be present. */
+enum { HAS_PRICE = 1, HAS_PERCENT = 2 };
+
+/* Reads the number on top of the stack as the member `key` of a charge. Returns HAS_PRICE or
+ * HAS_PERCENT, or -1 if it is not clearly valid. */
+static int read_amount(lua_State *L, struct span key, struct charge *c)
+{
+    if (span_is(key, "price") && lua_isinteger(L, -1)) {
+        c->price = lua_tointeger(L, -1);
+        return c->price >= -CHARGE_PRICE_MAX && c->price <= CHARGE_PRICE_MAX ? HAS_PRICE : -1;
+    }
+    double percent = lua_tonumber(L, -1), rate = floor(percent * PERCENT + 0.5);
+    bool valid = fabs(percent) <= 100 && fabs(rate - percent * PERCENT) < 1e-7 && rate != 0;
+    c->rate = valid ? (int32_t)rate : 0;
+    return valid && span_is(key, "percent") ? HAS_PERCENT : -1;
+}
+
+/* Reads the string on top of the stack as the member `key` of a charge. Returns whether it is
+ * valid. */
+static bool read_text(lua_State *L, struct span key, struct charge *c)
+{
+    struct span text = vm_to_span(L, -1);
+    if (span_is(key, "per")) {
+        c->per_ticket = span_is(text, "ticket");
+        return c->per_ticket || span_is(text, "order");
+    }
+    if (!span_is(key, "text") || text.len > sizeof c->text || !text_is_utf8(text)) {
+        return false;
+    }
+    c->text_len = (uint8_t)text.len;
+    memcpy(c->text, text.data, text.len);
+    return true;
+}
+
+/* Reads the boolean on top of the stack as the member `key` of a charge. Returns whether it is
+ * valid. `same_base` is left to Lua, because its validity depends on the previous charge. */
+static bool read_flag(lua_State *L, struct span key, struct charge *c)
+{
+    bool value = lua_toboolean(L, -1);
+    if (span_is(key, "included")) {
+        c->included = value;
+    } else if (span_is(key, "refundable")) {
+        c->kept = !value;
+    } else if (span_is(key, "skip_free")) {
+        c->skip_free = value;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* Reads the charge on top of the stack, and returns whether it is clearly valid. If not, it may
+ * leave values on the stack. */
+static bool read_charge(lua_State *L, struct charge *c)
+{
+    int table = lua_gettop(L), amounts = 0;
+    if (!lua_istable(L, table) || lua_getmetatable(L, table)) {
+        return false;
+    }
+    for (lua_pushnil(L); lua_next(L, table); lua_pop(L, 1)) {
+        struct span key = lua_type(L, -2) == LUA_TSTRING ? vm_to_span(L, -2) : SPAN_EMPTY;
+        int type = lua_type(L, -1);
+        if (type == LUA_TNUMBER) {
+            amounts |= read_amount(L, key, c);
+        } else if (type == LUA_TSTRING ? !read_text(L, key, c)
+                                       : type != LUA_TBOOLEAN || !read_flag(L, key, c)) {
+            return false;
+        }
+    }
+    bool fits_amount =
+        amounts == HAS_PRICE || (amounts == HAS_PERCENT && !c->per_ticket && !c->skip_free);
+    return fits_amount && c->text_len > 0 && !(c->included && (c->price < 0 || c->rate < 0));
+}
+
+/* Returns whether the last of `count` charges has the same text as an earlier one. */
+static bool repeats_text(const struct charge *list, uint32_t count)
+{
+    const struct charge *last = &list[count - 1];
+    for (const struct charge *c = list; c < last; c++) {
+        if (span_eq(span_make(c->text, c->text_len), span_make(last->text, last->text_len))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out)
+{
+    int table = lua_gettop(L);
+    if (!lua_istable(L, table)) {
+        return lua_isnil(L, table);
+    }
+    luaL_checkstack(L, LUA_MINSTACK, NULL);
+    struct charge *list = out->list + out->count;
+    uint32_t count = 0;
+    bool valid = !lua_getmetatable(L, table);
+    for (lua_pushnil(L); valid && lua_next(L, table); lua_pop(L, 1)) {
+        valid = count < CHARGES_MAX && out->count + count < ORDER_CHARGES_MAX &&
+                lua_isinteger(L, -2) && lua_tointeger(L, -2) == count + 1;
+        if (valid) {
+            list[count] = (struct charge){ .event = event };
+            valid = read_charge(L, &list[count++]) && !repeats_text(list, count);
+        }
+    }
+    lua_settop(L, table);
+    out->count += valid ? count : 0;
+    return valid;
+}
