@@ -323,6 +323,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/debug_adapter spec/functional/replay_window
     spec/functional/seat_map spec/page/live_map
     spec/functional/archive spec/functional/erasure
+    spec/functional/overload
     spec/functional/alerts spec/functional/reload spec/functional/rotation
     spec/functional/disk spec/functional/embed_build spec/functional/follow spec/functional/guide
     spec/functional/hooks spec/functional/http_openapi spec/functional/http_proxy

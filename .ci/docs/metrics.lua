@@ -6,6 +6,7 @@ local LABELS = {
     rule = "The name of a rule. A plugin's rule has the form `PLUGIN/NAME`.",
     command = "The command's name. Unknown commands, and any beyond the first 127, are counted as `other`.",
     event = "The event's ID. Only the first 500 open events are exported.",
+    limit = "A key of [`web.capacity`](configuration.md#webcapacity): `connections`, `requests` or `lag_ms`.",
     member = "The member's address.",
     outcome = "For requests, `OK` or the [error code](errors.md). For webhooks, `taken` if the receiver accepted the "
         .. "message and `refused` otherwise. For jobs, `succeeded` or `failed`.",

@@ -14,12 +14,13 @@ local M = {}
 ---@field timeout_ms integer
 ---@field max_body integer In bytes.
 ---@field rate integer Requests per minute from one address, or 0 for no limit.
+---@field priority boolean Whether a full node serves the route to everyone.
 ---@field run function
 
 local METHODS = { "GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS" }
 local ANONYMOUS = { public = true, guest = true, client = false, operator = false, admin = false }
 local ROUTE_FIELDS = { true, true, access = true, staff_role = true, run = true, timeout = true, max_body = true,
-    rate = true }
+    rate = true, priority = true }
 local ROUTES_MAX, TIMERS_MAX, PATH_BYTES_MAX = 200, 50, 200
 local BODY_BYTES_MAX, ANONYMOUS_BODY_BYTES, ANONYMOUS_RATE = 1 << 20, 64 << 10, 600
 local UNIT_MS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
@@ -79,7 +80,8 @@ local function compile_route(where, route)
     end
     for key in pairs(route) do
         if not ROUTE_FIELDS[key] then
-            fail(where, "unknown field `%s`; use access, staff_role, run, timeout, max_body or rate", tostring(key))
+            fail(where, "unknown field `%s`; use access, staff_role, run, timeout, max_body, rate or priority",
+                tostring(key))
         end
     end
     local pattern, names = compile_path(where, route[2])
@@ -90,6 +92,7 @@ local function compile_route(where, route)
         fail(where, "`staff_role` must be door, cashier, manager or none, and the route must need a login")
     end
     if type(route.run) ~= "function" then fail(where, "`run` must be a function(ctx, req)") end
+    if type(route.priority or false) ~= "boolean" then fail(where, "`priority` must be true or false") end
     local timeout_ms = milliseconds(route.timeout or "30s")
     if not timeout_ms or timeout_ms < 1 or timeout_ms > 600000 then
         fail(where, '`timeout` must be a duration of up to 10 minutes, such as "30s"')
@@ -97,7 +100,7 @@ local function compile_route(where, route)
     return {
         method = route[1], path = route[2], pattern = pattern, names = names, access = access, run = route.run,
         staff_role = route.staff_role, lowest_role = staff.role_for { access = access, staff_role = route.staff_role },
-        timeout_ms = timeout_ms,
+        timeout_ms = timeout_ms, priority = route.priority == true,
         max_body = integer_field(where, route, "max_body", anonymous and ANONYMOUS_BODY_BYTES or BODY_BYTES_MAX, 0,
             BODY_BYTES_MAX),
         rate = integer_field(where, route, "rate", anonymous and ANONYMOUS_RATE or 0, anonymous and 1 or 0, 1 << 30),

@@ -119,6 +119,16 @@ local guest_limits = types.record {
     { "streams", types.integer(1, 1000000), default = 200, help = "The number of open streams." },
 }
 
+local capacity = types.record {
+    { "connections", types.integer(10, 1000000), default = 12000,
+        help = "The most HTTP connections. When 90% are in use, newcomers get the waiting page. Idle connections do "
+            .. "not count, because the node closes them when it needs room." },
+    { "requests", types.integer(1, 8000), default = 4000,
+        help = "The number of pending requests from which the node rejects newcomers." },
+    { "lag_ms", types.integer(1, 60000), default = 250,
+        help = "The node rejects newcomers if its event loop has been this many milliseconds late for two seconds." },
+}
+
 local web = types.record {
     { "listen", address, required = '"localhost:8000"',
         help = "The address of the HTTP listener. Nodes on the same machine use consecutive ports." },
@@ -138,6 +148,9 @@ local web = types.record {
         help = "`true` opens the shop to guests and `false` closes it. A table opens it and sets its appearance." },
     { "guest_limits", guest_limits, reloaded = true, default = {}, default_text = "the defaults of its keys",
         help = "The limits for all guests of the shop at one IP address. Each node keeps its own counts." },
+    { "capacity", capacity, default = {}, default_text = "the defaults of its keys",
+        help = "The load at which a node is [full](../guides/overload.md). It then serves buyers and staff, and "
+            .. "rejects newcomers." },
     { "checkout", types.text("URL", "^https?://[%w%.%-_%[%]:]+[%w/%.%-_~?&=%%+]*$", "write https://shop.example/pay"),
         help = "The page of your own server where buyers pay. Guests can then only hold seats, and your server "
             .. "confirms the order." },

@@ -99,6 +99,15 @@ local function concatenated(...)
     return all
 end
 
+--- Makes a full node serve these routes, unless a route sets `priority` itself. The provider's notifications, and a buyer
+--- who returns in another browser, carry no guest cookie.
+local function with_priority(routes)
+    for _, route in ipairs(routes) do
+        if type(route) == "table" and route.priority == nil then route.priority = true end
+    end
+    return routes
+end
+
 --- Rejects a guest's booking that has not been paid, unless the venue allows paying at the door.
 local function reject_unpaid_guest(tx, order)
     if tx.user.guest and order.balance > 0 and not tx.plugin.settings.pay_at_door then
@@ -135,7 +144,7 @@ function M.definition(provider)
         jobs = { poll = sync.job(provider), refund = provider.refund and refunds.job(provider),
             outage = provider.ping and function(ctx) provider.ping(ctx) end },
         timers = { poll = { every = "10m", run = sync.poll_all_open } },
-        routes = concatenated(checkout.routes(provider), provider.routes or false),
+        routes = with_priority(concatenated(checkout.routes(provider), provider.routes or false)),
         commands = concatenated({ refunds.command(provider), provider.each_payment and reconcile.command(provider) },
             provider.commands or false),
     }

@@ -17,6 +17,7 @@ return plugin { name = "faulty", needs = { http = true },
         route("/chatter", function() for i = 1, 20000 do print("chatter", i) end end),
         route("/wait", function() sleep(300) end),
         route("/call", function(_, req) return { body = select(3, http { url = req.query.url }) or "sent" } end),
+        { "GET", "/urgent", access = "public", priority = true, run = function() end },
         route("/hoard", function() return { body = tostring(#hoard) } end) } }]]
 
 describe("a faulty plugin", function()
@@ -124,6 +125,10 @@ describe("a faulty plugin", function()
         wait_for_tasks(512)
         assert.equal(503, (web:get(1, "/x/faulty/hoard")))
         assert_others_work()
+        -- Priority routes and buyers have a reserve.
+        assert.equal(204, (web:get(1, "/x/faulty/urgent")))
+        assert.equal(200, (web:post(1, "/shop/hold", { event = "1", seats = { "A100" } }, "-c", c.dir .. "/buyer")))
+        assert.equal(200, (web:get(1, "/x/faulty/hoard", "-b", c.dir .. "/buyer")))
     end)
 
     it("cannot use up the outgoing requests of the node", function()

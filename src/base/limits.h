@@ -229,6 +229,8 @@
 /* The maximum number of concurrent HTTP requests to a plugin's routes. It is below
  * PLUGIN_TASKS_MAX, so that the plugin's jobs and timers can still start. */
 #define PLUGIN_REQUESTS_MAX       512
+/* This many further requests are served for buyers, staff and priority routes. */
+#define PLUGIN_REQUESTS_RESERVE   256
 #define PLUGIN_OUTGOING_CALLS_MAX 64
 /* The largest response that a plugin's HTTP route can return at once. A larger one must be
  * streamed. */
@@ -353,54 +355,63 @@
 
 /* ---- HTTP (src/net/http) ---- */
 /* The longest request line. RFC 9112 recommends supporting at least 8,000 bytes. */
-#define HTTP_LINE_BYTES_MAX  8192
+#define HTTP_LINE_BYTES_MAX    8192
 /* The size limit of the request line and headers. It is generous because browsers send all the
  * cookies of a site with each request. */
-#define HTTP_HEAD_BYTES_MAX  (32 * 1024)
-#define HTTP_FIELDS_MAX      100
+#define HTTP_HEAD_BYTES_MAX    (32 * 1024)
+#define HTTP_FIELDS_MAX        100
 /* The limit on chunk extensions and trailers, which are rare and are discarded. */
-#define HTTP_EXTRA_BYTES_MAX 4096
+#define HTTP_EXTRA_BYTES_MAX   4096
 /* When this many requests of one connection await responses, the node stops reading from it. */
-#define HTTP_PIPELINE_MAX    256
+#define HTTP_PIPELINE_MAX      256
 /* The maximum number of requests in one HTTP batch, which equals the number that fit in one log
  * entry. */
-#define HTTP_BATCH_MAX       BATCH_REQUESTS_MAX
+#define HTTP_BATCH_MAX         BATCH_REQUESTS_MAX
 /* The total memory for requests in progress, across all HTTP connections. Beyond this limit, large
  * requests are rejected. */
-#define HTTP_HELD_BYTES_MAX  (256 * 1024 * 1024)
+#define HTTP_HELD_BYTES_MAX    (256 * 1024 * 1024)
 /* The time that a client has to send the request line and headers. A slower client is only tying up
  * the connection. */
-#define HTTP_HEAD_MS         10000
+#define HTTP_HEAD_MS           10000
 /* The idle timeout of an HTTP connection. It is longer than the minute for which proxies keep
  * connections open for reuse. */
-#define HTTP_IDLE_MS         75000
+#define HTTP_IDLE_MS           75000
 /* The heartbeat interval of event streams. Proxies drop silent connections, and the specification
  * of server-sent events recommends 15 s. */
-#define HTTP_COMMENT_MS      15000
+#define HTTP_COMMENT_MS        15000
 /* When the node serves the first page of a list, it reads the later pages in advance, so that all
  * pages show the same state. These constants limit the number of such pages (each takes 1 to 2 ms
  * to read), how long they are kept, and their total memory. */
-#define HTTP_PAGES_MAX       10
-#define HTTP_PAGES_MS        60000
-#define HTTP_PAGES_BYTES     ((size_t)64 * 1024 * 1024)
+#define HTTP_PAGES_MAX         10
+#define HTTP_PAGES_MS          60000
+#define HTTP_PAGES_BYTES       ((size_t)64 * 1024 * 1024)
 /* If a client of an event stream has this many unread bytes, the node stops sending it changes and
  * later sends the newest state instead. */
-#define HTTP_STREAM_BYTES    (64 * 1024)
+#define HTTP_STREAM_BYTES      (64 * 1024)
 /* Streams of server-sent events are written in rounds, with one system call per stream. These
  * constants set the streams per round, the bytes per round and the interval between rounds. A round
  * delays a booking by 1 to 2 ms, and 2,000 streams are served in 50 ms. */
-#define HTTP_STREAMS_TURN    64
-#define HTTP_STREAMS_BYTES   ((size_t)2 * 1024 * 1024)
-#define HTTP_STREAMS_MS      1
+#define HTTP_STREAMS_TURN      64
+#define HTTP_STREAMS_BYTES     ((size_t)2 * 1024 * 1024)
+#define HTTP_STREAMS_MS        1
+/* The defaults of `web.capacity.requests` and `web.capacity.lag_ms`. Twice this many requests still
+ * leave buyers half of INDEX_WAITS_MAX and a third of CONNECTIONS_MAX. */
+#define HTTP_PENDING_MAX       4000
+#define HTTP_LAG_MS            250
+/* The waiting page of a full node reloads itself after a random number of seconds in this range. */
+#define WAITING_PAGE_S_MIN     5
+#define WAITING_PAGE_S_MAX     15
+/* For this long after a booking, a full node still serves the buyer, who needs the tickets. */
+#define BUYER_AFTER_BOOKING_MS ((uint64_t)15 * 60000)
 /* The largest file in `web.files`. Photographs of the venue are the largest in practice. */
-#define PAGE_FILE_BYTES_MAX  (4 * 1024 * 1024)
+#define PAGE_FILE_BYTES_MAX    (4 * 1024 * 1024)
 /* The most commands and events that get their own Prometheus series. Further ones are omitted. */
-#define METRICS_COMMANDS_MAX 128
-#define METRICS_NAME_BYTES   64
-#define METRICS_EVENTS_MAX   500
+#define METRICS_COMMANDS_MAX   128
+#define METRICS_NAME_BYTES     64
+#define METRICS_EVENTS_MAX     500
 /* How long the node waits for an HTTP client to close the connection after the last response, whose
  * final bytes may still be in transit. */
-#define HTTP_END_MS          5000
+#define HTTP_END_MS            5000
 
 /* ---- Guests of the page (src/net/page) ---- */
 /* The maximum number of visitor addresses that are tracked, at about 1.3 KiB each. The least

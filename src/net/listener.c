@@ -11,9 +11,9 @@
  * connections.
  *
  * Failure handling:
- * - When file descriptors run low, new clients get an error and pending connections are closed,
- *   oldest first. Peers are still accepted. The remaining descriptors are reserved for the log and
- *   snapshots.
+ * - When file descriptors run low, idle HTTP connections, guests' streams and pending connections
+ *   are closed, oldest first. If there are none, new clients get an error. Peers are still
+ * accepted. The remaining descriptors are reserved for the log and snapshots.
  * - When no descriptor is left, the listener closes its spare descriptor, then accepts and closes
  *   the connection. Otherwise the listening socket would report that connection forever.
  * - When there are too many connections, or a remote client connects to a loopback-only node, the
@@ -36,6 +36,7 @@
 #include "net/listener_impl.h"
 
 #define SWEEP_MS              1000
+#define JUST_ARRIVED_MS       1000
 /* Maximum number of connections accepted per event loop iteration, so that a flood of them cannot
  * stall the loop. */
 #define ACCEPTS_PER_ITERATION 64
@@ -153,9 +154,16 @@ static struct http_peer peer_of(const struct sockaddr_storage *a)
 
 /* Closes the oldest connection whose protocol is still unknown, if there are too many such
  * connections or file descriptors are running low. Returns false if a connection had to be closed
- * but there was none. */
+ * but there was none. A connection that has only just arrived may be a buyer's, so an idle HTTP
+ * connection or a guest's stream is closed in its place. */
 static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
 {
+    const struct pending_conn *oldest = l->pending.first;
+    if (low_on_fds && l->pending_count < SILENT_MAX && l->http != NULL &&
+        (oldest == NULL || uv_now(l->o.loop) < oldest->since_ms + JUST_ARRIVED_MS) &&
+        http_evict(l->http)) {
+        return true;
+    }
     if (low_on_fds) {
         listener_warn_low_fds(l);
     }
@@ -255,7 +263,7 @@ static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage
         return true;
     }
     if (!evict_pending_if_needed(l, low_on_fds)) {
-        listener_reject_low_fds(fd);
+        listener_reject_low_fds(fd, web);
         return true;
     }
     enable_keepalive(fd);

@@ -40,7 +40,8 @@ static void send_and_close(const struct new_client *client, const char *text)
     (void)close(client->fd);
 }
 
-/* Sends a plain-text HTTP error response and closes the connection. */
+/* Sends a plain-text HTTP error response and closes the connection. Further header lines may follow
+ * the status in `status`. */
 static void send_http_error(const struct new_client *client, const char *status, const char *text)
 {
     char response[1024];
@@ -92,28 +93,60 @@ void listener_warn_low_fds(struct listener *l)
     }
 }
 
+/* Rejects an HTTP client for which there is no connection left. A browser tries again by itself. */
+static void reject_http_full(const struct new_client *client)
+{
+    send_http_error(client, "503 Service Unavailable\r\nRetry-After: 5\r\nRefresh: 5",
+                    "too many connections; try again");
+}
+
 static void reject_low_fds(const struct new_client *client)
 {
+    if (client->web) {
+        reject_http_full(client);
+        return;
+    }
     send_and_close(client,
                    "-BUSY this node has few file descriptors left; close some connections, or "
                    "raise its `ulimit -n`\r\n");
 }
 
 /* Rejects and closes a new connection because few file descriptors are left. */
-void listener_reject_low_fds(int fd) { reject_low_fds(&(struct new_client){ .fd = fd }); }
+void listener_reject_low_fds(int fd, bool web)
+{
+    reject_low_fds(&(struct new_client){ .fd = fd, .web = web });
+}
+
+/* Returns the process's limit on file descriptors. Sets *reserved to the number of descriptors that
+ * clients may not use. */
+static size_t get_fd_limit(size_t *reserved)
+{
+    struct rlimit limit;
+    size_t fd_limit = SIZE_MAX;
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < SIZE_MAX) {
+        fd_limit = (size_t)limit.rlim_cur;
+    }
+    *reserved = fd_limit / 4 < DESCRIPTORS_KEPT ? fd_limit / 4 : DESCRIPTORS_KEPT;
+    return fd_limit;
+}
+
+/* Returns the most HTTP connections that the file descriptors allow. Besides the reserve, it leaves
+ * the same number again for the node's open files and outgoing requests. */
+static size_t count_http_fds(const struct listener *l)
+{
+    size_t reserved, fd_limit = get_fd_limit(&reserved);
+    size_t others = 2 * reserved + resp_connections(l->resp);
+    /* Many RESP connections must not stop the server from accepting while descriptors are free. */
+    return fd_limit > others + reserved ? fd_limit - others : reserved;
+}
 
 /* Estimates the number of free file descriptors from the lowest unused descriptor number, which it
  * finds by duplicating `fd`. Sets *reserved to the number of descriptors that clients may not
  * use. */
 size_t listener_count_free_fds(int fd, size_t *reserved)
 {
-    struct rlimit limit;
-    size_t fd_limit = SIZE_MAX;
+    size_t fd_limit = get_fd_limit(reserved);
     int lowest_unused = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < SIZE_MAX) {
-        fd_limit = (size_t)limit.rlim_cur;
-    }
-    *reserved = fd_limit / 4 < DESCRIPTORS_KEPT ? fd_limit / 4 : DESCRIPTORS_KEPT;
     if (lowest_unused < 0) {
         return 0;
     }
@@ -122,12 +155,15 @@ size_t listener_count_free_fds(int fd, size_t *reserved)
 }
 
 /* Returns true if enough file descriptors are left for another client. To free a descriptor, it may
- * close the oldest connection whose protocol is still unknown. */
+ * close an HTTP connection or the oldest connection whose protocol is still unknown. */
 static bool has_fd_for_client(struct listener *l, const struct new_client *client)
 {
     int open_fd = client->tls != NULL ? l->spare_fd : client->fd;
     size_t reserved = 0, free_fds = listener_count_free_fds(open_fd, &reserved);
     if (free_fds + l->pending_count < reserved) {
+        if (l->http != NULL && http_evict(l->http)) {
+            return true;
+        }
         listener_warn_low_fds(l);
         return false;
     }
@@ -182,8 +218,8 @@ static void dispatch_to_http(struct listener *l, const struct new_client *client
     struct env_stream *stream = client->tls;
     struct error e;
     error_clear(&e);
-    if (http_connections(l->http) >= CONNECTIONS_MAX || !has_fd_for_client(l, client)) {
-        send_http_error(client, "503 Service Unavailable", "too many connections; try again");
+    if (!has_fd_for_client(l, client) || !http_make_room(l->http, count_http_fds(l))) {
+        reject_http_full(client);
         return;
     }
     if (stream == NULL && env_uv_adopt(l->o.env, client->fd, &stream, &e) != 0) {

@@ -40,6 +40,11 @@ struct config_guest_limits {
     uint64_t holds, seats, booked, changes, codes, streams;
 };
 
+/* The load from which the node rejects newcomers; see net/http/overload. */
+struct config_capacity {
+    uint64_t connections, requests, lag_ms;
+};
+
 struct config_web {
     char *listen; /* NULL if the node does not serve HTTP. */
     char *url;    /* The public URL. It may have a path, and has no trailing slash. */
@@ -48,6 +53,7 @@ struct config_web {
     char **embed;
     struct config_shop shop;
     struct config_guest_limits guest_limits;
+    struct config_capacity capacity;
     char *checkout;
     char **proxies; /* IP addresses and CIDR ranges. */
 };

@@ -18,6 +18,7 @@ struct route_terms {
     int access;     /* An enum access_level. It is ACCESS_PUBLIC for a route for guests. */
     int staff_role; /* The lowest enum staff_role that may call the route. */
     bool guest;
+    bool priority; /* True if a full node serves the route to everyone. */
     size_t body_bytes_max;
     unsigned rate; /* The requests per minute from one address, or 0 for no limit. */
     uint64_t key;  /* A hash that identifies the route in all versions of its plugin. */
@@ -31,6 +32,7 @@ struct route_request {
     struct span site;               /* The node's public URL, without a trailing slash. */
     const struct policy_user *user; /* NULL unless the route needs a login. */
     const char *guest;              /* The guest's customer ID, or NULL. */
+    unsigned reserve;               /* Raises PLUGIN_REQUESTS_MAX for this request. */
 };
 
 struct route_response {
@@ -63,6 +65,8 @@ struct route_output {
 int route_call_new(struct scripts *s, struct span plugin, struct span method, struct span path,
                    struct route_call **out, char allow[ROUTE_ALLOW_BYTES]);
 const struct route_terms *route_call_terms(const struct route_call *c);
+/* Returns true if the plugin is already serving PLUGIN_REQUESTS_MAX requests. */
+bool route_call_needs_reserve(const struct route_call *c);
 /* Runs the route with a copy of `r`. The callbacks may run before this function returns. */
 void route_call_run(struct route_call *c, const struct route_request *r,
                     const struct route_output *output, void *arg);

@@ -39,6 +39,12 @@ struct http_peer {
 /* Takes ownership of a connected stream and starts serving it. Copies `peer`. */
 void http_accept(struct http *h, struct env_stream *stream, const struct http_peer *peer);
 size_t http_connections(const struct http *h);
+/* Returns true if the server can accept another connection. At its limit, it calls http_evict().
+ * `descriptors` is the most connections that the process's file descriptors allow. */
+bool http_make_room(struct http *h, size_t descriptors);
+/* Closes the least important connection: an idle one, a guest's stream or a slow client's. Returns
+ * false if there is no such connection. */
+bool http_evict(struct http *h);
 /* Applies new limits for shop guests after a reload, and closes each streamed response whose user
  * account was removed or changed. Returns the number of closed streams. */
 size_t http_reload(struct http *h, const struct config_guest_limits *limits);

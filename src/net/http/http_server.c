@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "net/http/connection/http_conn.h"
+#include "net/http/overload/http_overload.h"
 #include "net/page/visitors.h"
 
 #define LOG_MODULE "http"
@@ -42,6 +43,7 @@ static void free_server(struct http *h)
     void (*cb)(void *) = h->cb;
     void *arg = h->arg;
     exchanges_free_spare(h);
+    capacity_free(h);
     http_streams_free(h);
     http_page_free(h);
     shop_layouts_free(h);
@@ -90,7 +92,10 @@ int http_new(const struct http_options *o, struct http **out, struct error *e)
         h->proxies = proxies;
         h->sweep = o->env->ops->timer_new(o->env, on_sweep, h);
     }
-    if (h == NULL || h->sweep == NULL) {
+    if (h == NULL || h->sweep == NULL || !capacity_new(h)) {
+        if (h != NULL && h->sweep != NULL) {
+            o->env->ops->timer_free(h->sweep);
+        }
         mem_free(h);
         mem_free(proxies);
         return error_set(e, ERR_NOMEM, "http: out of memory");

@@ -78,7 +78,7 @@ export function ignoreCodes() {
  * @param {import("../shared/api.js").Problem} problem */
 export function recordRejection(problem) {
     if (problem.rule === "window" || problem.rule === "sale_dates") ignoreCodes();
-    if (problem.rule !== "codes" && !(problem.code === "BUSY" && hasPendingCode())) return;
+    if (problem.rule !== "codes" && !(problem.code === "BUSY" && !problem.json.full && hasPendingCode())) return;
     // A rejected code would make every further request fail. Remove the codes that have not been applied. If every code
     // has been applied, remove them all.
     if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();

@@ -321,13 +321,18 @@ static int build_route_task(lua_State *L)
     return 0;
 }
 
+bool route_call_needs_reserve(const struct route_call *c)
+{
+    return c->plugin->calls_count >= PLUGIN_REQUESTS_MAX;
+}
+
 void route_call_run(struct route_call *c, const struct route_request *r,
                     const struct route_output *output, void *arg)
 {
     struct plugin_instance *p = c->plugin;
     struct route_start start = { c, r };
     struct error e;
-    if (!p->stopped && p->calls_count < PLUGIN_REQUESTS_MAX) {
+    if (!p->stopped && p->calls_count < PLUGIN_REQUESTS_MAX + r->reserve) {
         c->task = task_new(p->vm, NULL, c->route->label, &p->user);
     }
     if (c->task == NULL) {

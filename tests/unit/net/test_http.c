@@ -476,6 +476,45 @@ static void test_disconnect_during_request(void **state)
     }
 }
 
+/* Requests the shop page, and returns true if the response is the waiting page. */
+static bool gets_waiting_page(struct fixture *f)
+{
+    char *got = exchange(f, true, "GET / HTTP/1.1\r\n" HOST "\r\n");
+    bool waiting = strncmp(got, "HTTP/1.1 429 ", 13) == 0;
+    mem_free(got);
+    return waiting;
+}
+
+/* Makes one iteration of the event loop seem to take `ms`. It really sleeps for longer than the
+ * timer that measures the lag, so that the timer fires. */
+static void stall(struct fixture *f, uint64_t ms)
+{
+    skew_ms += ms;
+    (void)usleep(30000);
+    world_step(&f->w);
+}
+
+/* A single stall does not make the node full. An event loop that stays late does, until it has
+ * recovered. */
+static void test_lasting_lag_rejects_newcomers(void **state)
+{
+    struct fixture *f = *state;
+    assert_false(gets_waiting_page(f));
+    stall(f, 10000);
+    assert_false(gets_waiting_page(f));
+    for (int round = 0; !gets_waiting_page(f); round++) {
+        assert_true(round < 20);
+        for (int i = 0; i < 5; i++) {
+            stall(f, 10000);
+        }
+    }
+    EXPECT(f, "GET /livez HTTP/1.1\r\n" HOST "\r\n", "200 OK");
+    for (int round = 0; gets_waiting_page(f); round++) {
+        assert_true(round < 200);
+        stall(f, 100);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -490,6 +529,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_cors, setup, teardown),
         cmocka_unit_test_setup_teardown(test_basic_authentication, setup_users, teardown),
         cmocka_unit_test_setup_teardown(test_slow_and_idle_clients_time_out, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_lasting_lag_rejects_newcomers, setup, teardown),
         cmocka_unit_test_setup_teardown(test_backpressure, setup, teardown),
         cmocka_unit_test_setup_teardown(test_drain_finishes_started_requests, setup, teardown),
         cmocka_unit_test_setup_teardown(test_close_when_drained, setup, teardown),

@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "net/http/overload/http_overload.h"
 
 #define LOG_MODULE "http"
 #include "base/list.h"
@@ -30,6 +31,7 @@ void http_conn_kill(struct http_conn *c)
     if (!c->closing) {
         const struct env_ops *ops = c->server->o.env->ops;
         c->closing = true;
+        capacity_track(c);
         ops->undefer(c->server->o.env, &c->flush);
         login_detach(c);
         ops->stream_close(c->stream); /* The stream calls on_closed() later. */
@@ -96,13 +98,17 @@ static void on_head_complete(struct http_conn *c)
     c->head_start_ms = 0;
 }
 
-/* Passes a fully received request to its plugin route or to the built-in routes. */
+/* Passes a fully received request to its plugin route or to the built-in routes, unless the node is
+ * too full for it. */
 static void on_request_complete(struct http_conn *c)
 {
     struct http_exchange *x = c->reading;
     c->reading = NULL;
     c->request_start_ms = 0;
     c->ending = c->ending || x->in.last;
+    if (!admission_allows(x)) {
+        return;
+    }
     if (x->route != NULL) {
         plugin_serve(x);
     } else {
@@ -124,6 +130,14 @@ static bool begin_request(struct http_conn *c)
     return true;
 }
 
+/* Returns true if the requests in progress use too much memory to continue reading this one. A
+ * small request may use a reserve, so that large ones cannot crowd out buyers. */
+static bool exceeds_memory(const struct http_conn *c)
+{
+    size_t reserve = c->reading->held <= HTTP_HEAD_BYTES_MAX ? HTTP_HELD_BYTES_MAX / 4 : 0;
+    return c->server->held > HTTP_HELD_BYTES_MAX + reserve;
+}
+
 /* Parses input up to the flow control limits and returns the number of bytes consumed. */
 static size_t parse_input(struct http_conn *c, const uint8_t *bytes, size_t len)
 {
@@ -138,7 +152,7 @@ static size_t parse_input(struct http_conn *c, const uint8_t *bytes, size_t len)
         exchange_update_size(c->reading);
         if (step == HTTP_INVALID) {
             reject_malformed(c);
-        } else if (c->server->held > HTTP_HELD_BYTES_MAX) {
+        } else if (exceeds_memory(c)) {
             reject_and_close(c, 0, ERR_BUSY, "this node is processing too many large requests");
         } else if (step == HTTP_HEAD) {
             on_head_complete(c);
@@ -193,6 +207,7 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     if (c->in.failed) {
         http_conn_kill(c);
     }
+    capacity_track(c);
 }
 
 /* Records that the client has closed its side of the connection. */
@@ -291,6 +306,7 @@ static void on_flush(void *arg)
             finish_stream(c);
         }
     }
+    capacity_track(c);
 }
 
 /* Resumes output after the socket's write queue has drained. */
@@ -313,6 +329,7 @@ static void on_closed(void *arg, int status)
     struct http *h = c->server;
     (void)status;
     c->closing = true;
+    capacity_track(c);
     h->o.env->ops->undefer(h->o.env, &c->flush);
     login_detach(c);
     update_queued_total(c);
@@ -354,6 +371,7 @@ void http_accept(struct http *h, struct env_stream *stream, const struct http_pe
     c->idle_ms = c->sent_ms = now_ms(h);
     LIST_PUSH(&h->conns, c);
     h->count++;
+    capacity_track(c);
     h->o.env->ops->stream_start(stream, &events, c);
 }
 

@@ -28,6 +28,7 @@ struct http_stream;
 struct http_streams;
 struct http_work;
 struct cached_page;
+struct capacity;
 struct proxies;
 struct cached_page_file;
 struct layout_cache;
@@ -93,8 +94,23 @@ struct http_work {
 
 struct login_job;
 
+/* What a connection is used for. When the node needs room, it closes the idle connections first,
+ * then the guests' streams, and then the slow clients (http_capacity.c). */
+enum conn_use {
+    CONN_CLOSED,
+    CONN_IDLE,
+    CONN_GUEST_STREAM,
+    CONN_SLOW,    /* The client has yet to send its request, or to read a response. */
+    CONN_WAITING, /* The node is working on a request. */
+    CONN_KEPT,    /* Any other use, such as the stream of a user who has logged in. */
+    CONN_USES
+};
+
 struct http_conn {
     struct http_conn *next, *prev;
+    struct http_conn *older, *newer; /* Links in the list of connections with the same `use`. */
+    enum conn_use use;
+    uint64_t slow_since_ms; /* Time at which `use` became CONN_SLOW. */
     struct http *server;
     struct env_stream *stream;
     struct env_defer flush;
@@ -139,6 +155,7 @@ struct http {
     struct env_timer *sweep;
     uint64_t next_id;
     struct http_streams *streams;
+    struct capacity *capacity;
     /* Queued password checks. The first one is running on a background thread. */
     QUEUE(struct login_job) login_jobs;
     char date[32]; /* Cached value of the Date header. */
@@ -193,6 +210,12 @@ void exchange_free(struct http_exchange *x);
 void exchange_update_size(struct http_exchange *x);
 void exchanges_free_spare(struct http *h);
 void exchange_queue(struct http_exchange *x);
+/* Returns true if the request has a valid login or API key, or comes from a local administrator.
+ * The result is meaningless once the shop has made the guest the request's user. */
+static inline bool exchange_is_authenticated(const struct http_exchange *x)
+{
+    return x->user.name.len > 0 || x->user.access > ACCESS_PUBLIC;
+}
 /* Stops reading the current request, which was rejected as soon as its headers had arrived. If
  * `must_close` is true, for example because a body follows, the connection closes after the
  * response. */

@@ -14,6 +14,7 @@
 #include "cluster/recovery/archiver.h"
 #include "net/http/connection/http_conn.h"
 #include "net/http/endpoints/metrics.h"
+#include "net/http/overload/http_overload.h"
 #include "net/resp/resp.h"
 #include "store/ledger/ledger.h"
 
@@ -282,6 +283,7 @@ void monitoring_metrics(struct http_exchange *x)
         put_store(&b, cluster_store(c), h->o.env->ops->wall_ms(h->o.env));
     }
     put_clients(&b, h);
+    capacity_put_metrics(x->conn->server, &b);
     put_process(&b);
     x->conn->out.failed = x->conn->out.failed || b.failed;
     respond(x, 200, "text/plain; version=0.0.4; charset=utf-8", buf_span(&b));

@@ -12,6 +12,7 @@
 #include "command/permission.h"
 #include "net/http/connection/http_conn.h"
 #include "net/http/guard/ip_address.h"
+#include "net/http/overload/http_overload.h"
 #include "net/http/shop/http_shop.h"
 
 #define PLUGIN_PATH "/x/"
@@ -376,6 +377,7 @@ void plugin_serve(struct http_exchange *x)
         .address = span_of(address_text),
         .user = logged_in ? &x->user : NULL,
         .guest = terms->guest ? x->shop->guest.customer : NULL,
+        .reserve = route_call_needs_reserve(x->route) ? admission_plugin_reserve(x) : 0,
     };
     route_call_run(x->route, &request, &output, x);
 }

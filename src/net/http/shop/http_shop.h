@@ -57,6 +57,12 @@ bool shop_check_query(struct http_exchange *x, const struct guest_def *allowed);
  * their orders in any browser. The secret is empty until the cluster has been upgraded to feature
  * level 3. */
 struct span shop_key_secret(const struct http_exchange *x);
+/* Reads the guest from the request's cookies into `out`. Returns false if there is no valid guest
+ * cookie. */
+bool shop_read_guest(const struct http_exchange *x, struct guest *out);
+/* Reads the guests that the browser was before its current one, and returns their number. */
+size_t shop_read_earlier_guests(const struct http_exchange *x,
+                                struct guest out[EARLIER_GUESTS_MAX]);
 /* Sets or renews the guest cookies. */
 void shop_put_cookies(struct http_exchange *x);
 /* Returns the guest with this customer ID if the browser has that guest's token, either as its

@@ -95,9 +95,7 @@ void shop_switch_guest(struct http_exchange *x, struct guest g)
     shop_put_cookies(x);
 }
 
-/* Reads the guest from the request's cookies into `out`. Returns false if there is no valid guest
- * cookie. */
-static bool read_guest_cookie(const struct http_exchange *x, struct guest *out)
+bool shop_read_guest(const struct http_exchange *x, struct guest *out)
 {
     struct span cookies;
     for (size_t i = 0; (cookies = http_request_field(&x->in, "cookie", i)).data != NULL; i++) {
@@ -106,6 +104,17 @@ static bool read_guest_cookie(const struct http_exchange *x, struct guest *out)
         }
     }
     return false;
+}
+
+size_t shop_read_earlier_guests(const struct http_exchange *x, struct guest out[EARLIER_GUESTS_MAX])
+{
+    struct span cookies;
+    size_t count = 0;
+    for (size_t i = 0;
+         count == 0 && (cookies = http_request_field(&x->in, "cookie", i)).data != NULL; i++) {
+        count = guest_earlier_of_cookies(shop_key_secret(x), cookies, out);
+    }
+    return count;
 }
 
 /* Sets the guest cookie when the shop page itself is served. Otherwise the page's first two API
@@ -121,7 +130,7 @@ void shop_set_page_cookie(struct http_exchange *x)
     if (!shop_is_open(x->conn->server)) {
         return;
     }
-    bool had_cookie = read_guest_cookie(x, &g);
+    bool had_cookie = shop_read_guest(x, &g);
     if (!had_cookie) {
         guest_new(x->conn->server->o.env, &g);
     }
@@ -161,16 +170,11 @@ bool shop_begin(struct http_exchange *x)
         respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return false;
     }
-    x->shop->had_cookie = read_guest_cookie(x, &x->shop->guest);
+    x->shop->had_cookie = shop_read_guest(x, &x->shop->guest);
     if (!x->shop->had_cookie) {
         guest_new(h->o.env, &x->shop->guest);
-    }
-    struct span cookies;
-    for (size_t i = 0; x->shop->had_cookie && x->shop->earlier_count == 0 &&
-                       (cookies = http_request_field(&x->in, "cookie", i)).data != NULL;
-         i++) {
-        x->shop->earlier_count =
-            guest_earlier_of_cookies(shop_key_secret(x), cookies, x->shop->earlier);
+    } else {
+        x->shop->earlier_count = shop_read_earlier_guests(x, x->shop->earlier);
     }
     proxy_client(x, x->shop->address);
     return true;

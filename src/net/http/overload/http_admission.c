@@ -1,0 +1,213 @@
+/* Decides which requests a full node rejects, before any command or plugin runs for them.
+ *
+ * Staff, buyers and the routes of payment providers are always served. Every other request has a
+ * load level from which it is rejected, which depends on its path.
+ *
+ * A buyer is a guest who has a hold, a recent booking or a waiting room pass. The node looks that
+ * up in its own store under the customer ID from the guest's cookie. Every node therefore
+ * recognizes a buyer, and a visitor cannot claim to be one. */
+#include "net/http/overload/http_overload.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "net/http/shop/http_shop.h"
+#include "store/order_fields.h"
+
+/* The waiting room stores the time until which a guest's pass is valid under this prefix and the
+ * customer ID. */
+#define PASS_PREFIX "\1room-pass:"
+#define NEVER       (LOAD_DOUBLE + 1)
+
+/* ---- Requests -------------------------------------------------------------------------------- */
+
+/* The first matching row applies. A path without a row, such as a file of the pages, a health check
+ * or the staff page, is never rejected. */
+static const struct gate {
+    const char *path;
+    int level;        /* The enum load_level from which newcomers are rejected, or NEVER. */
+    bool page;        /* True for a page of the shop. */
+    bool names_order; /* True if the first wildcard is an order's ID. */
+} gates[] = {
+    { "/", .level = LOAD_CROWDED, .page = true },
+    { "/events/**", .level = LOAD_CROWDED, .page = true },
+    { "/orders/*", .level = LOAD_CROWDED, .page = true, .names_order = true },
+    { "/orders/*/", .level = LOAD_CROWDED, .page = true, .names_order = true },
+    { "/t/*", .level = LOAD_DOUBLE, .page = true },
+    { "/t/**", .level = LOAD_DOUBLE },
+    /* These two are served from memory, which costs no more than rejecting them. */
+    { "/shop/waiting-room", .level = NEVER },
+    { "/shop/settings", .level = NEVER },
+    /* Turns an embedded shop's guest, who has no cookie on this site yet, into a known buyer. */
+    { "/shop/key", .level = NEVER },
+    { "/shop/orders/*", .level = LOAD_FULL, .names_order = true },
+    { "/shop/orders/*/ticket.svg", .level = LOAD_FULL, .names_order = true },
+    /* A visitor who cannot claim a turn in the waiting room loses it. */
+    { "/shop/place", .level = LOAD_DOUBLE },
+    /* Ticket holders need these to see their tickets. */
+    { "/shop/events/*", .level = LOAD_DOUBLE },
+    { "/shop/ticket", .level = LOAD_DOUBLE },
+    { "/shop/tickets", .level = LOAD_DOUBLE },
+    { "/shop/seat-names", .level = LOAD_DOUBLE },
+    { "/shop/shop-features", .level = LOAD_DOUBLE },
+    { "/x/*/page/**", .level = LOAD_DOUBLE },
+    { "/shop/events/*/stream", .level = LOAD_CROWDED },
+    { "/shop/events/*/map/stream", .level = LOAD_CROWDED },
+    { "/shop/**", .level = LOAD_FULL },
+    { "/x/**", .level = LOAD_FULL },
+    /* The staff page sends this before it shows the login form. */
+    { "/v1/whoami", .level = NEVER },
+    { "/v1/**", .level = LOAD_FULL },
+};
+
+/* Returns the row for the request's path, or NULL. Stores the text of its first wildcard in *id.
+ * /shop/usher:NAME has the same row as /shop/NAME. */
+static const struct gate *find_gate(const struct http_exchange *x, struct span *id)
+{
+    static const char qualified[] = "/shop/" COMMAND_QUALIFIER;
+    const size_t skip = sizeof qualified - 1;
+    struct span path = x->in.path;
+    char plain[NAME_BYTES_MAX];
+    if (path.len > skip && path.len < sizeof plain && memcmp(path.data, qualified, skip) == 0) {
+        (void)snprintf(plain, sizeof plain, "/shop/%.*s", (int)(path.len - skip), path.data + skip);
+        path = span_of(plain);
+    }
+    for (size_t i = 0; i < sizeof gates / sizeof gates[0]; i++) {
+        struct span parts[PATH_WILDCARDS_MAX] = { SPAN_EMPTY, SPAN_EMPTY };
+        if (path_matches(gates[i].path, path, parts)) {
+            *id = path.data != plain ? parts[0] : SPAN_EMPTY;
+            return &gates[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_priority_route(const struct http_exchange *x)
+{
+    return x->route != NULL && route_call_terms(x->route)->priority;
+}
+
+/* ---- Buyers ---------------------------------------------------------------------------------- */
+
+struct order_search {
+    const struct store *store;
+    uint64_t now_ms;
+    bool found;
+};
+
+/* Ends the search at an order that is held or was booked within BUYER_AFTER_BOOKING_MS. */
+static bool check_order(void *arg, const struct order *o)
+{
+    struct order_search *search = arg;
+    search->found =
+        o->status == ORDER_HELD ||
+        store_order_booked_ms(search->store, o) + BUYER_AFTER_BOOKING_MS > search->now_ms;
+    return !search->found;
+}
+
+static bool has_pass(const struct store *store, const struct guest *g, uint64_t now_ms)
+{
+    char key[sizeof PASS_PREFIX + GUEST_CUSTOMER_BYTES] = PASS_PREFIX;
+    struct span value;
+    int64_t until_ms;
+    memcpy(key + sizeof PASS_PREFIX - 1, g->customer, sizeof g->customer);
+    return store_kv(store, span_of(key), &value) && text_int64(value, &until_ms) &&
+           until_ms > (int64_t)now_ms;
+}
+
+static bool is_buying(const struct store *store, const struct guest *g, uint64_t now_ms)
+{
+    struct order_search search = { .store = store, .now_ms = now_ms };
+    const struct order_filter live = { .customer = span_of(g->customer), .status = -2 };
+    store_orders(store, &live, check_order, &search);
+    return search.found || has_pass(store, g, now_ms);
+}
+
+/* Returns the node's store, or NULL while the node is starting. */
+static const struct store *store_of(const struct http_exchange *x)
+{
+    struct cluster *c = service_cluster(x->conn->server->o.service);
+    return c != NULL ? cluster_store(c) : NULL;
+}
+
+/* Returns true if the request's cookies contain the current or an earlier token of a buyer. */
+static bool is_from_buyer(const struct http_exchange *x)
+{
+    const struct store *store = store_of(x);
+    struct env *env = x->conn->server->o.env;
+    struct guest guests[1 + EARLIER_GUESTS_MAX];
+    size_t count = store != NULL && shop_read_guest(x, &guests[0])
+                       ? 1 + shop_read_earlier_guests(x, guests + 1)
+                       : 0;
+    for (size_t i = 0; i < count; i++) {
+        if (is_buying(store, &guests[i], env->ops->wall_ms(env))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns true if `id` is a held or booked order. An order's ID cannot be guessed, so its URL is a
+ * ticket, and the link with which a buyer continues a purchase in another browser. */
+static bool is_live_order(const struct http_exchange *x, struct span id)
+{
+    const struct store *store = store_of(x);
+    const struct order *o = store != NULL ? store_order(store, id) : NULL;
+    return o != NULL && (o->status == ORDER_HELD || o->status == ORDER_BOOKED);
+}
+
+/* ---- The decision ---------------------------------------------------------------------------- */
+
+/* Responds with the waiting page if a browser is loading a page, and otherwise with BUSY. The delay
+ * is random, so that the rejected visitors do not all return at once. */
+static void reject_newcomer(struct http_exchange *x, bool page)
+{
+    static const struct error full = { .code = ERR_BUSY,
+                                       .message = "this node is full; nothing was done",
+                                       .hint = "try again in a few seconds" };
+    struct env *env = x->conn->server->o.env;
+    unsigned random = (unsigned)hash_mix(x->conn->id, env->ops->mono_ns(env));
+    unsigned seconds = WAITING_PAGE_S_MIN + random % (WAITING_PAGE_S_MAX - WAITING_PAGE_S_MIN + 1);
+    page = page || span_is(http_request_field(&x->in, "sec-fetch-mode", 0), "navigate");
+    if (x->route != NULL) {
+        route_call_count(x->route, 429);
+    }
+    response_add_header(x, "Retry-After", "%u", seconds);
+    if (page && method_matches(x, "GET")) {
+        waiting_page_serve(x, seconds);
+    } else {
+        respond_problem(x, 0, &full, span_of("\"full\":true"));
+    }
+}
+
+bool admission_allows(struct http_exchange *x)
+{
+    struct http *h = x->conn->server;
+    enum capacity_limit limit;
+    struct span id;
+    if (exchange_is_authenticated(x) || is_priority_route(x)) {
+        return true;
+    }
+    int level = (int)capacity_level(h, &limit);
+    const struct gate *gate = level != LOAD_NORMAL ? find_gate(x, &id) : NULL;
+    /* A POST to a page is a return from a payment provider, and is only redirected. Browsers send
+     * it without the guest's cookie. */
+    if (gate == NULL || level < gate->level || (gate->page && !method_matches(x, "GET")) ||
+        (gate->names_order && is_live_order(x, id)) || is_from_buyer(x)) {
+        return true;
+    }
+    capacity_count_rejection(h, limit);
+    reject_newcomer(x, gate->page);
+    return false;
+}
+
+unsigned admission_plugin_reserve(const struct http_exchange *x)
+{
+    /* Anyone can call a public priority route, so it gets only half of the reserve. */
+    if (exchange_is_authenticated(x) || is_from_buyer(x)) {
+        return PLUGIN_REQUESTS_RESERVE;
+    }
+    return is_priority_route(x) ? PLUGIN_REQUESTS_RESERVE / 2 : 0;
+}

@@ -1,0 +1,50 @@
+/* Protects buyers when a node is full (docs/guides/overload.md).
+ *
+ * http_capacity.c measures the load and closes connections to make room. http_admission.c decides
+ * which requests a full node rejects. http_waiting_page.c writes the page that visitors then see.
+ */
+#ifndef USHER_NET_HTTP_OVERLOAD_H
+#define USHER_NET_HTTP_OVERLOAD_H
+
+#include "net/http/connection/http_conn.h"
+
+/* The limits of `web.capacity`. */
+enum capacity_limit { CAPACITY_CONNECTIONS, CAPACITY_REQUESTS, CAPACITY_LAG, CAPACITY_LIMITS };
+
+/* How full the node is. Each level rejects more kinds of requests than the one before. */
+enum load_level {
+    LOAD_NORMAL,
+    LOAD_CROWDED, /* Most connections are in use, but short requests can still be served. */
+    LOAD_FULL,    /* The pending requests or the event loop's lag have reached their limit. */
+    LOAD_DOUBLE   /* They have reached twice their limit. */
+};
+
+/* http_capacity.c */
+/* Creates h->capacity. Returns false if memory runs out. */
+bool capacity_new(struct http *h);
+/* Frees h->capacity and its timer. No connection may be left. */
+void capacity_free(struct http *h);
+/* Records what the connection is used for now. Call it when the connection has opened, has read or
+ * written, or is closing. */
+void capacity_track(struct http_conn *c);
+/* Returns the current level. Unless that is LOAD_NORMAL, sets *limit to the limit that causes it.
+ */
+enum load_level capacity_level(struct http *h, enum capacity_limit *limit);
+/* Counts and logs a request that was rejected because of `limit`. */
+void capacity_count_rejection(struct http *h, enum capacity_limit limit);
+/* Appends the metrics about overload in the Prometheus text format. */
+void capacity_put_metrics(struct http *h, struct buf *b);
+
+/* http_admission.c */
+/* Returns true if the node serves this complete request. Otherwise responds with the waiting page
+ * or with BUSY, which may free `x`. */
+bool admission_allows(struct http_exchange *x);
+/* Returns how many requests beyond PLUGIN_REQUESTS_MAX the plugin may be serving when this request
+ * for one of its routes starts. */
+unsigned admission_plugin_reserve(const struct http_exchange *x);
+
+/* http_waiting_page.c */
+/* Responds with status 429 and a page that reloads itself after `seconds`. */
+void waiting_page_serve(struct http_exchange *x, unsigned seconds);
+
+#endif
