@@ -30,6 +30,7 @@ nav:
           - guides/tickets.md
           - guides/reports.md
           - guides/going-online.md
+          - guides/overload.md
       - Write policies:
           - guides/write-policy.md
           - guides/inspect-policy.md

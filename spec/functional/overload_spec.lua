@@ -161,7 +161,7 @@ end)
 
 for title, options in pairs {
     ["connections"] = { n = 1, web = ("capacity = { connections = %d }"):format(CONNECTIONS) },
-    ["file descriptors"] = { n = 1, files = 96 },
+    ["file descriptors"] = { n = 1, files = 160 },
 } do
     describe("a node with too few " .. title, function()
         use_cluster(options)

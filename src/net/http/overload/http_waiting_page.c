@@ -1,5 +1,6 @@
 /* Writes the page that newcomers get from a full node. The page is one small response: it loads no
- * file and runs no script.
+ * file, and it reloads itself even without JavaScript. Browsers do not refresh a URL that has a
+ * fragment, so a script does that.
  *
  * Its status is 429 and not 503, because proxies treat a 503 as a failure of the node, and would
  * then stop sending it the requests of buyers too. */
@@ -100,9 +101,14 @@ void waiting_page_serve(struct http_exchange *x, unsigned seconds)
                "</style>\n<main><p>",
                words->language, seconds, words->title);
     put_escaped(&b, shop->name != NULL ? shop->name : "");
-    buf_printf(&b, "</p><h1>%s</h1><p>%s</p></main></html>\n", words->title, words->text);
+    buf_printf(&b, "</p><h1>%s</h1><p>%s</p></main>\n", words->title, words->text);
+    buf_printf(&b,
+               "<script>if(location.href.includes('#'))setTimeout(()=>location.reload(),%u)"
+               "</script></html>\n",
+               seconds * 1000);
     response_add_header(x, "Content-Security-Policy",
-                        "default-src 'none'; style-src 'unsafe-inline'; img-src data:");
+                        "default-src 'none'; style-src 'unsafe-inline'; "
+                        "script-src 'unsafe-inline'; img-src data:");
     x->conn->out.failed = x->conn->out.failed || b.failed;
     respond(x, 429, "text/html; charset=utf-8", buf_span(&b));
     buf_free(&b);
