@@ -99,8 +99,8 @@ local function concatenated(...)
     return all
 end
 
---- Makes a full node serve these routes, unless a route sets `priority` itself. The provider's notifications, and a buyer
---- who returns in another browser, carry no guest cookie.
+--- Makes a full node serve these routes, unless a route sets `priority` itself. The provider's notifications, and a
+--- buyer who returns in another browser, carry no guest cookie.
 local function with_priority(routes)
     for _, route in ipairs(routes) do
         if type(route) == "table" and route.priority == nil then route.priority = true end

@@ -154,7 +154,8 @@ describe("a node with too many pending requests", function()
         fill_with_requests(1)
         local post = "POST /shop/hold HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
             .. "Content-Length: 2\r\n\r\n{}"
-        local get = "GET /shop/orders HTTP/1.1\r\nHost: localhost\r\nCookie: usher_guest=%s\r\nConnection: close\r\n\r\n"
+        local get = "GET /shop/orders HTTP/1.1\r\nHost: localhost\r\nCookie: usher_guest=%s\r\n"
+            .. "Connection: close\r\n\r\n"
         assert.matches("^HTTP/1.1 429 .*HTTP/1.1 200 ", (send(1, post .. get:format(token)):receive "*a"))
     end)
 end)
@@ -206,5 +207,21 @@ describe("a full node of a cluster", function()
         fill_with_requests(2)
         wait_for_status(200, 2, "/events/1", as_guest "ann")
         assert.equal(429, (c.web:get(2, "/events/1")))
+    end)
+
+    it("recognizes a waiting room pass, and shows the waiting room to everyone", function()
+        c:must(1, "deploy-policy", 'return policy { waiting_room = { opens = "2020-01-01T00:00:00Z", rate = 600 } }')
+        wait_for_status(200, 1, "/", as_guest "bob")
+        process.wait_for("the guest is admitted", 30, function()
+            local _, place = c.web:post(1, "/shop/join", { event = "1" }, as_guest "bob")
+            if place.status == "waiting" then
+                _, place = c.web:post(1, "/shop/place", { event = "1" }, as_guest "bob")
+            end
+            return place.status == "admitted", place.detail or place.status
+        end)
+        fill_with_requests(2)
+        wait_for_status(200, 2, "/events/1", as_guest "bob")
+        wait_for_status(200, 2, "/shop/waiting-room?event=1")
+        assert.equal(429, (c.web:post(2, "/shop/join", { event = "1" })))
     end)
 end)

@@ -6,9 +6,8 @@
  * then stop sending it the requests of buyers too. */
 #include "net/http/overload/http_overload.h"
 
-#include <string.h>
-
 #include "base/text.h"
+#include "net/http/shop/http_shop.h"
 
 static const struct words {
     const char *language, *title, *text;
@@ -27,45 +26,16 @@ static const struct words {
       "cuanto sea posible." },
 };
 
-/* Returns the translation for a language code if the shop offers that language, or NULL. `offered`
- * is NULL if the shop offers all languages. */
-static const struct words *find_words(struct span code, char *const *offered)
+/* Returns the texts in the visitor's language, or in English if that language is not built in. */
+static const struct words *pick_words(const struct http_exchange *x)
 {
-    bool is_offered = offered == NULL;
-    for (; !is_offered && *offered != NULL; offered++) {
-        is_offered = text_ieq(code, span_of(*offered));
-    }
-    for (size_t i = 0; is_offered && i < sizeof translations / sizeof translations[0]; i++) {
-        if (text_ieq(code, span_of(translations[i].language))) {
+    struct span language = shop_likely_language(x);
+    for (size_t i = 0; i < sizeof translations / sizeof translations[0]; i++) {
+        if (span_is(language, translations[i].language)) {
             return &translations[i];
         }
     }
-    return NULL;
-}
-
-/* Picks the first language in Accept-Language that the shop offers, or else the shop's first
- * language. Browsers list the languages in the order of preference. */
-static const struct words *pick_words(const struct http_exchange *x, char *const *offered)
-{
-    struct span list = http_request_field(&x->in, "accept-language", 0);
-    const struct words *words = NULL;
-    for (size_t at = 0; words == NULL && at < list.len; at++) {
-        while (at < list.len && list.data[at] == ' ') {
-            at++;
-        }
-        size_t start = at;
-        while (at < list.len && strchr("-;, ", list.data[at]) == NULL) {
-            at++;
-        }
-        words = find_words(span_make(list.data + start, at - start), offered);
-        while (at < list.len && list.data[at] != ',') {
-            at++;
-        }
-    }
-    if (words == NULL && offered != NULL) {
-        words = find_words(span_of(offered[0]), offered);
-    }
-    return words != NULL ? words : &translations[0];
+    return &translations[0];
 }
 
 /* Appends text as the content of an HTML element. */
@@ -82,11 +52,8 @@ static void put_escaped(struct buf *b, const char *text)
 
 void waiting_page_serve(struct http_exchange *x, unsigned seconds)
 {
-    static const struct config_web defaults;
     const struct config_web *web = x->conn->server->o.web;
-    const struct config_shop *shop = &(web != NULL ? web : &defaults)->shop;
-    const struct words *words = pick_words(
-        x, shop->languages != NULL && shop->languages[0] != NULL ? shop->languages : NULL);
+    const struct words *words = pick_words(x);
     struct buf b = BUF_INIT;
     buf_printf(&b,
                "<!doctype html>\n<html lang=\"%s\"><meta charset=\"utf-8\">"
@@ -100,7 +67,7 @@ void waiting_page_serve(struct http_exchange *x, unsigned seconds)
                "@media(prefers-color-scheme:dark){html{background:#131217;color:#f1eff5}}"
                "</style>\n<main><p>",
                words->language, seconds, words->title);
-    put_escaped(&b, shop->name != NULL ? shop->name : "");
+    put_escaped(&b, web != NULL && web->shop.name != NULL ? web->shop.name : "");
     buf_printf(&b, "</p><h1>%s</h1><p>%s</p></main>\n", words->title, words->text);
     buf_printf(&b,
                "<script>if(location.href.includes('#'))setTimeout(()=>location.reload(),%u)"

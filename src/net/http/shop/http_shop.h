@@ -108,6 +108,8 @@ void shop_read_shared(struct http_exchange *x);
 void shop_put_page(struct http_exchange *x, struct span html, struct span root, struct buf *out);
 /* Appends the Content-Security-Policy source that allows the inline script of that HTML. */
 void shop_put_script_hash(struct buf *out);
+/* Returns the code of the language in which the visitor probably reads the shop. */
+struct span shop_likely_language(const struct http_exchange *x);
 
 /* http_shop_picture.c */
 void shop_picture(struct http_exchange *x);

@@ -17,7 +17,7 @@
 
 /* Returns the first language in the Accept-Language header that the shop offers, or else the shop's
  * first language. The page makes the same choice, unless the visitor has selected a language. */
-static struct span likely_language(const struct http_exchange *x)
+struct span shop_likely_language(const struct http_exchange *x)
 {
     const char *const *offered = shop_languages(x->conn->server);
     struct span wanted = http_request_field(&x->in, "accept-language", 0);
@@ -71,7 +71,7 @@ void shop_put_page(struct http_exchange *x, struct span html, struct span root, 
 {
     static const char link[] = "=\"/page/";
     const struct config_web *web = x->conn->server->o.web;
-    struct span language = likely_language(x);
+    struct span language = shop_likely_language(x);
     bool started = false;
     for (size_t at = 0, n; at < html.len; at += n) {
         const char *line = html.data + at, *end = memchr(line, '\n', html.len - at);
