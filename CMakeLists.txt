@@ -338,7 +338,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/page/embed spec/page/guests spec/page/large spec/page/local spec/page/paid_ticket
     spec/page/paying spec/page/plugin_page spec/page/plugin_parts
     spec/page/counter spec/page/demo spec/page/price_form spec/page/productions spec/page/proxy
-    spec/page/staff_roles spec/page/season spec/page/staff_views spec/page/views)
+    spec/page/room spec/page/staff_roles spec/page/season spec/page/staff_views spec/page/views)
 
 if(CMOCKA_FOUND)
   add_library(test_cases OBJECT tests/lib/case_filter.c)

@@ -2,8 +2,9 @@
  * third-party cookies. Values are then kept in memory until the next page load. */
 import { ROOT } from "./paths.js";
 
-/** @typedef {{ getItem(name: string): string|null, setItem(name: string, value: string): void,
- *   removeItem(name: string): void }} Store */
+/** `isPersistent` is false if the values last only until the next page load.
+ * @typedef {{ getItem(name: string): string|null, setItem(name: string, value: string): void,
+ *   removeItem(name: string): void, isPersistent: boolean }} Store */
 
 /** Wraps localStorage or sessionStorage. The wrapper appends the shop's base path to each key, because all venues
  * under one host name share the same storage. If the browser denies access, values are kept in memory.
@@ -12,11 +13,11 @@ function storeOf(kind) {
     try {
         const storage = window[kind];
         return { getItem: (name) => storage.getItem(name + ROOT), setItem: (name, value) => storage.setItem(name + ROOT, value),
-            removeItem: (name) => storage.removeItem(name + ROOT) };
+            removeItem: (name) => storage.removeItem(name + ROOT), isPersistent: true };
     } catch {
         const values = new Map();
         return { getItem: (name) => values.get(name) ?? null, setItem: (name, value) => values.set(name, value),
-            removeItem: (name) => values.delete(name) };
+            removeItem: (name) => values.delete(name), isPersistent: false };
     }
 }
 

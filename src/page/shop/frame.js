@@ -42,14 +42,14 @@ function footer(settings) {
  * the same seats and orders.
  * @param {string[]} nodes The URLs of the other nodes. */
 function connectionBanner(nodes) {
-    const others = h("span", { class: "line" });
-    const banner = h("div", { class: "trouble no-print", role: "status", hidden: true }, h("span", null, translate("trouble")),
-        others);
+    const text = h("span"), others = h("span", { class: "line" });
+    const banner = h("div", { class: "trouble no-print", role: "status", hidden: true }, text, others);
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
     onConnectionChange((unreachable) => {
         if (banner.hidden === !unreachable) return;
         banner.hidden = !unreachable;
+        text.textContent = translate("trouble"); // The waiting room loads its own version of this message later.
         clearTimeout(timer);
         others.replaceChildren();
         if (unreachable && nodes.length > 0) {

@@ -12,6 +12,7 @@ export const ROUTES = [
     [/^\/staff\/events\/([^/]+)$/, "counter/counter.js", "book"],
     [/^\/staff\/events\/([^/]+)\/list$/, "views/door_list.js", "orders"],
     [/^\/staff\/events\/([^/]+)\/waiting$/, "views/waiting.js", "orders"],
+    [/^\/staff\/events\/([^/]+)\/room$/, "views/room.js", "orders"],
     [/^\/staff\/orders$/, "views/customers.js", "orders"],
     [/^\/staff\/orders\/([^/]+)$/, "counter/counter.js", "orders", "openOrder"],
     [/^\/staff\/customers(?:\/([^/]+))?$/, "views/customers.js", "orders"],

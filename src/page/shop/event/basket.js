@@ -25,6 +25,12 @@ export function parsePlace(argument) {
 /** Returns whether an order is a hold that has not expired yet. @param {Order} order */
 export const isHeld = (order) => order.status === "held" && (order.expires_at ?? 0) > serverTime();
 
+let queueListener = () => {};
+
+/** Sets the callback for requests for seats that are rejected because it is not the buyer's turn.
+ * @param {() => void} listener */
+export function onQueueRejection(listener) { queueListener = listener; }
+
 /** Sends a request for seats, adds the buyer's presale and discount codes to it, and records which codes were applied.
  * @param {string} route The path after /shop/. @param {object} values @returns {Promise<any>} */
 export async function requestSeats(route, values) {
@@ -32,6 +38,7 @@ export async function requestSeats(route, values) {
         return recordCodes(await request("POST", `/shop/${route}`, { ...values, ...codeArgument() }));
     } catch (error) {
         if (error instanceof Problem) recordRejection(error);
+        if (error instanceof Problem && error.rule === "queue") queueListener();
         throw error;
     }
 }

@@ -14,7 +14,7 @@ import { rememberOrder } from "../order/own_link.js";
 import { isBeingPaid, orderPath } from "../payment/attempts.js";
 import { fetchPerformance } from "../sale.js";
 import { describeSeat, placeName, priceOf, rememberTypeNames, titleOf, typesOf } from "../what.js";
-import { Basket, isHeld } from "./basket.js";
+import { Basket, isHeld, onQueueRejection } from "./basket.js";
 import { createFinder, stepper } from "./finder.js";
 import { heading, legend } from "./heading.js";
 import { fetchLayout } from "./layout.js";
@@ -22,7 +22,7 @@ import { createNotice } from "./notice.js";
 import { otherDateNote, pendingNote } from "./other_holds.js";
 import { createPanel } from "./panel.js";
 import { findParty } from "./party.js";
-import { SaleNote } from "./sale_note.js";
+import { SaleNote, checkPresaleCodes } from "./sale_note.js";
 import { createWaiting } from "./waiting.js";
 
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
@@ -241,7 +241,7 @@ class EventPage {
     /** Applies the buyer's codes to the basket. During a presale, the codes are checked even if the basket is empty. */
     async applyCodes() {
         if (!this.sale.isPresale() || this.basket.selection().length > 0) return this.basket.applyCodes();
-        await this.sale.checkCodes();
+        await checkPresaleCodes(this.id);
         return this.#render();
     }
 
@@ -384,16 +384,30 @@ function refreshWhenVisible({ id, basket }) {
     });
 }
 
-/** Loads an event, renders its page and follows its seat changes.
+/** Reloads the page if a request is rejected because the event has been given a waiting room in the meantime. A buyer
+ * with a hold stays on the page.
+ * @param {string} path The event's path. @param {Basket} basket */
+function reloadForWaitingRoom(path, basket) {
+    onQueueRejection(async () => {
+        const event = await request("GET", path).catch(() => null);
+        if (event?.waiting_room && !basket.order()) location.reload();
+    });
+}
+
+/** Loads an event, renders its page and follows its seat changes. If the event has a waiting room, the visitor first
+ * waits there, and nothing of the seat map is loaded until then.
  * @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
 export async function showEvent(main, settings, id) {
     const path = `/shop/events/${encodeURIComponent(id)}`;
-    const event = await request("GET", path);
+    let event = await request("GET", path);
+    const title = document.title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
+    const addPass = event.waiting_room && await (await import("../room/room.js")).waitForTurn(main, settings, event);
+    if (addPass) event = await request("GET", path); // The counts have changed during the wait.
     const loadingLayout = fetchLayout(path);
     const [[layout, seats], performance, holds, forms] = await Promise.all([
         Promise.all([loadingLayout, loadSeats(path, event.chart, loadingLayout)]),
         fetchPerformance(id), fetchHolds(id).catch(() => null), fetchForms(id)]);
-    document.title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
+    document.title = title;
     rememberTypeNames(event);
     const page = new EventPage(event, performance, layout, seats,
         [...forms.map((form) => createForm(form, { venue: settings.name, currency: event.currency })),
@@ -407,5 +421,7 @@ export async function showEvent(main, settings, id) {
     fill(main, page.element);
     page.basket.adopt(holds?.basket ?? null);
     refreshWhenVisible(page);
+    reloadForWaitingRoom(path, page.basket);
+    if (addPass) addPass(page);
     if (hasPendingCode()) await page.applyCodes();
 }

@@ -10,6 +10,20 @@ import { isOver } from "../what.js";
 const SPREAD_MS = 2000;
 const TIMER_MAX_MS = 3600 * 1000;
 
+/** Asks the node whether the buyer's codes open the presale, and marks the codes as ignored if they do not.
+ * @param {string} event The event's ID. */
+export async function checkPresaleCodes(event) {
+    const query = new URLSearchParams({ event });
+    for (const code of codeArgument().code ?? []) query.append("code", code);
+    try {
+        const { dates } = await request("GET", `/shop/usher:programme?${query}`);
+        if (dates[0].sale.code_accepted === false) ignoreCodes();
+    } catch (error) {
+        if (!(error instanceof Problem)) throw error;
+        recordRejection(error);
+    }
+}
+
 export class SaleNote {
     #text = h("p", { role: "status" });
     #timer = 0;
@@ -48,19 +62,6 @@ export class SaleNote {
         if (!opensAt || (state !== "scheduled" && state !== "presale")) return;
         const waitMs = Math.min(Math.max(opensAt - serverTime(), SPREAD_MS / 2), TIMER_MAX_MS);
         this.#timer = window.setTimeout(() => this.refresh(), waitMs + Math.random() * SPREAD_MS);
-    }
-
-    /** Asks the node whether the buyer's codes open the presale, and marks the codes as ignored if they do not. */
-    async checkCodes() {
-        const query = new URLSearchParams({ event: this.event });
-        for (const code of codeArgument().code ?? []) query.append("code", code);
-        try {
-            const { dates } = await request("GET", `/shop/usher:programme?${query}`);
-            if (dates[0].sale.code_accepted === false) ignoreCodes();
-        } catch (error) {
-            if (!(error instanceof Problem)) throw error;
-            recordRejection(error);
-        }
     }
 
     /** Fetches the state of the event's sale again. */

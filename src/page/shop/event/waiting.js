@@ -20,6 +20,9 @@ const STORAGE_KEY = "usher-waits";
  * @returns {Record<string, Criteria>} */
 function savedRequests() { return JSON.parse(browserStore.getItem(STORAGE_KEY) ?? "{}"); }
 
+/** Returns whether this browser has put the buyer on an event's waiting list. @param {string} event */
+export const isOnWaitingList = (event) => Object.hasOwn(savedRequests(), event);
+
 /** Saves the buyer's waiting list request for an event, or deletes the saved request if `criteria` is null.
  * @param {string} event @param {Criteria|null} criteria */
 function saveRequest(event, criteria) {
@@ -51,6 +54,7 @@ export function createWaiting(event, categories, offered) {
             announce(translate("in-line", { place: response.place }));
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
+            if (error.rule === "queue") saveRequest(event, null);
             showForm(errorMessage(error, (label) => label));
         }
     }

@@ -4,26 +4,38 @@
 import { request } from "../../shared/api.js";
 import { publicPath } from "../../shared/paths.js";
 
-let orderPath = "", key = "";
+let orderPath = "", key = "", isQueued = false;
+
+async function fetchKey() { key ||= await request("GET", "/shop/key").then((response) => response.key, () => ""); }
 
 /** Sets the order that the buyer's private link opens on another device. The first call also fetches the key that
  * identifies the buyer in that link.
  * @param {string|null} id The order's ID, or null if the buyer no longer has an order. */
 export async function rememberOrder(id) {
     orderPath = id ? publicPath(`/orders/${encodeURIComponent(id)}`) : "";
-    if (id && !key) key = await request("GET", "/shop/key").then((response) => response.key, () => "");
+    if (id) await fetchKey();
+}
+
+/** Makes the private link identify the buyer even without an order, because the buyer has a place in a waiting room. */
+export async function rememberGuest() {
+    isQueued = true;
+    await fetchKey();
 }
 
 /** Returns the link with which the buyer can continue in another browser, or on the node at `origin`. If the buyer has
  * an order and the guest key is known, the link points to that order. Otherwise it points to the current page.
  * @param {string} origin */
-export const privateLink = (origin) => origin + (orderPath && key ? `${orderPath}#${key}` : location.pathname + location.hash);
+export function privateLink(origin) {
+    return origin + (key && (orderPath || isQueued) ? `${orderPath || location.pathname}#${key}`
+        : location.pathname + location.hash);
+}
 
 /** If the URL's fragment holds a guest key, which identifies a buyer, makes this browser act as that buyer. The key
- * is then removed from the address bar. */
+ * is then removed from the address bar. Resolves to whether there was a key. */
 export async function adoptGuestKey() {
     // There is no key if the URL's fragment is empty or is the ID of an element.
-    if (location.hash.length < 2 || document.getElementById(location.hash.slice(1))) return;
+    if (location.hash.length < 2 || document.getElementById(location.hash.slice(1))) return false;
     await request("POST", "/shop/key", { key: location.hash.slice(1) });
     history.replaceState(null, "", location.pathname);
+    return true;
 }

@@ -122,6 +122,7 @@ export default {
     "rule-max_per_customer": "Damit wäre die Höchstzahl an Karten pro Person überschritten.",
     "rule-adjacent": "Bitte wählen Sie Plätze, die nebeneinander liegen.",
     "rule-rehold": "Sie hatten {seat} vor Kurzem reserviert. Bitte warten Sie, bevor Sie den Platz erneut reservieren.",
+    "rule-queue": "Sie können Plätze nur wählen, wenn Sie in der Warteschlange an der Reihe sind.",
     "rule-window": "Diese Karten sind gerade nicht im Verkauf.",
 
     "waiting-text": "Wenn Plätze frei werden, reservieren wir sie für die nächste Person auf der Warteliste.",

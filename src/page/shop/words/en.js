@@ -122,6 +122,7 @@ export default {
     "rule-max_per_customer": "This exceeds the ticket limit per customer.",
     "rule-adjacent": "Please choose seats that are next to each other.",
     "rule-rehold": "You recently reserved {seat}. Please wait before reserving it again.",
+    "rule-queue": "You can select seats only when it is your turn in the queue.",
     "rule-window": "These tickets are not currently on sale.",
 
     "waiting-text": "If seats become available, we reserve them for the next person on the waiting list.",

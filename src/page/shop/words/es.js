@@ -122,6 +122,7 @@ export default {
     "rule-max_per_customer": "Se supera el límite de entradas por persona.",
     "rule-adjacent": "Elija asientos contiguos.",
     "rule-rehold": "Ha reservado {seat} hace poco. Espere antes de volver a reservarlo.",
+    "rule-queue": "Solo puede elegir asientos cuando sea su turno en la cola.",
     "rule-window": "Estas entradas no están a la venta ahora.",
 
     "waiting-text": "Si se liberan asientos, los reservamos para la siguiente persona de la lista de espera.",

@@ -122,6 +122,7 @@ export default {
     "rule-max_per_customer": "Vous dépassez le nombre maximal de billets par personne.",
     "rule-adjacent": "Veuillez choisir des places côte à côte.",
     "rule-rehold": "Vous avez récemment réservé {seat}. Veuillez patienter avant de réserver à nouveau cette place.",
+    "rule-queue": "Vous ne pouvez choisir des places que lorsque c’est votre tour dans la file.",
     "rule-window": "Ces billets ne sont pas en vente en ce moment.",
 
     "waiting-text": "Si des places se libèrent, nous les réservons pour la personne suivante sur la liste d’attente.",

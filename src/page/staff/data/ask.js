@@ -13,7 +13,7 @@ import { request, readPages } from "../../shared/api.js";
 /** @typedef {{ free: number, held: number, booked: number, blocked?: number }} Counts */
 /** @typedef {{ event: string, status: string, attributes: Record<string, any>, counts: Counts, area_counts?: Counts,
  *   chart: string, currency: string|null, ruleset: string|null, categories?: string[],
- *   starts_at?: number, utc_offset_ms?: number,
+ *   starts_at?: number, utc_offset_ms?: number, waiting_room?: boolean,
  *   areas?: { area: string, category: string, capacity: number, held: number, booked: number, free: number }[] }} Event */
 
 /** Runs a command with named arguments and returns its response.

@@ -55,11 +55,12 @@ const VIEWS = [["", "tab-seats"], ["list", "tab-orders"], ["waiting", "tab-waiti
  * path segment.
  * @param {Event} event @param {string} currentTab */
 export function eventHeader(event, currentTab) {
+    const views = event.waiting_room ? [...VIEWS, ["room", "tab-room"]] : VIEWS;
     return h("header", { class: "event-head" }, h("div", null, h("h1", null, h("bdi", null, titleOf(event))),
         h("p", { class: "soft" }, dateAndTime(startOf(event)),
             event.status === "open" ? "" : ` · ${t(event.attributes.cancelled ? "event-cancelled" : "event-closed")}`),
     draftNote(event)),
-        h("nav", { class: "tabs no-print", "aria-label": t("this-event") }, VIEWS.map(([part, key]) => h("a", {
+        h("nav", { class: "tabs no-print", "aria-label": t("this-event") }, views.map(([part, key]) => h("a", {
             href: part ? staffUrl("events", event.event, part) : staffUrl("events", event.event),
             "aria-current": part === currentTab ? "page" : null }, t(key)))));
 }

@@ -73,6 +73,7 @@ export default {
     "count-blocked": "gesperrt",
     "tab-seats": "Plätze",
     "tab-orders": "Bestellungen",
+    "tab-room": "Warteraum",
     "tab-waiting": "Warteliste",
     "this-event": "Diese Vorstellung",
     "event-closed": "geschlossen",

@@ -73,6 +73,7 @@ export default {
     "count-blocked": "blocked",
     "tab-seats": "Seats",
     "tab-orders": "Orders",
+    "tab-room": "Waiting room",
     "tab-waiting": "Waiting list",
     "this-event": "This event",
     "event-closed": "closed",

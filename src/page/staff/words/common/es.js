@@ -72,6 +72,7 @@ export default {
     "count-blocked": "bloqueadas",
     "tab-seats": "Asientos",
     "tab-orders": "Pedidos",
+    "tab-room": "Sala de espera",
     "tab-waiting": "Lista de espera",
     "this-event": "Esta función",
     "event-closed": "cerrada",

@@ -72,6 +72,7 @@ export default {
     "count-blocked": "bloquées",
     "tab-seats": "Places",
     "tab-orders": "Commandes",
+    "tab-room": "Salle d’attente",
     "tab-waiting": "Liste d’attente",
     "this-event": "Cette séance",
     "event-closed": "fermée",

@@ -1,0 +1,26 @@
+/* Formats the waiting room's numbers and durations in the page's language. */
+import { locale } from "../../shared/text.js";
+
+/** Returns a number such as "12,345". @param {number} count */
+export const formatCount = (count) => count.toLocaleString(locale());
+
+/** Returns an amount of a unit, such as "2 minutes". @param {number} count @param {string} unit */
+const formatUnit = (count, unit) => count.toLocaleString(locale(), { style: "unit", unit, unitDisplay: "long" });
+
+/** Returns a range such as "5–10 minutes". Long waits are in hours. @param {number} from @param {number} to */
+export function formatMinutes(from, to) {
+    return from < 60 ? `${from}–${formatUnit(to, "minute")}`
+        : `${Math.floor(from / 60)}–${formatUnit(Math.ceil(to / 60), "hour")}`;
+}
+
+/** Returns a period such as "2 minutes" or "90 seconds". @param {number} ms */
+export const formatPeriod = (ms) => ms % 60000 === 0 || ms > 300000 ? formatUnit(Math.floor(ms / 60000), "minute")
+    : formatUnit(Math.floor(ms / 1000), "second");
+
+/** Returns the reading of a countdown, such as "9:05", "1:09:05" or "3 days". @param {number} ms */
+export function formatClock(ms) {
+    const seconds = Math.max(0, Math.ceil(ms / 1000)), minutes = Math.floor(seconds / 60), hours = Math.floor(minutes / 60);
+    const pad = (/** @type {number} */ part) => String(part % 60).padStart(2, "0");
+    if (hours >= 48) return formatUnit(Math.floor(hours / 24), "day");
+    return `${hours > 0 ? `${hours}:${pad(minutes)}` : minutes}:${pad(seconds)}`;
+}

@@ -1,0 +1,55 @@
+/* The note beside the seat map that shows how long an admitted visitor may still select seats. */
+import { serverTime } from "../../shared/api.js";
+import { announce, h } from "../../shared/dom.js";
+import { translate } from "../../shared/text.js";
+import { onQueueRejection } from "../event/basket.js";
+import { isOnWaitingList } from "../event/waiting.js";
+import { formatClock } from "./format.js";
+import { createProof } from "./proof.js";
+
+const WARN_MS = 60000;
+
+/** Shows an admitted visitor's pass on the event's page, and announces the turn. When the pass has expired, the
+ * page reloads and so returns to the waiting room. It stays while the buyer has a hold to pay for, or waits on the
+ * waiting list.
+ * @param {import("./visit.js").Visit} visit
+ * @param {{ notes: HTMLElement, element: HTMLElement, basket: import("../event/basket.js").Basket,
+ *   availability: { free: number } }} page */
+export function showPass(visit, { notes, element, basket, availability }) {
+    const text = h("span"), clock = h("strong", { class: "clock" });
+    const note = h("p", { class: "note room-pass", role: "timer", tabindex: -1 }, text, " ", clock);
+    const title = document.title, leftMs = () => (visit.record()?.receipt.until_ms ?? 0) - serverTime();
+    let hasWarned = false;
+
+    function tick() {
+        if (visit.status() === "admitted") {
+            note.hidden = clock.hidden = false;
+            text.textContent = translate("room-pass");
+            clock.textContent = formatClock(leftMs());
+            note.classList.toggle("soon", leftMs() < WARN_MS);
+            if (leftMs() < WARN_MS && !hasWarned) announce(`${text.textContent} ${clock.textContent}`);
+            hasWarned = leftMs() < WARN_MS;
+            return;
+        }
+        visit.endPass();
+        document.title = title;
+        note.hidden = !basket.order();
+        if (!basket.order() && !basket.isPending() && !(availability.free <= 0 && isOnWaitingList(visit.event))) {
+            clearInterval(timer);
+            location.reload();
+        } else if (basket.order() && !clock.hidden) {
+            clock.hidden = true;
+            text.textContent = translate("room-pass-ended");
+            announce(text.textContent, "assertive");
+        }
+    }
+    const timer = setInterval(tick, 1000);
+    onQueueRejection(() => visit.place().catch(() => { /* The page already shows the rejection. */ }));
+    notes.prepend(note);
+    element.querySelector(".side")?.append(createProof(visit).element);
+    tick();
+    if (visit.status() !== "admitted") return;
+    document.title = `${translate("room-turn")} · ${title}`;
+    if (document.hasFocus()) note.focus({ preventScroll: true }); // The control that had the focus is gone.
+    announce(`${translate("room-turn")}. ${text.textContent} ${clock.textContent}`, "assertive");
+}

@@ -1,0 +1,84 @@
+/* The section "How was my position decided?". It shows the values from which anyone can recompute the visitor's
+ * position, and it can do so in the browser. */
+import { Problem } from "../../shared/api.js";
+import { fill, h } from "../../shared/dom.js";
+import { translate } from "../../shared/text.js";
+import { errorMessage } from "../event/notice.js";
+import { canHash, checkList, downloadList } from "./draw.js";
+import { formatCount } from "./format.js";
+
+/** Quotes an argument for a shell, if necessary. @param {string} text */
+const shellWord = (text) => /^[\w.:@/+=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+
+/** Returns one term of the list of values. @param {string} key @param {string|undefined} value */
+function term(key, value) {
+    return h("div", null, h("dt", null, translate(key)),
+        h("dd", null, value ? h("code", null, value) : h("span", { class: "soft" }, translate("room-not-published"))));
+}
+
+/** Creates the section, and above it the warning about failed checks. Call update() after the visit has changed.
+ * @param {import("./visit.js").Visit} visit */
+export function createProof(visit) {
+    const warning = h("div", { role: "alert", class: "room-warning" }), values = h("div", { class: "stack" });
+    const label = translate(canHash ? "room-check" : "room-download"), file = `draw-${visit.event.replace(/[^\w.-]/g, "_")}.json`;
+    const result = h("p", { role: "status" }), progress = h("progress", { hidden: true, "aria-label": label });
+    const button = h("button", { type: "button", onclick: check }, label);
+    const save = h("a", { download: file, hidden: true }, translate("room-save", { file }));
+    const element = h("div", { class: "room-proof" }, warning, h("details", null, h("summary", null, translate("room-proof")),
+        h("div", { class: "stack" }, values, button, progress, result, save)));
+    let shown = "";
+
+    /** Reports the outcome of the check of a list with `size` entries. @param {number} size */
+    function showResult(size) {
+        const hasFailed = visit.record()?.faults.length !== 0;
+        result.className = hasFailed ? "fault" : canHash ? "done" : "";
+        result.textContent = translate(hasFailed ? "room-fault" : canHash ? "room-checked" : "room-no-check",
+            { size: formatCount(size), position: formatCount(visit.position() ?? 0) });
+    }
+    /** Downloads the list, checks it against the stored commitment, draw and receipt, and offers it as a file. */
+    async function check() {
+        const { commitment = "", draw, receipt } = visit.record() ?? {};
+        if (!draw || !receipt || !progress.hidden) return;
+        Object.assign(progress, { hidden: false, max: 2 * draw.size, value: 0 });
+        Object.assign(result, { className: "", textContent: translate("room-checking") });
+        try {
+            const list = await downloadList(visit.event, draw.size, (done) => { progress.value = done; });
+            URL.revokeObjectURL(save.href);
+            save.href = URL.createObjectURL(new Blob([JSON.stringify(list)], { type: "application/json" }));
+            save.hidden = false;
+            if (canHash) {
+                visit.addFaults(await checkList(list.entries, commitment, draw, receipt,
+                    (done) => { progress.value = draw.size + done; }));
+            }
+            showResult(draw.size);
+        } catch (error) {
+            if (!(error instanceof Problem)) throw error;
+            result.textContent = errorMessage(error, (seat) => seat);
+        } finally {
+            progress.hidden = true;
+        }
+        update();
+    }
+    function update() {
+        const record = visit.record();
+        element.hidden = !record;
+        if (!record) return;
+        const { receipt, commitment, draw, faults } = record;
+        const state = JSON.stringify([receipt.token, commitment, draw, faults]);
+        if (state === shown) return; // Drawing the values again would clear the visitor's text selection.
+        shown = state;
+        fill(warning, faults.length > 0 && h("div", { class: "note bad stack" }, h("strong", null, translate("room-fault")),
+            faults.map((fault) => h("p", null, translate(`room-fault-${fault}`))), h("p", null, translate("room-fault-text"))));
+        fill(values, h("p", null, translate("room-proof-text")),
+            h("p", null, translate(draw && receipt.number > draw.size ? "room-proof-late" : "room-proof-entry",
+                { number: formatCount(receipt.number) })),
+            h("dl", { class: "stack" }, term("room-commitment", commitment),
+                draw?.size !== 0 && [term("room-list", draw?.list), term("room-seed", draw?.seed)],
+                term("room-receipt", receipt.token),
+                term("room-command", `usher verify-draw ${file} --token ${shellWord(receipt.token)}`)),
+            h("p", { class: "soft small" }, translate("room-proof-limits")));
+        button.hidden = !draw?.seed;
+    }
+    update();
+    return { element, update };
+}

@@ -1,0 +1,128 @@
+/* A visitor's place in an event's waiting room. The record is kept in localStorage, so a reload or a second tab needs
+ * no request to the leader. It also keeps what the room published earlier, so that the page notices a later change. */
+import { Problem, request, serverTime } from "../../shared/api.js";
+import { browserStore } from "../../shared/storage.js";
+import { codeArgument } from "../codes.js";
+import { canHash, drawnPosition, hexHash, isSameList } from "./draw.js";
+
+/** @typedef {import("./draw.js").Draw} Draw */
+/** @typedef {import("./draw.js").Fault} Fault */
+/** The response of `waiting-room`, which is the same for all visitors.
+ * @typedef {{ status: "before"|"drawing"|"open"|"paused"|"all_held"|"sold_out"|"closed", now: number, opens: number,
+ *   commitment?: string, joined: number, draw?: Draw, called: number, per_minute?: number, rate: number, active: number,
+ *   active_max?: number, paused?: boolean, claim_ms: number, window_ms: number, party: number,
+ *   left: number, held: number, currency: string|null, prices: import("../what.js").Price[], poll_ms: number }} Room */
+/** The response of `join` and `place`.
+ * @typedef {import("./draw.js").Entry & { status: "absent"|"joined"|"waiting"|"admitted"|"over", token: string,
+ *   position?: number, until_ms?: number, missed?: boolean }} Receipt */
+/** What the browser remembers. `commitment` and `draw` are the first ones that it saw, and `computed` is the position
+ * that it computed from them. `inDraw` is true if the visitor joined before the opening.
+ * @typedef {{ receipt: Receipt, inDraw: boolean, commitment?: string, draw?: Draw, computed?: number,
+ *   faults: Fault[] }} VisitRecord */
+
+// The browser knows the node's clock only roughly, so it claims a place in the draw only for a join this long before
+// the opening.
+const MARGIN_MS = 5000;
+
+export class Visit {
+    /** True if the node no longer knows a visitor whose record this browser had. */
+    wasForgotten = false;
+    #key;
+
+    /** @param {string} event The event's ID. */
+    constructor(event) {
+        this.event = event;
+        this.#key = `usher-room-${event}`;
+    }
+
+    /** Returns the stored record, which another tab may have changed. @returns {VisitRecord|null} */
+    record() { return JSON.parse(browserStore.getItem(this.#key) ?? "null"); }
+
+    /** Changes the stored record, if there is one. @param {(record: VisitRecord) => void} change */
+    #update(change) {
+        const record = this.record();
+        if (!record) return;
+        change(record);
+        record.faults = [...new Set(record.faults)];
+        browserStore.setItem(this.#key, JSON.stringify(record));
+    }
+
+    /** Returns the receipt's status. A pass that has expired counts as "over". @returns {Receipt["status"]} */
+    status() {
+        const receipt = this.record()?.receipt;
+        return receipt?.status === "admitted" && (receipt.until_ms ?? 0) <= serverTime() ? "over" : receipt?.status ?? "absent";
+    }
+
+    /** Returns whether the visitor has joined and has not had a turn yet. */
+    isWaiting() { return ["joined", "waiting"].includes(this.status()); }
+
+    /** Returns the visitor's position, or undefined before the draw. The node's value comes first, because the node
+     * calls that position even if the browser computed another one. */
+    position() {
+        const record = this.record();
+        return record?.receipt.position ?? record?.computed;
+    }
+
+    /** Stores a response of `join` or `place`. @param {Receipt} receipt @param {Room} [room] */
+    #store(receipt, room) {
+        const before = this.record();
+        this.wasForgotten = receipt.status === "absent" && (this.wasForgotten || this.isWaiting());
+        if (receipt.status === "absent") return browserStore.removeItem(this.#key);
+        const isSameEntry = before?.receipt.number === receipt.number && before.receipt.head === receipt.head;
+        const inDraw = receipt.status === "joined" && room?.status === "before" && serverTime() + MARGIN_MS < room.opens;
+        /** @type {VisitRecord} */
+        const record = isSameEntry ? { ...before, receipt } : { receipt, inDraw, commitment: room?.commitment, faults: [] };
+        browserStore.setItem(this.#key, JSON.stringify(record));
+        return this.#comparePositions();
+    }
+
+    #comparePositions() {
+        this.#update(({ receipt: { position }, computed, faults }) => {
+            if (position && computed && position !== computed) faults.push("position");
+        });
+    }
+
+    /** Joins the waiting room with the visitor's codes. Throws a Problem if the node rejects the request.
+     * @param {Room} room */
+    async join(room) { this.#store(await request("POST", "/shop/join", { event: this.event, ...codeArgument() }), room); }
+
+    /** Fetches the visitor's receipt from the leader. This claims the turn if the position has been called.
+     * @param {Room} [room] */
+    async place(room) {
+        this.#store(await request("POST", "/shop/place", { event: this.event }).catch((error) => {
+            if (error instanceof Problem && error.code === "NOAUTH") return { status: "absent" }; // There is no cookie.
+            throw error;
+        }), room);
+    }
+
+    /** Marks the pass as expired, so that a correction of the clock cannot make it valid again. */
+    endPass() { this.#update(({ receipt }) => { if (receipt.status === "admitted") receipt.status = "over"; }); }
+
+    /** Remembers checks that failed. @param {Fault[]} faults */
+    addFaults(faults) { this.#update((record) => { record.faults.push(...faults); }); }
+
+    /** Compares the room's document with what the browser saw earlier, and computes the position once the seed is
+     * published.
+     * @param {Room} room */
+    async observe({ commitment, draw }) {
+        this.#update((record) => {
+            record.commitment ??= commitment;
+            if (commitment !== record.commitment) record.faults.push("commitment");
+            if (!draw) return;
+            record.draw ??= draw;
+            record.draw.seed ??= draw.seed;
+            if (!isSameList(record.draw, draw)) record.faults.push("list");
+            if (draw.seed && draw.seed !== record.draw.seed) record.faults.push("seed");
+        });
+        const record = this.record();
+        if (!record?.draw?.seed || record.computed) return;
+        const { receipt } = record, isDrawn = receipt.number <= record.draw.size;
+        if (record.inDraw && !isDrawn) this.addFaults(["entry"]);
+        if (canHash && await hexHash(record.draw.seed) !== record.commitment) this.addFaults(["seed"]);
+        if (isDrawn && !canHash) return;
+        const computed = isDrawn ? await drawnPosition(record.draw, receipt) : receipt.number;
+        if (!computed) this.addFaults(["entry"]);
+        this.#update((now) => { if (now.receipt.number === receipt.number) now.computed = computed; });
+        this.#comparePositions();
+    }
+}
