@@ -43,6 +43,9 @@
 #define HEARTBEAT_MS  5000
 /* The minimum time between two messages of a map stream. */
 #define MAP_PERIOD_MS 200
+/* On a busy node, rounds are further apart than HTTP_STREAMS_MS. A round then serves proportionally
+ * more map streams, up to this factor, so that their delay does not grow with the load. */
+#define CATCH_UP_MAX  4
 
 struct http_stream {
     struct http_stream *older, *newer; /* Links in the ready list or the resting list. */
@@ -71,6 +74,7 @@ struct http_streams {
     DEQUE(struct http_stream) ready;   /* The streams that may have something to send. */
     DEQUE(struct http_stream) resting; /* Map streams, in the order of `rest_end_ms`. */
     struct env_timer *timer, *rest_timer;
+    uint64_t round_ms;  /* When serve_ready_streams() last ran. */
     size_t round_bytes; /* Bytes written in the current call of serve_ready_streams(). */
     bool scheduled;
 };
@@ -390,14 +394,18 @@ static bool serve_stream(struct http_stream *s)
 static void serve_ready_streams(void *arg)
 {
     struct http_streams *streams = arg;
-    unsigned written = 0, visited = 0;
+    uint64_t now = now_ms(streams->server), factor = (now - streams->round_ms) / HTTP_STREAMS_MS;
+    factor = factor < 1 ? 1 : factor > CATCH_UP_MAX ? CATCH_UP_MAX : factor;
+    uint64_t budget = HTTP_STREAMS_TURN * factor, spent = 0, visited = 0;
     streams->scheduled = false;
+    streams->round_ms = now;
     streams->round_bytes = 0;
     while (streams->ready.first != NULL && streams->round_bytes < HTTP_STREAMS_BYTES &&
-           written < HTTP_STREAMS_TURN && visited < 8 * HTTP_STREAMS_TURN) {
+           spent < budget && visited < 8 * HTTP_STREAMS_TURN) {
         struct http_stream *s = streams->ready.first;
+        uint64_t cost = s->map != NULL ? 1 : factor;
         make_unready(s);
-        written += serve_stream(s);
+        spent += serve_stream(s) ? cost : 0;
         visited++;
     }
     schedule(streams, HTTP_STREAMS_MS);
