@@ -322,7 +322,7 @@ describe("/openapi.json", function()
 
     it("describes the messages of streams in version 3.2", function()
         assert.equal("3.2.0", select(2, web:get(1, "/openapi.json?version=3.2")).openapi)
-        c:must(1, "add-event", "live", json.encode(PLAN))
+        c:must(1, "add-event", "live", json.encode { rows = { { row = "A", seats = 40 } }, areas = PLAN.areas })
         local readers = {}
         for operation, route in pairs { getChanges = "stream", getSeatMapChanges = "map/stream" } do
             readers[operation] = process.start({ "curl", "-sSN", web:address(1, "/v1/events/live/" .. route) },

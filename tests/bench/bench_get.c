@@ -19,7 +19,7 @@
 struct client {
     int fd;
     size_t len;
-    char in[16384];
+    char in[256 * 1024];
 };
 
 static double now_s(void)

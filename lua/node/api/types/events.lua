@@ -150,7 +150,7 @@ object("SeatMap", "The status of the seats of an event, in compact form. It has 
     { "counts", "Counts", "The numbered seats by status." },
     { "bits?", "string", "Base64 of two bits per seat in chart order, starting with the lowest bits of each byte." },
     { "runs?", "string", RUNS },
-    { "areas?", "AreaCounts[]", "The general admission areas, if there are any." },
+    { "areas?", "MapArea[]", "The general admission areas, if there are any." },
     { "index", "integer", "The log index of the state that the response shows." },
 })
 
@@ -158,11 +158,11 @@ object("SeatMapChanges", "The changes to a seat map since the previous message o
     EVENT,
     { "counts", "Counts", "The numbered seats by status, after the changes." },
     { "changed", "string", RUNS .. " The code is the new status, or 4 for seats that have not changed." },
-    { "areas?", "AreaCounts[]", "The areas that have changed." },
+    { "areas?", "MapArea[]", "The areas that have changed." },
     { "index", "integer", "The log index of the state after the changes." },
 })
 
-object("AreaCounts", "The places of a general admission area, by status.", {
+object("MapArea", "The places of a general admission area in a compact seat map, by status.", {
     { "area", "string", "The area's name." },
     { "held", "integer", "The number of held places." },
     { "booked", "integer", "The number of booked places." },
