@@ -96,8 +96,10 @@ end
 ---@return CodeUse[] uses
 ---@return table<string, true> new The codes that the order does not use yet.
 local function planned_uses(tx, order)
-    local uses, new, names = uses_of(tx, order), {}, {}
-    for typed in pairs(tx:codes()) do names[#names + 1] = code_data.normalize(typed) end
+    local uses, new, given = uses_of(tx, order), {}, tx:codes()
+    if next(given) == nil then return uses, new end
+    local names = {}
+    for typed in pairs(given) do names[#names + 1] = code_data.normalize(typed) end
     table.sort(names)
     for _, name in ipairs(names) do
         local code = not find_use(uses, name) and code_data.find(tx, name)
@@ -204,8 +206,10 @@ end
 local RULE = policy.rule {
     name = RULE_NAME, on = { "take", "reseat" },
     check = function(tx, ask)
-        local request = { order = ask.order, customer = ask.customer, places = ask.all }
-        local denial = check_uses(tx, request, planned_uses(tx, ask.order))
+        local order = ask.order
+        local uses, new = planned_uses(tx, order)
+        if #uses == 0 then return true end
+        local denial = check_uses(tx, { order = order, customer = ask.customer, places = ask.all }, uses, new)
         if denial then return nil, denial end
         return true
     end,
@@ -237,7 +241,8 @@ local function with_discounts(own)
     local fixed = {}
     for i, one in ipairs(type(own) == "table" and own or {}) do fixed[i] = charges.describe(one) end
     return function(tx, ask, event)
-        local list, rest = M.discounts(planned_uses(tx, ask.order), event == ask.seats[1].event), fixed
+        local uses, rest = planned_uses(tx, ask.order), fixed
+        local list = uses[1] and M.discounts(uses, event == ask.seats[1].event) or {}
         if type(own) == "function" then rest = own(tx, ask, event) end
         if #list == 0 or not charges.read(rest) then return rest end -- If `rest` is invalid, the caller reports it.
         if #list + #(rest or {}) > charges.MOST then

@@ -4,6 +4,8 @@
 --- productions use the ruleset M.RULESET, which engine/policy.lua adds to every policy. Other events never run this
 --- code.
 local policy = require "engine.policy"
+local productions = require "engine.productions"
+local shortcuts = require "engine.shortcuts"
 local deny = policy.deny
 
 ---@class (partial) Ask
@@ -26,7 +28,7 @@ function M.get(tx, id) return #id <= 128 and tx:get(M.PREFIX .. id) or nil end
 ---@param event Event
 ---@return string|nil
 function M.id_of_event(tx, event)
-    local production = event.ruleset == M.RULESET and require("engine.productions").of_event(tx, event)
+    local production = event.ruleset == M.RULESET and productions.shared_of_event(tx, event)
     return production and production.price_list or nil
 end
 
@@ -67,33 +69,46 @@ end
 ---@param list StoredPriceList
 ---@return Charge[]
 function M.charges_of(list)
-    local percent_fees, fixed_fees, included_taxes, added_taxes = {}, {}, {}, {}
-    for _, fee in ipairs(list.fees) do
-        table.insert(fee.percent and percent_fees or fixed_fees, { text = fee.text, price = fee.amount, per = fee.per,
-            percent = fee.percent, refundable = fee.refundable, skip_free = fee.amount ~= nil or nil,
-            same_base = fee.percent and #percent_fees > 0 or nil })
+    local out, fees, taxes = {}, list.fees, list.taxes
+    local function add_fees(percentages)
+        for i = 1, #fees do
+            local fee = fees[i]
+            if (fee.percent ~= nil) == percentages then
+                out[#out + 1] = { text = fee.text, price = fee.amount, per = fee.per, percent = fee.percent,
+                    refundable = fee.refundable, skip_free = fee.amount ~= nil or nil,
+                    same_base = percentages and #out > 0 or nil }
+            end
+        end
     end
-    for _, tax in ipairs(list.taxes) do
-        table.insert(tax.included and included_taxes or added_taxes, { text = tax.text, percent = tax.percent,
-            included = tax.included, same_base = not tax.included and #added_taxes > 0 or nil })
+    local function add_taxes(added)
+        local before = #out
+        for i = 1, #taxes do
+            local tax = taxes[i]
+            if (not tax.included) == added then
+                out[#out + 1] = { text = tax.text, percent = tax.percent, included = tax.included,
+                    same_base = added and #out > before or nil }
+            end
+        end
     end
-    local out = {}
-    for _, part in ipairs { percent_fees, fixed_fees, included_taxes, added_taxes } do
-        table.move(part, 1, #part, #out + 1, out)
-    end
+    add_fees(true)
+    add_fees(false)
+    add_taxes(false)
+    add_taxes(true)
     return out
 end
 
 -- ---- The price and charges functions of the ruleset ------------------------------------
 
--- Caches the price lists of the booking request (`ask`) that was evaluated last, by event ID. The state cannot change
--- during an evaluation.
-local cache = { ask = nil, lists = {} }
+-- The price list that was used last, with its booking request (`ask`) and its event. The state cannot change during an
+-- evaluation.
+local last_ask, last_event, last_list
 
---- Returns an event's price list. Rejects the request if there is none, so that tickets are never free by mistake.
+--- Returns an event's price list, which the caller must not change. Rejects the request if there is none, so that
+--- tickets are never free by mistake.
 local function list_for_sale(tx, ask, event)
-    if cache.ask ~= ask then cache = { ask = ask, lists = {} } end
-    local list = cache.lists[event.id] or M.of_event(tx, event)
+    if ask == last_ask and event == last_event then return last_list end
+    local id = M.id_of_event(tx, event)
+    local list = id and shortcuts.get(tx, M.PREFIX .. id)
     if not list then
         deny { rule = RULE_NAME, message = ("event %s has no prices yet"):format(event.id),
             hint = "give its production a price list" }
@@ -101,7 +116,7 @@ local function list_for_sale(tx, ask, event)
         deny { rule = RULE_NAME,
             message = ("event %s is not sold in %s, the currency of its price list"):format(event.id, list.currency) }
     end
-    cache.lists[event.id] = list
+    last_ask, last_event, last_list = ask, event, list
     return list
 end
 

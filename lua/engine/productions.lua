@@ -8,6 +8,7 @@
 ---   \1production-ended:INVERSE:ID    the same index, latest first
 ---   \1production-latest              the ID of the production that was added last
 local policy = require "engine.policy"
+local shortcuts = require "engine.shortcuts"
 
 local M = {}
 
@@ -42,7 +43,7 @@ M.DATES_MAX = 500
 function M.ends_at(event)
     local start = event.starts_at
     if not start then return nil end
-    local minutes = tonumber(event.attributes.duration) or 0
+    local minutes = tonumber(shortcuts.attributes(event).duration) or 0
     if minutes <= 0 or minutes > DURATION_MINUTES_MAX then minutes = DURATION_MINUTES_DEFAULT end
     return start + math.floor(minutes * 60000)
 end
@@ -70,8 +71,16 @@ function M.latest(tx) return tx:get(LATEST) end
 ---@param event Event
 ---@return Production|nil
 function M.of_event(tx, event)
-    local id = event.attributes.production
-    local production = type(id) == "string" and M.get(tx, id)
+    return M.shared_of_event(tx, event) and M.get(tx, shortcuts.attributes(event).production)
+end
+
+--- Works like `of_event`, but is faster because it makes no copy. The caller must not change the result.
+---@param tx Tx
+---@param event Event
+---@return Production|nil
+function M.shared_of_event(tx, event)
+    local id = shortcuts.attributes(event).production
+    local production = type(id) == "string" and #id <= 128 and shortcuts.get(tx, RECORD .. id)
     return production and tx:get(DATE .. id .. ":" .. event.id) and production or nil
 end
 

@@ -4,6 +4,7 @@ local code_data = require "engine.code_data"
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local productions = require "engine.productions"
+local shortcuts = require "engine.shortcuts"
 local time_zone = require "engine.time_zone"
 
 local M = {}
@@ -45,8 +46,9 @@ end
 --- Returns when the online sale of a production's event opens and closes.
 ---@return SalePeriod
 local function period_of(production, event)
+    local start = event.starts_at
     return { opens_at = production.on_sale_at, presale_at = production.presale_at,
-        closes_at = event.starts_at and event.starts_at - (production.online_until or 0) * 60000,
+        closes_at = start and start - (production.online_until or 0) * 60000,
         accepts = function(ask) return code_data.has(ask, production.presale_code) end }
 end
 
@@ -65,7 +67,7 @@ end
 --- if there is no such reason. The function considers the event and its production, but not the policy's rules.
 ---@return Sale|nil
 local function own_restriction(tx, event, production)
-    local attributes, closed = event.attributes, event.status ~= "open"
+    local attributes, closed = shortcuts.attributes(event), event.status ~= "open"
     if closed and attributes.cancelled == true then return { state = "cancelled" } end
     if closed and attributes.production_draft == true then return { state = "draft" } end
     if tx.now >= (productions.ends_at(event) or math.maxinteger) then return { state = "over" } end
@@ -157,7 +159,7 @@ M.rule = policy.rule {
     name = RULE_NAME, on = { "take", "reseat", "wait" },
     check = function(tx, ask)
         if M.is_box_office(ask.user) then return true end
-        local production = productions.of_event(tx, ask.event)
+        local production = productions.shared_of_event(tx, ask.event)
         local sale = own_restriction(tx, ask.event, production)
         if not sale or sale.state ~= "over" and common.adds_nothing(ask)
             or sale.state == "presale" and production and code_data.has(ask, production.presale_code) then

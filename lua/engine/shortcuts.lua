@@ -1,5 +1,7 @@
---- Lets built-in rules and price functions describe their usual case as data, so that src/policy/rules/shortcuts.c can
---- handle that case without running Lua. The functions still define the behavior, and run in every other case.
+--- The Lua side of src/policy/rules/shortcuts.c, which saves work in every booking.
+---
+--- Built-in rules and price functions describe their usual case as data, so that C can handle it without running Lua.
+--- The functions still define the behavior, and run in every other case.
 local price_warnings = require "engine.price_warnings"
 
 local M = {}
@@ -39,5 +41,17 @@ function M.of_ruleset(set)
     end
     return list, rules ~= nil and #list == #rules, price_warnings.zones[set.price]
 end
+
+--- Works like `tx:get`, but the caller must not change the result. The VM replaces this function with one that decodes
+--- each JSON text only once, and returns the same table to all callers.
+---@param tx Tx
+---@param key string
+---@return any
+function M.get(tx, key) return tx:get(key) end
+
+--- Returns `event.attributes`, which the caller must not change. The VM replaces this function as it does `get`.
+---@param event Event
+---@return table
+function M.attributes(event) return event.attributes end
 
 return M

@@ -129,6 +129,18 @@ describe("a price list", function()
         h:refuses("remove-price-list evening", { code = "CONFLICT" })
     end)
 
+    it("is not changed by a policy that modifies its charges, or the attributes and data that it reads", function()
+        local h = house(nil, [[local lists = require "usher.price_lists"
+            return policy { productions = { charges = function(tx, ask, event)
+                event.attributes.production = "other"
+                tx:get("\1price-list:evening").prices.stalls = 1
+                local charges = lists.charges(tx, ask, event)
+                charges[1].price = charges[1].price * 2
+                return charges
+            end } }]])
+        for i = 1, 3 do h:grants("book play-1 ann A" .. i, { price = 3500 + 300 + 200 }) end
+    end)
+
     it("never sells a seat that it has no price for, and warns about it", function()
         local h = house()
         local definition = { currency = "EUR", prices = { stalls = "9", balcony = "5" } }

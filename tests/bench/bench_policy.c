@@ -23,7 +23,9 @@ struct bench {
     struct policy_response answer;
     uint64_t now_ms, index;
     bool open;
-    const char *only; /* The text that selects figures, or "" for all. */
+    const char *event;              /* The event that bookings() sells. */
+    const struct policy_user *user; /* The user who books, or NULL for an administrator. */
+    const char *only;               /* The text that selects figures, or "" for all. */
 };
 
 /* Returns the thread's CPU time, which other load on the machine does not affect. */
@@ -69,7 +71,7 @@ static void parse(struct bench *b, const char *line, struct call *c)
 static void evaluate(struct bench *b, const struct call *c)
 {
     store_tx_begin(b->store);
-    policy_evaluate(b->policy, b->store, c, NULL, b->now_ms, b->index, &b->answer);
+    policy_evaluate(b->policy, b->store, c, b->user, b->now_ms, b->index, &b->answer);
     store_tx_end(b->store);
 }
 
@@ -216,8 +218,8 @@ static void bookings(struct bench *b, const char *what, const char *between, int
     for (int k = 0; k < batches; k++) {
         for (int i = 0; i < BATCH; i++) {
             int seat = 1 + i % 50 * 2, row = k % 90 * 2 + i / 50;
-            (void)snprintf(line, sizeof(line), "book big cust%d R%d-%d%sR%d-%d", k * BATCH + i, row,
-                           seat, between, row, seat + 1);
+            (void)snprintf(line, sizeof(line), "book %s cust%d R%d-%d%sR%d-%d", b->event,
+                           k * BATCH + i, row, seat, between, row, seat + 1);
             parse(b, line, &batch.calls[i]);
         }
         us += run_batch(b, &batch, true);
@@ -323,6 +325,19 @@ static void raise_feature_level(struct bench *b)
     store_tx_end(b->store);
 }
 
+/* Publishes a production that has a price list with a fee and a tax, and the event play-1. */
+static void add_production(struct bench *b)
+{
+    (void)call(b, "set-price-list evening {\"currency\":\"EUR\",\"prices\":{\"default\":\"25\"},"
+                  "\"types\":[{\"name\":\"Child\",\"prices\":{\"default\":\"12\"}}],"
+                  "\"fees\":[{\"text\":\"Fee\",\"amount\":\"1.50\"}],"
+                  "\"taxes\":[{\"text\":\"VAT\",\"percent\":\"7\",\"included\":true}]}");
+    (void)call(b, "add-production play --title Play --chart big --zone UTC --price-list evening "
+                  "--currency EUR");
+    (void)call(b, "add-dates play 2030-03-05T19:30");
+    (void)call(b, "set-production play --status published");
+}
+
 /* A policy that does with its own functions what most policies do with the built-in ones. */
 static const char handwritten_policy[] =
     "return policy { name = 'handwritten', rules = { rule { name = 'six', "
@@ -347,6 +362,8 @@ int main(int argc, char **argv)
     next_group(&b);
     raise_feature_level(&b);
     add_event(&b, "big", 200, 100);
+    add_production(&b);
+    b.event = "big";
     b.only = argc > 2 ? argv[2] : "";
     if (strncmp(b.only, "book", strlen("book")) != 0) {
         add_event(&b, "half", 200, 100);
@@ -381,6 +398,11 @@ int main(int argc, char **argv)
         bookings(&b, "book, 2 seats, a hook enqueues a job", " ", 60);
         replicated_bookings(&b, "book, 2 seats and a job, applied by a follower", 30);
         load(&b, "return policy { name = 'plain' }");
+        b.event = "play-1";
+        b.user = &(struct policy_user){ .name = span_of("shop"), .access = ACCESS_CLIENT };
+        bookings(&b, "book, 2 seats, production with a price list", " ", 10);
+        b.event = "big";
+        b.user = NULL;
     }
     policy_response_free(&b.answer);
     policy_free(b.policy);

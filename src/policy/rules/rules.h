@@ -125,6 +125,8 @@ static inline bool shortcuts_allowed(const struct policy *p)
     return p->rule_state.has_shortcuts && !p->dry_run && !p->sb.counts_exactly &&
            p->sb.on_line == NULL;
 }
+/* Adds the C functions to engine/shortcuts.lua, whose table is on top. [-0, +0] */
+void shortcuts_open(lua_State *L);
 /* Sets `bounds` and `zones` in `set` from the ruleset's table at index `table`. [-0, +0] */
 void shortcuts_read(lua_State *L, int table, struct ruleset *set);
 /* Returns how many of the first rules certainly allow the request, or ALL_RULES. [-0, +0] */

@@ -1,6 +1,7 @@
 /* Evaluates the usual cases of built-in rules, price lists and charges without running Lua.
- * lua/engine/shortcuts.lua describes the rules and price lists. Building the table `ask` and
- * calling one Lua function cost about as much as the rest of a booking.
+ * Building the table `ask` and calling one Lua function cost about as much as the rest of a
+ * booking. lua/engine/shortcuts.lua describes the rules and price lists. It also gets read-only
+ * JSON values from here, so that the engine does not decode them again for every booking.
  *
  * A shortcut never rejects a request. If it does not apply, the Lua function runs.
  *
@@ -13,8 +14,74 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "policy/vm/vm_values.h"
+#include "sandbox/lua_json.h"
+
+/* ---- Shared JSON values ---- */
+
+/* Pushes the decoded JSON `text`, and may leave other values below it. Upvalue 1 of the running
+ * function is a table with weak values that maps the hash of a text to {text, decoded value}. An
+ * entry is found by its text, so it is never out of date. */
+static void push_shared(lua_State *L, struct span text)
+{
+    if (!shortcuts_allowed(vm_of(L))) {
+        lua_json_decode(L, text);
+        return;
+    }
+    lua_Integer key = (lua_Integer)hash64(text.data, text.len);
+    if (lua_rawgeti(L, lua_upvalueindex(1), key) == LUA_TTABLE &&
+        lua_rawgeti(L, -1, 1) == LUA_TSTRING && span_eq(vm_to_span(L, -1), text)) {
+        lua_rawgeti(L, -2, 2);
+        return;
+    }
+    lua_json_decode(L, text);
+    lua_createtable(L, 2, 0);
+    vm_push_span(L, text);
+    lua_rawseti(L, -2, 1);
+    lua_pushvalue(L, -2);
+    lua_rawseti(L, -2, 2);
+    lua_rawseti(L, lua_upvalueindex(1), key);
+}
+
+/* Implements get(tx, key) of engine/shortcuts.lua. */
+static int shared_get(lua_State *L)
+{
+    struct span value;
+    if (store_kv(vm_store(L), vm_check_span(L, 2, "the key"), &value)) {
+        push_shared(L, value);
+    } else {
+        lua_pushnil(L);
+    }
+    return 1;
+}
+
+/* Implements attributes(event) of engine/shortcuts.lua. */
+static int shared_attributes(lua_State *L)
+{
+    const struct object *o = object_test(L, 1, OBJECT_EVENT);
+    if (o == NULL) { /* A table can stand in for an event. */
+        lua_getfield(L, 1, "attributes");
+        return 1;
+    }
+    struct span text = object_event(L, 1)->attributes;
+    push_shared(L, text.len > 0 ? text : span_of("{}"));
+    return 1;
+}
+
+void shortcuts_open(lua_State *L)
+{
+    static const luaL_Reg functions[] = { { "get", shared_get },
+                                          { "attributes", shared_attributes },
+                                          { NULL, NULL } };
+    lua_newtable(L);
+    lua_createtable(L, 0, 1);
+    lua_pushliteral(L, "v");
+    lua_setfield(L, -2, "__mode");
+    lua_setmetatable(L, -2);
+    luaL_setfuncs(L, functions, 1);
+}
 
 /* ---- Loading ---- */
 

@@ -173,6 +173,9 @@ void builtins_open(lua_State *L)
     lua_pushcfunction(L, builtins_where);
     lua_setfield(L, -2, "where");
     rules_open(L, engine_of(vm_of(L))->lua_dir == NULL);
+    modules_require(L, "engine.shortcuts");
+    shortcuts_open(L);
+    lua_pop(L, 1);
     modules_require(L, "usher.rules.common");
     if (lua_getfield(L, -1, "start_of") != LUA_TFUNCTION) {
         luaL_error(L, "usher/rules/common.lua has no function 'start_of'");
