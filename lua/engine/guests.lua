@@ -1,5 +1,6 @@
 --- Runs commands for guests of the shop, as the `guest` declarations of the commands specify (docs/guides/guests.md).
 local answers = require "engine.answers"
+local guest_share = require "engine.guest_share"
 local sale_dates = require "engine.sale_dates"
 
 local M = {}
@@ -73,7 +74,8 @@ end
 ---@param req table
 ---@param command table The command's definition, which has `guest`.
 ---@param customer string The guest's customer ID, or "" if it is unknown.
-function M.run(tx, req, command, customer)
+---@param share? string The guest's address and its limit, if the profile sets `web.guests`.
+function M.run(tx, req, command, customer, share)
     local declaration = command.guest
     local order = argument(req, declaration.order)
     if order then check_order(declaration, order, customer) end
@@ -81,7 +83,9 @@ function M.run(tx, req, command, customer)
     -- Required questions must be answered when the guest books the hold or sends contact details. Sending contact
     -- details counts because, with an external checkout, it is the guest's last request before paying.
     local completes = order and order.status == "held" and (declaration.books or declaration.contact)
+    local before = share and guest_share.before(tx, req, command, customer, share)
     local response, message, code = command.run(tx, req)
+    if before and message == nil then guest_share.enforce(tx, req, command, before, response) end
     if completes and message == nil then answers.require_all(tx, order) end
     return response, message, code
 end

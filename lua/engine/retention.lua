@@ -1,11 +1,12 @@
 --- The erasure work that the leader does once a minute: removing contact details after the profile's `keep_contacts`,
---- and starting automatic purges.
+--- deleting outdated records about the addresses of guests, and starting automatic purges.
 ---
 --- A sweep visits all orders once a day, a few thousand each minute. The key `\1retention` holds the progress. During a
 --- sweep, its field `after` is the last order visited. Between sweeps, `next_at` is when the next one starts. `keep_ms`
 --- is the setting in use.
 local addresses = require "engine.addresses"
 local erasures = require "engine.erasures"
+local guest_records = require "engine.guest_records"
 local helpers = require "engine.order_helpers"
 local productions = require "engine.productions"
 local waiting_list = require "engine.waiting_list"
@@ -73,6 +74,7 @@ end
 function M.tick(tx, keep_ms)
     if tx.feature_level < 3 then return end
     erasures.purge_if_due(tx)
+    guest_records.sweep(tx, math.maxinteger)
     local sweep = tx:get(SWEEP) or {}
     if keep_ms == 0 or sweep.keep_ms == keep_ms and (sweep.next_at or 0) > tx.now then return end
     local after = sweep_orders(tx, sweep.after, tx.now - keep_ms)

@@ -23,6 +23,7 @@
 ---   wait                   the next number, for cluster members that run an older version
 --- The next number is also stored under a key that commands cannot access. A policy may use the keys `wait` and `waitc`
 --- for its own data. Such values are left unchanged, and the waiting list works without those keys.
+local guest_records = require "engine.guest_records"
 local helpers = require "engine.order_helpers"
 
 local M = {}
@@ -164,6 +165,14 @@ function M.join(tx, event, customer, count, category, codes, types, contact)
     return wait
 end
 
+--- Stores the network of the guest who added the entry `wait`, so that `web.guests` counts the offer for that network.
+---@param network string
+function M.set_network(tx, wait, network)
+    local stored = tx:get(wait.key)
+    stored.network = network
+    tx:set(wait.key, stored)
+end
+
 --- Removes the entry `wait` from its waiting list and from the index by customer.
 function M.leave(tx, wait)
     local customer_key = index_key(wait.key:match "^wait:(.*):", wait.customer)
@@ -214,6 +223,7 @@ local function offer(tx, event, wait)
         metadata = json.encode { waited_since = wait.at } })
     if not order then return nil, no_room end
     if wait.contact then tx:set_contact(order, wait.contact) end
+    if wait.network then guest_records.add_order(tx, wait.network, event, order) end
     M.leave(tx, wait)
     tx:emit("wait", { event = event.id, order = order.id, customer = wait.customer })
     return order

@@ -108,6 +108,7 @@ local function adapt_for_demo(profile)
     profile.plugins.mail = { secrets = { { name = "mailbox", value = "keep mails in the mailbox" } } }
     local web = profile.web
     if web and web.shop == nil and next(profile.users or {}) == nil then web.shop = { name = "The Playhouse" } end
+    if web then web.guests = web.guests or { share = 0.25 } end
 end
 
 -- Returns `value` with defaults filled in. A map becomes a list sorted by name, whose entries have a `name`.
@@ -253,13 +254,15 @@ function M.resolve(profiles, options)
     -- `shared` holds the settings that must be equal on all nodes. It is computed before adapt_for_demo changes the
     -- profile, so that a manually started node can join the demo's cluster.
     local shared, source = shared_text(profile, quote), source_of(profile)
+    local guests = profile.web and profile.web.guests and source_of(profile.web.guests) or ""
     if options.demo then adapt_for_demo(profile) end
     local resolved = with_defaults(types.record(keys), profile)
     resolved.profile, resolved.file = options.profile, options.file
     resolved.source, resolved.reloaded, resolved.need_restart = source, differences.reloaded, differences.need_restart
     local json = ('{"profile":%s,"file":%s,%s}'):format(quote(options.profile), quote(options.file),
         json_members(keys, profile, quote))
-    return resolved, json, shared, source_of(resolved.users), source_of(resolved.web and resolved.web.guest_limits)
+    return resolved, json, shared, source_of(resolved.users),
+        source_of(resolved.web and resolved.web.guest_limits) .. guests
 end
 
 return M

@@ -129,6 +129,24 @@ local capacity = types.record {
         help = "The node rejects newcomers if its event loop has been this many milliseconds late for two seconds." },
 }
 
+local fraction = {
+    name = "number, 0.001 to 1",
+    check = function(path, value)
+        if not (types.expect(path, value, "number") >= 0.001 and value <= 1) then
+            fail(path, "must be between 0.001 and 1, such as 0.25 for a quarter, not %s", value)
+        end
+        return value
+    end,
+}
+
+local guests = types.record {
+    { "share", fraction, required = "0.25",
+        help = "The part of an event's places that one IP address may have in holds, unpaid bookings and the waiting "
+            .. "list." },
+    { "seats", types.integer(1, 1000000), default = 12, show_default = true,
+        help = "The number of places that one IP address may have even if that is more than `share`." },
+}
+
 local web = types.record {
     { "listen", address, required = '"localhost:8000"',
         help = "The address of the HTTP listener. Nodes on the same machine use consecutive ports." },
@@ -151,6 +169,8 @@ local web = types.record {
     { "capacity", capacity, default = {}, default_text = "the defaults of its keys",
         help = "The load at which a node is [full](../guides/overload.md). It then serves buyers and staff, and "
             .. "rejects newcomers." },
+    { "guests", guests, reloaded = true, default_text = "no limit",
+        help = "The [limits against hoarding](../guides/hoarding.md), which are counted across all nodes." },
     { "checkout", types.text("URL", "^https?://[%w%.%-_%[%]:]+[%w/%.%-_~?&=%%+]*$", "write https://shop.example/pay"),
         help = "The page of your own server where buyers pay. Guests can then only hold seats, and your server "
             .. "confirms the order." },

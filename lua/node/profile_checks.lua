@@ -65,7 +65,23 @@ local function check_secrets(members, total)
     return row("secret", "warn", text, "finish this step of the rotation on every node (docs/guides/rotate.md)")
 end
 
---- Appends the row `profile` to the `doctor` report, and also the row `secret` if the profile has a cluster secret.
+--- Returns the `doctor` row about the limits against hoarding, or nil if the node has no open shop. A missing limit is a
+--- warning only if the profile suggests that the shop is public.
+local function check_guests(profile)
+    local web = profile.web
+    if not web or web.shop == false or web.shop == nil and next(profile.users or {}) then return nil end
+    if web.guests then
+        return row("guests", "ok", ("one address can have %g%% of an event without paying, or %d seats if that is more")
+            :format(web.guests.share * 100, web.guests.seats))
+    end
+    local is_public = web.url or next(web.proxies or {}) or next(web.names or {})
+        or not (web.listen:find "^localhost:" or web.listen:find "^127%." or web.listen:find "^%[::1%]")
+    return row("guests", is_public and "warn" or "ok", "one address can hold all seats of a small event",
+        "before the shop is public, set web.guests = { share = 0.25 } (docs/guides/hoarding.md)")
+end
+
+--- Appends the row `profile` to the `doctor` report. It also appends `secret` if the profile has a cluster secret, and
+--- `guests` if the shop is open.
 ---@param node table The functions that C provides to built-in commands.
 ---@param members table[] The members that have recently reported their status.
 ---@param total integer The number of all members.
@@ -73,6 +89,7 @@ end
 function M.add(node, members, total, rows)
     rows[#rows + 1] = check_profiles(members)
     if node.config().secret then rows[#rows + 1] = check_secrets(members, total) end
+    rows[#rows + 1] = check_guests(node.config())
 end
 
 return M

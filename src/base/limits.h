@@ -414,9 +414,10 @@
 #define HTTP_END_MS            5000
 
 /* ---- Guests of the page (src/net/page) ---- */
-/* The maximum number of visitor addresses that are tracked, at about 1.3 KiB each. The least
- * recently seen one is evicted. */
-#define VISITORS_MAX            16384
+/* The maximum number of visitor addresses that are tracked, which covers an on-sale with 100,000
+ * visitors. An address needs 160 bytes, plus 24 per hold and 8 per code. The least recently seen
+ * one is evicted. */
+#define VISITORS_MAX            131072
 /* The longest e-mail address that mail servers accept (RFC 5321). */
 #define CONTACT_EMAIL_BYTES_MAX 254
 /* The number of compressed seat layouts in the cache. A layout of 20,000 seats takes about 100 KiB,

@@ -20,6 +20,10 @@ struct policy_user {
     /* The customer ID of a guest of the shop, or NULL for any other user. It is "" for a guest
      * whose ID is unknown, as when a logged request is replayed to test a policy. */
     const char *guest;
+    /* For a guest's write request if the profile sets `web.guests`, and otherwise NULL. The text is
+     * "NETWORK MILLIONTHS SEATS": a keyed hash of the guest's address, and the setting's two
+     * values. lua/engine/guest_share.lua reads it. */
+    const char *guest_share;
     /* The user's staff role (enum staff_role), which is never STAFF_NONE. If the user has a staff
      * role, `access` is ACCESS_PUBLIC. */
     int staff_role;

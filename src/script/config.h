@@ -38,6 +38,9 @@ struct config_shop {
 /* The limits for all guests at one IP address; see net/page/visitors.h. */
 struct config_guest_limits {
     uint64_t holds, seats, booked, changes, codes, streams;
+    /* The setting `web.guests`, which the leader enforces. `share` is 0 if it is not set. */
+    double share;
+    uint64_t share_seats;
 };
 
 /* The load from which the node rejects newcomers; see net/http/overload. */

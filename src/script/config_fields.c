@@ -12,6 +12,7 @@ enum field_kind {
     FIELD_STRING,  /* char *, NULL if the key is absent. */
     FIELD_STRINGS, /* char **, NULL-terminated, empty if the key is absent. */
     FIELD_U64,     /* uint64_t, 0 if the key is absent. */
+    FIELD_DOUBLE,  /* double, 0 if the key is absent. */
     FIELD_CHOICE,  /* An enum: the position of the value in `names`. */
     FIELD_PRESENT, /* bool: whether the key is set. */
     /* An enum: 0 if the key is absent, 2 if its value is false, 1 for any other value. */
@@ -134,6 +135,8 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "web.guest_limits.changes", U64, web.guest_limits.changes) },
     { FIELD(config, "web.guest_limits.codes", U64, web.guest_limits.codes) },
     { FIELD(config, "web.guest_limits.streams", U64, web.guest_limits.streams) },
+    { FIELD(config, "web.guests.share", DOUBLE, web.guest_limits.share) },
+    { FIELD(config, "web.guests.seats", U64, web.guest_limits.share_seats) },
     { FIELD(config, "tls", PRESENT, tls.on) },
     { FIELD(config, "tls.certificate", STRING, tls.certificate) },
     { FIELD(config, "tls.key", STRING, tls.key) },
@@ -222,6 +225,7 @@ static void copy_record(lua_State *L, const struct config_field *fields, char *r
         switch (field->kind) {
         case FIELD_STRING: *(char **)member = copy_string(L); break;
         case FIELD_U64: *(uint64_t *)member = (uint64_t)lua_tointeger(L, -1); break;
+        case FIELD_DOUBLE: *(double *)member = lua_tonumber(L, -1); break;
         case FIELD_CHOICE: *(int *)member = choice_index(field->names, lua_tostring(L, -1)); break;
         case FIELD_PRESENT: *(bool *)member = !lua_isnil(L, -1); break;
         case FIELD_SWITCH: *(int *)member = lua_isnil(L, -1) ? 0 : 2 - lua_toboolean(L, -1); break;

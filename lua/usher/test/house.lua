@@ -150,7 +150,7 @@ local function add_events(self, options, taken, blocked)
     end
 end
 
-local USER = { name = true, access = true, staff_role = true, roles = true, guest = true }
+local USER = { name = true, access = true, staff_role = true, roles = true, guest = true, address = true }
 local STAFF_ACCESS = { door = "client", cashier = "operator", manager = "operator" }
 local ACCESS = { public = true, client = true, operator = true, admin = true }
 
@@ -725,14 +725,16 @@ end
 function House:picture(event) return plan.picture(event_of(self, event)) end
 
 --- Returns a view of the fixture that sends commands as another user: `house:as { roles = { "box-office" } }`.
----@param user { name?: string, access?: string, staff_role?: string, roles?: string[], guest?: string } The user.
---- `access` defaults to `"client"`, and `staff_role` replaces it. `guest` is the customer ID of a guest of the shop.
+---@param user { name?: string, access?: string, staff_role?: string, roles?: string[], guest?: string, address?: string }
+--- The user. `access` defaults to `"client"`, and `staff_role` replaces it. `guest` is the customer ID of a guest of
+--- the shop. With `address`, which is any word, `web.guests = { share = 0.25 }` applies to the guests at that address.
 ---@return House house A view that shares its state with the original.
 function House:as(user)
     local wrong = user_error(user)
     if wrong then words.fail(wrong) end
     local who = { name = user.name or user.guest and "guest" or "test", roles = user.roles, guest = user.guest,
-        access = STAFF_ACCESS[user.staff_role] or user.access or "client", staff_role = user.staff_role }
+        access = STAFF_ACCESS[user.staff_role] or user.access or "client", staff_role = user.staff_role,
+        guest_share = user.address and user.address .. " 250000 12" }
     return setmetatable({ user = who }, { __index = function(_, key) return self[key] end,
         __newindex = function(_, key, value) self[key] = value end })
 end

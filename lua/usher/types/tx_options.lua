@@ -69,6 +69,7 @@
 ---@field leaves? SeatLike[] For a move, the places that the order gives up. They count as free, and the rules evaluate
 --- the new seats together with those that the order keeps.
 ---@field order? Order The order that moves. The default is the order that has the seats in `leaves`.
+---@field avoid? SeatLike[] A list of seats that the search does not choose, although they are free.
 ---@field score? Score The ranking of blocks.
 ---@field orphans? boolean False never leaves a single free seat, and true ignores the question. By default, blocks
 --- that leave no single seat are preferred.

@@ -2,6 +2,8 @@
  * list, and the least recently used one is evicted when the table is full. */
 #include "net/page/visitors.h"
 
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -9,7 +11,7 @@
 #include "base/list.h"
 #include "base/mem.h"
 
-#define BUCKETS 4096 /* Number of hash buckets. Must be a power of two. */
+#define BUCKETS (VISITORS_MAX / 2) /* Number of hash buckets. Must be a power of two. */
 
 struct counted_hold {
     uint64_t order; /* Hash of the order ID. */
@@ -24,10 +26,9 @@ struct guest_network {
     unsigned holds_cap, codes_cap;  /* The lengths of the arrays `holds` and `codes`. */
     unsigned counted[QUOTAS_COUNT]; /* Usage in the time window that began at since_ms. */
     uint64_t since_ms[QUOTAS_COUNT];
-    /* Hashes of the codes counted in the current window. The array is allocated directly after
-     * `holds`. */
-    uint64_t *codes;
-    struct counted_hold holds[];
+    /* Both arrays grow on demand, because most addresses never hold a seat or try a code. */
+    struct counted_hold *holds;
+    uint64_t *codes; /* Hashes of the codes counted in the current window. */
 };
 
 struct visitors {
@@ -73,6 +74,22 @@ static void network_of(const uint8_t address[16], uint8_t out[16])
     memcpy(out, address, memcmp(address, v4, sizeof v4) == 0 ? 16 : 8);
 }
 
+bool visitors_hash_network(struct span secret, const uint8_t address[16], uint64_t *out)
+{
+    /* The prefix keeps this hash apart from the other uses of the secret. */
+    uint8_t text[8 + 16] = "network", mac[EVP_MAX_MD_SIZE];
+    network_of(address, text + 8);
+    if (secret.len == 0 ||
+        HMAC(EVP_sha256(), secret.data, (int)secret.len, text, sizeof text, mac, NULL) == NULL) {
+        return false;
+    }
+    *out = 0;
+    for (size_t i = 0; i < sizeof *out; i++) {
+        *out = *out << 8 | mac[i];
+    }
+    return true;
+}
+
 static struct guest_network **bucket_of(struct visitors *v, const uint8_t network[16])
 {
     return &v->buckets[hash64(network, 16) & (BUCKETS - 1)];
@@ -87,6 +104,8 @@ static void remove_entry(struct visitors *v, struct guest_network *entry)
     *at = entry->chain;
     DEQUE_UNLINK(&v->by_use, entry);
     v->count--;
+    mem_free(entry->holds);
+    mem_free(entry->codes);
     mem_free(entry);
 }
 
@@ -111,45 +130,33 @@ static struct guest_network *find(struct visitors *v, const uint8_t address[16])
     return entry;
 }
 
-static unsigned larger(unsigned a, unsigned b) { return a > b ? a : b; }
-
-/* Allocates the quota counters for one network, large enough for the current limits. If `old` is
- * not NULL, its counts are copied. Returns NULL if out of memory. */
-static struct guest_network *entry_new(const struct visitors *v, const struct guest_network *old)
+/* Doubles an array that has *cap items of `item_bytes` each, and zeroes the new items. Returns the
+ * new array, or NULL if out of memory, in which case the old one is unchanged. */
+static void *grow(void *items, unsigned *cap, size_t item_bytes)
 {
-    unsigned holds = larger(v->limits[QUOTA_HOLDS], old != NULL ? old->holds_cap : 0);
-    unsigned codes = larger(v->limits[QUOTA_CODES], old != NULL ? old->codes_cap : 0);
-    struct guest_network *entry =
-        mem_zalloc(sizeof *entry + holds * sizeof *entry->holds + codes * sizeof *entry->codes);
-    if (entry == NULL) {
-        return NULL;
+    unsigned new_cap = *cap > 0 ? 2 * *cap : 2;
+    char *grown = mem_realloc(items, new_cap * item_bytes);
+    if (grown != NULL) {
+        memset(grown + *cap * item_bytes, 0, (new_cap - *cap) * item_bytes);
+        *cap = new_cap;
     }
-    if (old != NULL) {
-        memcpy(entry, old, sizeof *old + old->holds_cap * sizeof *old->holds);
-        memcpy(entry->holds + holds, old->codes, old->codes_cap * sizeof *old->codes);
-    }
-    entry->holds_cap = holds;
-    entry->codes_cap = codes;
-    entry->codes = (uint64_t *)(void *)(entry->holds + holds);
-    return entry;
+    return grown;
 }
 
-/* Returns the quota counters for an address. Creates them if needed, and reallocates them if the
- * limits were raised. Returns NULL if out of memory, in which case nothing is counted or
- * limited. */
+/* Returns the quota counters for an address, and creates them if needed. Returns NULL if out of
+ * memory, in which case nothing is counted or limited. */
 static struct guest_network *find_or_add(struct visitors *v, const uint8_t address[16])
 {
-    struct guest_network *old = find(v, address);
-    if (old != NULL && old->holds_cap >= v->limits[QUOTA_HOLDS] &&
-        old->codes_cap >= v->limits[QUOTA_CODES]) {
-        DEQUE_UNLINK(&v->by_use, old);
-        DEQUE_APPEND(&v->by_use, old);
-        return old;
+    struct guest_network *entry = find(v, address);
+    if (entry != NULL) {
+        DEQUE_UNLINK(&v->by_use, entry);
+        DEQUE_APPEND(&v->by_use, entry);
+        return entry;
     }
-    struct guest_network *entry = entry_new(v, old);
-    if (old != NULL || v->count >= VISITORS_MAX) {
-        remove_entry(v, old != NULL ? old : v->by_use.first);
+    if (v->count >= VISITORS_MAX) {
+        remove_entry(v, v->by_use.first);
     }
+    entry = mem_zalloc(sizeof *entry);
     if (entry != NULL) {
         network_of(address, entry->address);
         struct guest_network **chain = bucket_of(v, entry->address);
@@ -240,7 +247,11 @@ unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], stru
     if (count >= v->limits[QUOTA_CODES]) {
         return seconds_until(frees_ms, now_ms);
     }
-    if (entry != NULL) {
+    if (entry != NULL && count == entry->codes_cap) {
+        uint64_t *codes = grow(entry->codes, &entry->codes_cap, sizeof *codes);
+        entry->codes = codes != NULL ? codes : entry->codes;
+    }
+    if (entry != NULL && count < entry->codes_cap) {
         entry->codes[count] = hash;
         visitors_count(v, address, QUOTA_CODES, 1, now_ms);
     }
@@ -274,6 +285,14 @@ void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct spa
             break;
         }
         slot = h->seats == 0 || h->ends_ms <= now_ms ? h : slot;
+    }
+    if (slot == NULL && seats > 0 && entry != NULL && entry->holds_cap < v->limits[QUOTA_HOLDS]) {
+        unsigned used = entry->holds_cap;
+        struct counted_hold *holds = grow(entry->holds, &entry->holds_cap, sizeof *holds);
+        if (holds != NULL) {
+            entry->holds = holds;
+            slot = holds + used;
+        }
     }
     if (slot != NULL && (seats > 0 || slot->order == id)) {
         *slot = (struct counted_hold){ .order = id, .seats = seats, .ends_ms = ends_ms };

@@ -87,13 +87,14 @@ static int run_command(lua_State *L)
     }
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     request_table_push(L);
-    if (guest) { /* Call guests.run(tx, req, command, customer) instead. */
+    if (guest) { /* Call guests.run(tx, req, command, customer, share) instead. */
         vm_push_builtin_function(L, "engine.guests", "run");
         lua_replace(L, -4);
         lua_pushvalue(L, -4);
         lua_pushstring(L, p->user->guest);
+        lua_pushstring(L, p->user->guest_share);
     }
-    lua_callk(L, guest ? 4 : 2, 3, 0, handle_results);
+    lua_callk(L, guest ? 5 : 2, 3, 0, handle_results);
     return handle_results(L, LUA_OK, 0);
 }
 

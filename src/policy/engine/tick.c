@@ -22,6 +22,8 @@
  * of ROOM_DUE_DIGITS digits follows it. */
 #define ROOM_DUE_PREFIX    POLICY_INTERNAL_PREFIX "room-due:"
 #define ROOM_DUE_DIGITS    15
+/* The prefix of the keys in which lua/engine/guest_records.lua tracks the addresses of guests. */
+#define GUESTS_PREFIX      POLICY_INTERNAL_PREFIX "guests/"
 /* Maximum number of waiting lists served per call, because client requests are delayed
  * meanwhile. */
 #define SERVED_MAX         8
@@ -73,7 +75,7 @@ static int house_seats_entry(lua_State *L) { return engine_catch_errors(L, relea
 /* Returns whether the periodic tick may have personal data to erase or purge. */
 static bool has_retention_work(const struct policy *p, const struct store *s)
 {
-    return p->keep_contacts_ms > 0 || has_keys(s, PURGE_DUE_KEY);
+    return p->keep_contacts_ms > 0 || has_keys(s, PURGE_DUE_KEY) || has_keys(s, GUESTS_PREFIX);
 }
 
 /* Runs the periodic erasure of personal data, by calling tick(tx, keep_ms) of

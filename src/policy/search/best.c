@@ -110,6 +110,26 @@ static void read_seats(struct search *s, int64_t category)
     }
 }
 
+/* Removes the seats in the option `avoid` from the search. They still count as free neighbors. */
+static void read_avoided(struct search *s)
+{
+    lua_State *L = s->L;
+    int top = lua_gettop(L);
+    lua_pushliteral(L, "avoid");
+    if (lua_rawget(L, 2) != LUA_TNIL && (!lua_istable(L, -1) || lua_rawlen(L, -1) > 0)) {
+        const struct places *avoided = places_read(L, top + 1, s->event[0]);
+        for (uint32_t i = 0; i < avoided->count; i++) {
+            const struct place *p = &avoided->place[i];
+            for (uint32_t e = 0; e < s->events && !(p->number & PLACE_AREA); e++) {
+                if (p->event == s->event[e]->number) {
+                    s->seat[p->number] &= SEAT_OPEN;
+                }
+            }
+        }
+    }
+    lua_settop(L, top);
+}
+
 /* Determines which kinds of rules apply to the search. If some rule has a `seat` function, this
  * also pushes the table that describes the request to that function. */
 static void read_rules(struct search *s)
@@ -143,7 +163,8 @@ enum best_field {
     BEST_HOLD,
     BEST_ORDER,
     BEST_TRIES,
-    BEST_TYPES
+    BEST_TYPES,
+    BEST_AVOID
 };
 
 /* Applies the option `tries` of tx:best, which limits how many blocks of seats are tried. It bounds
@@ -188,7 +209,7 @@ static int read_arguments(struct search *s)
 {
     static const char *const names[] = { "event", "customer", "count", "category", "leaves",
                                          "score", "orphans",  "also",  "split",    "hold",
-                                         "order", "tries",    "types", NULL };
+                                         "order", "tries",    "types", "avoid", NULL };
     lua_State *L = s->L;
     lua_Integer count = 0;
     int orphans = -1;
@@ -226,6 +247,7 @@ static int read_arguments(struct search *s)
         case BEST_HOLD: s->until_ms = vm_of(L)->now_ms + vm_check_duration(L, -1, "hold"); break;
         case BEST_ORDER: lua_copy(L, -1, 9); break;
         case BEST_TRIES: read_tries(s, vm_check_integer(L, -1, "tries")); break;
+        case BEST_AVOID: break; /* See read_avoided(). */
         case BEST_ORPHANS: orphans = lua_toboolean(L, -1); break;
         case BEST_TYPES:
             luaL_checktype(L, -1, LUA_TTABLE);
@@ -393,6 +415,7 @@ int tx_best(lua_State *L)
     }
     read_order(&s);
     read_seats(&s, category);
+    read_avoided(&s);
     s.block = lua_newuserdatauv(L, s.count * sizeof(*s.block), 0);
     if (s.order.by != BEST_FRONT) {
         s.heap = lua_newuserdatauv(L, (size_t)chart_seats(s.chart) * sizeof(*s.heap), 0);

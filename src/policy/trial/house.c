@@ -220,13 +220,16 @@ struct policy_user *house_check_user(lua_State *L, int index)
     if (lua_getfield(L, index, "guest") == LUA_TSTRING) {
         u->user.guest = lua_tostring(L, -1);
     }
+    if (lua_getfield(L, index, "guest_share") == LUA_TSTRING) {
+        u->user.guest_share = lua_tostring(L, -1);
+    }
     if (lua_getfield(L, index, "staff_role") == LUA_TSTRING) {
         u->user.access = ACCESS_PUBLIC;
         u->user.staff_role = staff_role_parse(span_of(lua_tostring(L, -1)));
         luaL_argcheck(L, u->user.staff_role > 0 && u->user.staff_role != STAFF_NONE, index,
                       "unknown staff role");
     }
-    lua_pop(L, 5);
+    lua_pop(L, 6);
     return &u->user;
 }
 

@@ -135,7 +135,8 @@ static void put_marked_role(struct buf *b, char mark, const char *text)
 static void put_user(struct buf *b, const struct policy_user *user, const struct store *store)
 {
     bool guest = user->guest != NULL && store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
-    size_t marked = guest || user->staff_role != STAFF_UNSET, roles = 0;
+    bool share = guest && user->guest_share != NULL;
+    size_t marked = share ? 2 : guest || user->staff_role != STAFF_UNSET, roles = 0;
     while (user->roles != NULL && user->roles[roles] != NULL &&
            marked + roles < FORWARD_ROLES_MAX) {
         roles++;
@@ -147,6 +148,9 @@ static void put_user(struct buf *b, const struct policy_user *user, const struct
         put_marked_role(b, FORWARD_GUEST_MARK, user->guest);
     } else if (marked) {
         put_marked_role(b, FORWARD_STAFF_MARK, staff_role_name(user->staff_role));
+    }
+    if (share) {
+        put_marked_role(b, FORWARD_SHARE_MARK, user->guest_share);
     }
     for (size_t i = 0; i < roles; i++) {
         buf_put_bytes(b, user->roles[i], strlen(user->roles[i]) + 1);

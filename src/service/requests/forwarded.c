@@ -225,10 +225,12 @@ static void set_roles(struct policy_user *user, const char *const *roles)
 {
     bool guest = roles[0] != NULL && roles[0][0] == FORWARD_GUEST_MARK;
     bool staff = roles[0] != NULL && roles[0][0] == FORWARD_STAFF_MARK;
+    bool share = guest && roles[1] != NULL && roles[1][0] == FORWARD_SHARE_MARK;
     int role = staff ? staff_role_parse(span_of(roles[0] + 1)) : -1;
     user->guest = guest ? roles[0] + 1 : NULL;
+    user->guest_share = share ? roles[1] + 1 : NULL;
     user->staff_role = role >= 0 && role != STAFF_NONE ? role : STAFF_UNSET;
-    user->roles = roles + (guest || staff);
+    user->roles = roles + (guest || staff) + share;
 }
 
 /* Queues a request that another node has forwarded. The request is dropped if the queue is full. */

@@ -78,6 +78,9 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
  * of the user's staff role. An older leader ignores that entry, and sees a user with public
  * access. */
 #define FORWARD_STAFF_MARK '\2'
+/* An entry that starts with this byte may follow that of a guest. It holds the user's
+ * `guest_share`. */
+#define FORWARD_SHARE_MARK '\3'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */
 void forwarding_free(struct forwarding *f);

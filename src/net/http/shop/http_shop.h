@@ -23,6 +23,7 @@ struct shop_request {
 
     bool had_cookie;     /* True if the request had a valid guest cookie. */
     uint8_t address[16]; /* The guest's own IP address, not that of a proxy. */
+    char share[48];      /* The text that the user's `guest_share` points to. */
     struct buf path_id;  /* The decoded ID from the URL path. */
     /* The command's JSON arguments, or a response that is built from several commands. */
     struct buf body;
@@ -94,6 +95,9 @@ bool shop_reserve_quota(struct http_exchange *x, const struct call *call);
  * shop_reserve_quota() added in advance. `order` is the resulting order, or NULL. `granted` is true
  * if the command succeeded. */
 void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted);
+/* Sets the user's `guest_share` if the profile has `web.guests`, so that the leader can count the
+ * seats of the guest's address across all nodes. */
+void shop_attach_share(struct http_exchange *x);
 /* Adds RateLimit headers for a range of quotas. `from` and `to` are the first and the last enum
  * visitor_quota to include. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to);

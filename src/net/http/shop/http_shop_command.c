@@ -210,6 +210,7 @@ static void submit_command(struct http_exchange *x)
     if (shop_count_codes(x, &visit->call) &&
         (!visit->command->guest->reserves || shop_reserve_quota(x, &visit->call)) &&
         (visit->current_order.booked || shop_check_booking_quota(x, visit->current_order.seats))) {
+        shop_attach_share(x);
         shop_submit(x, on_command_result);
     }
 }

@@ -205,3 +205,20 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
                           visit->places, now_ms(x) + WAITING_LIST_MS, now_ms(x));
     }
 }
+
+/* Sets the user's `guest_share` for a command that can change which seats the guest has. */
+void shop_attach_share(struct http_exchange *x)
+{
+    const struct config_guest_limits *limits = &x->conn->server->guest_limits;
+    struct shop_request *visit = x->shop;
+    const struct guest_def *guest = visit->command->guest;
+    uint64_t network;
+    if (limits->share > 0 && visit->command->read == READ_NONE &&
+        (guest->reserves || guest->books || guest->order != NULL) &&
+        visitors_hash_network(shop_key_secret(x), visit->address, &network)) {
+        (void)snprintf(visit->share, sizeof visit->share, "%016llx %.0f %llu",
+                       (unsigned long long)network, limits->share * 1e6,
+                       (unsigned long long)limits->share_seats);
+        x->user.guest_share = visit->share;
+    }
+}

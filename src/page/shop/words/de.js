@@ -123,6 +123,9 @@ export default {
     "rule-adjacent": "Bitte wählen Sie Plätze, die nebeneinander liegen.",
     "rule-rehold": "Sie hatten {seat} vor Kurzem reserviert. Bitte warten Sie, bevor Sie den Platz erneut reservieren.",
     "rule-queue": "Sie können Plätze nur wählen, wenn Sie in der Warteschlange an der Reihe sind.",
+    "rule-guest_share": "Aus Ihrem Netzwerk sind für diese Veranstaltung schon zu viele unbezahlte Plätze reserviert. Bitte wählen Sie weniger Plätze, bezahlen Sie zuerst offene Bestellungen oder wenden Sie sich an die Kasse.",
+    "rule-guest_clock": "{seat} war aus Ihrem Netzwerk bereits so lange wie erlaubt reserviert. Bitte wählen Sie etwas anderes oder versuchen Sie es später noch einmal.",
+    "rule-confirm-email/confirmed": "Bitte bestätigen Sie zuerst Ihre E-Mail-Adresse mit dem Formular auf dieser Seite.",
     "rule-window": "Diese Karten sind gerade nicht im Verkauf.",
 
     "waiting-text": "Wenn Plätze frei werden, reservieren wir sie für die nächste Person auf der Warteliste.",

@@ -123,6 +123,9 @@ export default {
     "rule-adjacent": "Please choose seats that are next to each other.",
     "rule-rehold": "You recently reserved {seat}. Please wait before reserving it again.",
     "rule-queue": "You can select seats only when it is your turn in the queue.",
+    "rule-guest_share": "Too many unpaid seats have been reserved from your network for this event. Please choose fewer seats, pay for open orders first, or contact the box office.",
+    "rule-guest_clock": "{seat} was already reserved from your network for the longest time allowed. Please choose something else or try again later.",
+    "rule-confirm-email/confirmed": "Please confirm your email address first, using the form on this page.",
     "rule-window": "These tickets are not currently on sale.",
 
     "waiting-text": "If seats become available, we reserve them for the next person on the waiting list.",

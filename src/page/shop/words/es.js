@@ -123,6 +123,9 @@ export default {
     "rule-adjacent": "Elija asientos contiguos.",
     "rule-rehold": "Ha reservado {seat} hace poco. Espere antes de volver a reservarlo.",
     "rule-queue": "Solo puede elegir asientos cuando sea su turno en la cola.",
+    "rule-guest_share": "Ya hay demasiadas localidades sin pagar reservadas desde su red para este evento. Elija menos localidades, pague primero los pedidos pendientes o contacte con la taquilla.",
+    "rule-guest_clock": "Ya se ha agotado el tiempo máximo de reserva desde su red para {seat}. Elija otra opción o inténtelo más tarde.",
+    "rule-confirm-email/confirmed": "Confirme primero su correo electrónico con el formulario de esta página.",
     "rule-window": "Estas entradas no están a la venta ahora.",
 
     "waiting-text": "Si se liberan asientos, los reservamos para la siguiente persona de la lista de espera.",

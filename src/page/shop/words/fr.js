@@ -123,6 +123,9 @@ export default {
     "rule-adjacent": "Veuillez choisir des places côte à côte.",
     "rule-rehold": "Vous avez récemment réservé {seat}. Veuillez patienter avant de réserver à nouveau cette place.",
     "rule-queue": "Vous ne pouvez choisir des places que lorsque c’est votre tour dans la file.",
+    "rule-guest_share": "Trop de places non payées sont déjà réservées depuis votre réseau pour cet événement. Veuillez choisir moins de places, régler d’abord les commandes en attente ou contacter la billetterie.",
+    "rule-guest_clock": "La durée maximale de réservation depuis votre réseau est atteinte pour {seat}. Veuillez faire un autre choix ou réessayer plus tard.",
+    "rule-confirm-email/confirmed": "Veuillez d’abord confirmer votre adresse e-mail à l’aide du formulaire sur cette page.",
     "rule-window": "Ces billets ne sont pas en vente en ce moment.",
 
     "waiting-text": "Si des places se libèrent, nous les réservons pour la personne suivante sur la liste d’attente.",

@@ -1,0 +1,141 @@
+--- Enforces the setting `web.guests`, which limits the part of an event that the guests at one address may have without
+--- paying (docs/guides/hoarding.md).
+---
+--- The check compares the guest's orders before and after the command, so it works for any command, however that
+--- chooses its seats. A rejection undoes the command.
+local clocks = require "engine.guest_clocks"
+local records = require "engine.guest_records"
+local waiting_list = require "engine.waiting_list"
+
+local M = {}
+
+-- The sweep that runs once a minute cannot keep up with an on-sale. The requests in every SWEEP_EVERY-th log entry
+-- therefore examine records too, on average twice as many as requests add.
+local SWEEP_EVERY = 8
+
+--- The setting, and the guest's orders before the command.
+---@class GuestRequest
+---@field network string
+---@field millionths integer The value of `share`.
+---@field seats integer The value of `seats`.
+---@field customer string
+---@field orders table<string, { expires_at?: integer, places: table<Event, integer> }> The live orders, by ID.
+
+--- Returns the number of an order's places at each event, and the events in order.
+local function places_by_event(order)
+    local counts, events = {}, {}
+    for _, place in ipairs(order.seats) do
+        local event = place.event
+        if not counts[event] then events[#events + 1] = event end
+        counts[event] = (counts[event] or 0) + place.count
+    end
+    return counts, events
+end
+
+---@return GuestScope
+local function scope_of(request, event)
+    local places = event.seats_total
+    for _, area in ipairs(event:areas()) do places = places + area.capacity end
+    return { network = request.network, event = event,
+        limit = math.max(request.seats, places * request.millionths // 1000000) }
+end
+
+--- Rejects the request if the network has more than its share of the event.
+local function check_share(tx, scope)
+    local prefix, count, keys = records.key(scope.network, scope.event, "claim", ""), 0, {}
+    repeat
+        keys = tx:keys(prefix, keys[#keys])
+        for _, key in ipairs(keys) do
+            local places = records.places_of(tx, tx:get(key))
+            if places == 0 then tx:set(key, nil) end
+            count = count + places
+        end
+    until #keys == 0
+    if count <= scope.limit then return end
+    deny { code = "LIMIT", rule = "guest_share",
+        message = ("buyers on one network can have at most %d unpaid seats at this event"):format(scope.limit),
+        hint = "choose fewer seats, pay for the others first, or contact the box office" }
+end
+
+--- Counts an order that the command has created or changed toward the network's share of each of its events. Returns
+--- the number of records that this may have added.
+local function claim_order(tx, request, declaration, order)
+    local before, added = request.orders[order.id], 0
+    local is_booked_now = order.status == "booked" and (not before or before.expires_at ~= nil)
+    local counts, events = places_by_event(order)
+    for _, event in ipairs(events) do
+        local scope = scope_of(request, event)
+        local key = records.key(request.network, event, "claim", order.id)
+        local stored = tx:get(key)
+        local claim = stored or { event = event.id, order = order.id }
+        claim.free = claim.free or is_booked_now and order.price == 0 or nil
+        if records.places_of(tx, claim) > 0 then
+            tx:set(key, claim)
+            -- A free booking counts only for the network that books it, so that network must have room for it even if
+            -- another one held the seats.
+            local has_grown = counts[event] > (before and before.places[event] or 0) or claim.free and not stored
+            if has_grown and (declaration.reserves or declaration.books) then check_share(tx, scope) end
+            if order.status == "held" then
+                claim.clocks = clocks.update(tx, scope, order, claim.clocks or {}, declaration.reserves or false,
+                    before and before.expires_at)
+                tx:set(key, claim)
+            end
+            added = added + counts[event] + 1
+        end
+    end
+    return added
+end
+
+--- Counts the guest's new waiting list entry toward the network's share. The hold that the entry leads to counts too.
+local function claim_waiting_list_entry(tx, request, event)
+    local entry = waiting_list.find(tx, event, request.customer)
+    if not entry or entry.network then return end
+    waiting_list.set_network(tx, entry, request.network)
+    tx:set(records.key(request.network, event, "claim", entry.key), { event = event.id, entry = entry.key })
+    check_share(tx, scope_of(request, event))
+end
+
+--- Notes the guest's orders before a command runs. For `best`, it also sets `req.avoided_seats`.
+---@param tx Tx
+---@param req table
+---@param command table The command's definition.
+---@param customer string
+---@param share string The user's `guest_share` (src/command/request.h).
+---@return GuestRequest
+function M.before(tx, req, command, customer, share)
+    local network, millionths, seats = share:match "^(%S+) (%d+) (%d+)$"
+    local request = { network = network, millionths = tonumber(millionths), seats = tonumber(seats),
+        customer = customer, orders = {} }
+    for order in tx:each_order { customer = customer, status = "live" } do
+        if order.status == "booked" or records.is_held(tx, order) then
+            request.orders[order.id] = { expires_at = order.expires_at, places = (places_by_event(order)) }
+        end
+    end
+    local avoided = {}
+    for id in (command.name == "best" and req.events or ""):gmatch "[^,]+" do
+        local event = tx:event(id)
+        if event then clocks.add_used_up_seats(tx, scope_of(request, event), avoided) end
+    end
+    if avoided[1] then req.avoided_seats = avoided end
+    return request
+end
+
+--- Records what a command has reserved, and rejects the request if the guest's network may not have it.
+---@param tx Tx
+---@param req table
+---@param command table The command's definition.
+---@param request GuestRequest
+---@param response any The command's response. If it is an order, it counts even if it has another customer.
+function M.enforce(tx, req, command, request, response)
+    local declaration, changed, added = command.guest, {}, 1
+    for order in tx:each_order { customer = request.customer, status = "live" } do
+        if order.index == tx.index then changed[#changed + 1] = order end
+    end
+    local is_order, customer = pcall(function() return tx:order(response.id) == response and response.customer end)
+    if is_order and customer and customer ~= request.customer then changed[#changed + 1] = response end
+    for _, order in ipairs(changed) do added = added + claim_order(tx, request, declaration, order) end
+    if declaration.waiting_list and req.event then claim_waiting_list_entry(tx, request, req.event) end
+    if tx.index % SWEEP_EVERY == 0 then records.sweep(tx, 2 * SWEEP_EVERY * added) end
+end
+
+return M
