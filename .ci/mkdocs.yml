@@ -22,6 +22,7 @@ nav:
           - guides/seating-plans.md
           - guides/shop.md
           - guides/guests.md
+          - guides/hoarding.md
           - guides/mail.md
           - guides/self-service.md
           - guides/season.md

@@ -5,7 +5,7 @@
 ---   seat LABEL    a numbered seat
 ---   slot NUMBER   a standing place. Standing places are interchangeable, so an address has as many slots as its share
 ---                 has places, and uses them in turn. Buyers share a slot only after all others have been used.
----   guest ORDER   all standing places of one guest. ORDER is the guest's first order, so that no customer ID is stored.
+---   guest ORDER   all standing places of one guest. ORDER is the guest's first order, so no customer ID is stored.
 local records = require "engine.guest_records"
 
 local M = {}

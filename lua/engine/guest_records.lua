@@ -1,7 +1,7 @@
 --- Stores what `web.guests` needs to know about the addresses of guests, and deletes it when it no longer matters.
 ---
 --- A network is the keyed hash of an IPv4 address or an IPv6 /64. A record only points to an order or a waiting list
---- entry, whose current state decides whether it counts. Payments, expiry and changes by staff thus need no bookkeeping.
+--- entry, whose current state decides whether it counts. Payments, expiry and changes by staff need no bookkeeping.
 ---   \1guests/NETWORK EVENT claim ID     a Claim: an order or a waiting list entry that counts toward the share
 ---   \1guests/NETWORK EVENT clock NAME   a Clock: how long the network has held a place (engine/guest_clocks.lua)
 ---   \1guests/NETWORK EVENT slot         the standing slot that the network used last, until `expires_at`

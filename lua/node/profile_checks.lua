@@ -65,7 +65,7 @@ local function check_secrets(members, total)
     return row("secret", "warn", text, "finish this step of the rotation on every node (docs/guides/rotate.md)")
 end
 
---- Returns the `doctor` row about the limits against hoarding, or nil if the node has no open shop. A missing limit is a
+--- Returns the `doctor` row about the limits against hoarding, or nil if the shop is closed. A missing limit is a
 --- warning only if the profile suggests that the shop is public.
 local function check_guests(profile)
     local web = profile.web

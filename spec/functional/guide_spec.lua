@@ -15,6 +15,7 @@ local PAGES = {
     { "guides/write-plugin", 4, manual.CINEMA },
     { "guides/test-plugin", 3 },
     { "guides/guests", 2, manual.CINEMA },
+    { "guides/hoarding", 2, manual.CINEMA },
     { "guides/jobs", 5, manual.CINEMA },
     { "guides/policy-hooks", 5, manual.CINEMA },
     { "guides/prices", 8 },

@@ -16,7 +16,8 @@ describe("web.guests", function()
         local status, response
         process.wait_for("a decision", 30, function()
             status, response = web:post(node, "/shop/" .. route, body, "-H", "X-Forwarded-For: " .. address,
-                "-H", ('Idempotency-Key: "r%d"'):format(requests), "-b", ("usher_guest=%040x"):format(cookie or requests))
+                "-H", ('Idempotency-Key: "r%d"'):format(requests),
+                "-b", ("usher_guest=%040x"):format(cookie or requests))
             return status < 500
         end)
         return response

@@ -8,7 +8,8 @@ local function pair(tx, req)
     return tx:take { customer = req.to or req.customer, seats = tx:best { event = req.event, count = 2 }, hold = true }
 end
 local function reserving(name, run)
-    return command { name = name, args = { { "event", "event" }, { "customer", "customer" } }, options = { to = "string" },
+    return command { name = name, args = { { "event", "event" }, { "customer", "customer" } },
+        options = { to = "string" },
         guest = { args = { "event", "to" }, customer = "customer", reserves = true }, run = run }
 end
 return policy {
@@ -52,7 +53,7 @@ describe("the share of an address", function()
         guest().refuses("best 1,2 ME 1", OVER)
         guest().grants "best 2 ME 30"
         guest("away").grants "best 1 ME 30"
-        house:grants "best 1 ann 50"
+        house:grants "best 1 ann 50 --split"
     end)
 
     it("is at least 12 seats, and includes standing places", function()

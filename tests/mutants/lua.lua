@@ -7,6 +7,12 @@ return {
         spec = "spec/policy/guest_commands_spec.lua", case = "belongs to another customer",
     },
     {
+        name = "guest-share-ignored", breaks = "one address can have only its share of an event",
+        file = "lua/engine/guest_share.lua",
+        from = "if count <= scope.limit then", to = "if count then",
+        spec = "spec/policy/guest_share_spec.lua", case = "limits every command that reserves seats",
+    },
+    {
         name = "failed-job-deleted", breaks = "a job is kept until an attempt has succeeded",
         file = "lua/commands/jobs.lua",
         from = "    if outcome.error then\n", to = "    if outcome.error and job.failures == 0 then\n",

@@ -18,9 +18,9 @@ return {
         since = "0.3.0", response = "Reloaded",
         summary = "Apply changed users, secrets and limits on this node",
         example = "reload",
-        description = [[Reads the node's configuration file again, and applies `users`, `secret`, `web.guest_limits` and
-            the limits for scripts. The response lists other changed keys, which need a restart. After an error, nothing
-            has changed. Run the command on each node, with `--at`.
+        description = [[Reads the node's configuration file again, and applies `users`, `secret`, `web.guests`,
+            `web.guest_limits` and the limits for scripts. The response lists other changed keys, which need a restart.
+            After an error, nothing has changed. Run the command on each node, with `--at`.
 
             The node closes a connection if its user or its password was removed, or if the user's rights have changed.
             SIGHUP also runs this command.]],

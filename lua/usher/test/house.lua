@@ -725,7 +725,7 @@ end
 function House:picture(event) return plan.picture(event_of(self, event)) end
 
 --- Returns a view of the fixture that sends commands as another user: `house:as { roles = { "box-office" } }`.
----@param user { name?: string, access?: string, staff_role?: string, roles?: string[], guest?: string, address?: string }
+---@param user {name?: string, access?: string, staff_role?: string, roles?: string[], guest?: string, address?: string}
 --- The user. `access` defaults to `"client"`, and `staff_role` replaces it. `guest` is the customer ID of a guest of
 --- the shop. With `address`, which is any word, `web.guests = { share = 0.25 }` applies to the guests at that address.
 ---@return House house A view that shares its state with the original.

@@ -29,8 +29,8 @@ struct visitors *visitors_new(const uint64_t limits[QUOTAS_COUNT]);
 void visitors_set_limits(struct visitors *v, const uint64_t limits[QUOTAS_COUNT]);
 void visitors_free(struct visitors *v);
 
-/* Computes a keyed hash of the network that `address` is counted under. It is the same on every node
- * that has the same `secret`. Returns false if `secret` is empty. */
+/* Computes a keyed hash of the network that `address` is counted under. It is the same on every
+ * node that has the same `secret`. Returns false if `secret` is empty. */
 bool visitors_hash_network(struct span secret, const uint8_t address[16], uint64_t *out);
 
 /* Returns 0 if the address may use `count` more units of the quota now. Otherwise returns the

@@ -209,7 +209,7 @@ static int read_arguments(struct search *s)
 {
     static const char *const names[] = { "event", "customer", "count", "category", "leaves",
                                          "score", "orphans",  "also",  "split",    "hold",
-                                         "order", "tries",    "types", "avoid", NULL };
+                                         "order", "tries",    "types", "avoid",    NULL };
     lua_State *L = s->L;
     lua_Integer count = 0;
     int orphans = -1;

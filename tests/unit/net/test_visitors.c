@@ -106,6 +106,24 @@ static void test_repeated_code_counts_once(void **state)
     assert_int_equal(mem_test_live(), 0);
 }
 
+/* In an on-sale, the usage of the first visitors is still known after all others have arrived. */
+static void test_remembers_100000_addresses(void **state)
+{
+    (void)state;
+    struct visitors *v = visitors_new(limits);
+    uint8_t address[16];
+    for (uint32_t i = 0; i < 100000; i++) {
+        make_v4(i, address);
+        visitors_count(v, address, QUOTA_CHANGES, CHANGES_MAX, START);
+    }
+    for (uint32_t i = 0; i < 100000; i++) {
+        make_v4(i, address);
+        assert_int_not_equal(visitors_wait_seconds(v, address, QUOTA_CHANGES, 1, START), 0);
+    }
+    visitors_free(v);
+    assert_int_equal(mem_test_live(), 0);
+}
+
 /* The table never exceeds VISITORS_MAX entries, and it keeps recently active addresses. */
 static void test_table_size_is_bounded(void **state)
 {
@@ -165,8 +183,11 @@ static void test_limits_change(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_holds_expire_and_release),  cmocka_unit_test(test_counts_per_network),
-        cmocka_unit_test(test_repeated_code_counts_once), cmocka_unit_test(test_limits_change),
+        cmocka_unit_test(test_holds_expire_and_release),
+        cmocka_unit_test(test_counts_per_network),
+        cmocka_unit_test(test_repeated_code_counts_once),
+        cmocka_unit_test(test_limits_change),
+        cmocka_unit_test(test_remembers_100000_addresses),
         cmocka_unit_test(test_table_size_is_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
