@@ -187,11 +187,13 @@ add_custom_command(
   VERBATIM)
 # So are the shop's minified bundles.
 find_program(ESBUILD esbuild REQUIRED)
+find_program(BROTLI brotli REQUIRED)
 set(USHER_PAGE_BUNDLES ${PROJECT_BINARY_DIR}/page_bundles.c)
 add_custom_command(
   OUTPUT ${USHER_PAGE_BUNDLES}
   COMMAND ${CMAKE_COMMAND} -DOUT=${USHER_PAGE_BUNDLES} -DROOT=${PROJECT_SOURCE_DIR}/src/page
-          -DESBUILD=${ESBUILD} -DCURRENCIES=${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
+          -DESBUILD=${ESBUILD} -DBROTLI=${BROTLI}
+          -DCURRENCIES=${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
           -P ${PROJECT_SOURCE_DIR}/src/net/page/page_bundles.cmake
   DEPENDS ${USHER_PAGE} ${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
           ${PROJECT_SOURCE_DIR}/src/net/page/page_bundles.cmake
@@ -335,7 +337,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/shop_hoarding
     spec/functional/shop_guest spec/functional/stream spec/functional/surfaces
     spec/functional/webhooks_failover spec/functional/webhooks_manual spec/page/buyer
-    spec/page/languages spec/page/programme spec/page/seat_choice
+    spec/page/languages spec/page/loading spec/page/programme spec/page/seat_choice
     spec/page/embed spec/page/guests spec/page/large spec/page/local spec/page/paid_ticket
     spec/page/paying spec/page/plugin_page spec/page/plugin_parts
     spec/page/counter spec/page/demo spec/page/price_form spec/page/productions spec/page/proxy

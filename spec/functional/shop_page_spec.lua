@@ -65,6 +65,55 @@ describe("the page", function()
         assert.is_nil(packed["content-encoding"])
     end)
 
+    --- Returns the link to the shop's script in the HTML for a browser with these languages.
+    local function script_link(languages)
+        local _, html = web:get(1, "/events/1", "-H", "Accept-Language: " .. languages)
+        return html:match 'type="module" src="%.%.([^"]*)"'
+    end
+
+    it("links to a script in the visitor's language, which may be cached forever", function()
+        local cases = { ["de-CH, en;q=0.8"] = "de", ["ca-ES,FR;q=0.5"] = "fr", ja = "en", [",;-"] = "en" }
+        for languages, wanted in pairs(cases) do
+            assert.matches("^/page/shop/main%.js%?v=" .. wanted .. "%.%x+$", script_link(languages))
+        end
+        local texts = {}
+        for _, coding in ipairs { "gzip", "br" } do
+            local _, text, headers = web:get(1, script_link "de", "--compressed", "-H", "Accept-Encoding: " .. coding)
+            assert.same({ coding, "public, max-age=31536000, immutable" },
+                { headers["content-encoding"], headers["cache-control"] })
+            texts[coding] = text
+        end
+        assert.equal(texts.gzip, texts.br)
+        assert.truthy(texts.gzip:find("Reihe {row}", 1, true))
+        assert.falsy(texts.gzip:find("Row {row}", 1, true))
+    end)
+
+    it("serves the link from another version's page, but does not let it be cached", function()
+        local own = select(2, web:get(1, script_link "en", "--compressed"))
+        local plain = select(2, web:get(1, "/page/shop/main.js"))
+        for query, wanted in pairs { ["v=en.0123456789abcdef"] = own, ["v=it.0123456789abcdef"] = plain,
+            ["v=en."] = own, ["v="] = plain, ["v=."] = plain } do
+            local _, text, headers = web:get(1, "/page/shop/main.js?" .. query, "--compressed")
+            assert.truthy(text == wanted, query)
+            assert.equal("no-cache", headers["cache-control"])
+        end
+        local _, text, headers = web:get(1, script_link "en") -- This client accepts no compression.
+        assert.same({ plain, "no-cache" }, { text, headers["cache-control"] })
+    end)
+
+    it("links to the plain files while the profile's folder overrides one of them", function()
+        os.execute(("mkdir -p %s/shop"):format(site))
+        local link = script_link "en"
+        os.remove(site .. "/shop")
+        assert.equal("/page/shop/main.js", link)
+        assert.matches("?v=", script_link "en", 1, true)
+    end)
+
+    it("escapes the event's ID in the HTML", function()
+        local _, html = web:get(1, "/events/a&amp")
+        assert.matches('data-event="a&#38;amp">', html, 1, true)
+    end)
+
     it("reads the profile's folder on every request, and nothing outside it", function()
         local status, text, headers = web:get(1, "/page/looks/ours.css")
         assert.same({ 200, "body { color: teal }\n", "text/css; charset=utf-8" },

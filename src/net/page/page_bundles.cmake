@@ -1,5 +1,5 @@
 # Makes a C file with the shop's bundles (page_bundles[]) and its inline script (page_preload_script).
-# Run as: cmake -DOUT=... -DROOT=... -DCURRENCIES=... -DESBUILD=... -P page_bundles.cmake
+# Run as: cmake -DOUT=... -DROOT=... -DCURRENCIES=... -DESBUILD=... -DBROTLI=... -P page_bundles.cmake
 include(${CMAKE_CURRENT_LIST_DIR}/page_sources.cmake)
 
 # esbuild works on a copy of the sources, to which the generated modules are added.
@@ -20,17 +20,26 @@ set(body "/* Made by src/net/page/page_bundles.cmake from src/page/. */\n#includ
 set(rows "")
 set(n 0)
 
-macro(add_bundle name language)
-  minify(${name} ${ARGN})
-  file(SHA256 ${copy}/minified hash)
-  string(SUBSTRING ${hash} 0 16 hash)
-  execute_process(COMMAND gzip -9 -n INPUT_FILE ${copy}/minified OUTPUT_FILE ${copy}/compressed
+# Appends an array with ${copy}/minified, as compressed by the given command, to `body`, and its name
+# and length to `rows`.
+macro(add_compressed)
+  execute_process(COMMAND ${ARGN} INPUT_FILE ${copy}/minified OUTPUT_FILE ${copy}/compressed
                   COMMAND_ERROR_IS_FATAL ANY)
   file(READ ${copy}/compressed hex HEX)
   c_array(bundle_${n} "${hex}" array len)
   string(APPEND body "static ${array}")
-  string(APPEND rows "    { \"${name}\", \"${language}\", \"${hash}\", bundle_${n}, ${len} },\n")
+  string(APPEND rows ", { (const char *)bundle_${n}, ${len} }")
   math(EXPR n "${n} + 1")
+endmacro()
+
+macro(add_bundle name language)
+  minify(${name} ${ARGN})
+  file(SHA256 ${copy}/minified hash)
+  string(SUBSTRING ${hash} 0 16 hash)
+  string(APPEND rows "    { \"${name}\", \"${language}\", \"${hash}\"")
+  add_compressed(gzip -9 -n)
+  add_compressed(${BROTLI} --best --lgwin=18 --stdout)
+  string(APPEND rows " },\n")
 endmacro()
 
 file(GLOB languages RELATIVE ${copy}/shop/words ${copy}/shop/words/*.js)
@@ -48,5 +57,5 @@ add_bundle(shop/shop.css "")
 minify(shop/preload.js --format=iife)
 file(READ ${copy}/minified hex HEX)
 c_array(page_preload_script "${hex}" array len)
-file(WRITE ${OUT} "${body}${array}\nconst struct page_bundle page_bundles[] = {\n${rows}    { 0, 0, 0, 0, 0 },\n};\n")
+file(WRITE ${OUT} "${body}${array}\nconst struct page_bundle page_bundles[] = {\n${rows}    { 0 },\n};\n")
 file(REMOVE_RECURSE ${copy})

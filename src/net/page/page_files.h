@@ -17,14 +17,13 @@ struct page_file {
 
 extern const struct page_file page_files[]; /* The last element has a NULL name. */
 
-/* A file of the shop together with everything that it imports, minified and compressed with gzip at
+/* A file of the shop together with everything that it imports, minified and compressed at
  * build time. The shop's script has one bundle for each language. */
 struct page_bundle {
     const char *name;     /* The file that the bundle replaces, such as "shop/main.js". */
     const char *language; /* Empty if the bundle is the same for all languages. */
     const char *hash;     /* Identifies the contents. */
-    const unsigned char *compressed;
-    size_t len;
+    struct span gzip, brotli;
 };
 
 extern const struct page_bundle page_bundles[]; /* The last element has a NULL name. */

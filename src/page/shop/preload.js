@@ -28,5 +28,25 @@ function preloadEvent(id) {
     }).catch(() => { /* The page reports a malformed response. */ });
 }
 
+/** Makes the browser load its locale data and the page's font while it waits for the network. Their first use would
+ * otherwise delay the first view. */
+function warmUp() {
+    const { language } = navigator;
+    new Intl.DateTimeFormat(language, { dateStyle: "full", timeStyle: "short", timeZone: "UTC" }).format();
+    new Intl.NumberFormat(language, { style: "currency", currency: "EUR", currencyDisplay: "name" }).format(1);
+    new Intl.DisplayNames(language, { type: "language" }).of("en");
+    const context = document.createElement("canvas").getContext("2d");
+    if (!context) return;
+    for (const weight of [400, 650]) {
+        context.font = `${weight} 16px Inter, system-ui`;
+        context.measureText("Seat 1");
+    }
+}
+
+setTimeout(() => {
+    try {
+        warmUp();
+    } catch { /* Some systems report a language that is not a valid locale. */ }
+});
 preload("/shop/usher:shop-features");
 if (linkedEvent) preloadEvent(decodeURIComponent(linkedEvent));

@@ -256,6 +256,7 @@ void respond_json(struct http_exchange *x, struct span json);
 void response_add_etag(struct http_exchange *x, uint64_t hash, char tag[ETAG_BYTES]);
 /* If If-None-Match contains `tag`, responds with 304 and returns true. */
 bool respond_if_not_modified(struct http_exchange *x, const char *tag);
+bool accepts_encoding(const struct http_exchange *x, const char *coding);
 bool accepts_gzip(const struct http_exchange *x);
 /* Appends `text` compressed with gzip. A megabyte takes about 20 ms, so compress large texts on a
  * background thread. Sets out->failed if out of memory. */

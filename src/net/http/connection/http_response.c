@@ -247,9 +247,9 @@ bool respond_if_not_modified(struct http_exchange *x, const char *tag)
     return false;
 }
 
-/* Returns true if Accept-Encoding lists gzip, as in "br, gzip;q=0.5". A weight of q=0 means that
- * gzip is not acceptable. */
-bool accepts_gzip(const struct http_exchange *x)
+/* Returns true if Accept-Encoding lists `coding`, as in "br, gzip;q=0.5". A weight of q=0 means
+ * that the coding is not acceptable. */
+bool accepts_encoding(const struct http_exchange *x, const char *coding)
 {
     struct span list;
     for (size_t i = 0; (list = http_request_field(&x->in, "accept-encoding", i)).data != NULL;
@@ -261,7 +261,7 @@ bool accepts_gzip(const struct http_exchange *x)
             p += strspn(p, " \t");
             size_t n = strcspn(p, " \t;,\r\n");
             const char *q = memmem(p, (size_t)(next - p), "q=", 2);
-            if (text_ieq(span_make(p, n), span_of("gzip"))) {
+            if (text_ieq(span_make(p, n), span_of(coding))) {
                 return q == NULL || strtod(q + 2, NULL) > 0;
             }
             p = next + 1;
@@ -269,6 +269,8 @@ bool accepts_gzip(const struct http_exchange *x)
     }
     return false;
 }
+
+bool accepts_gzip(const struct http_exchange *x) { return accepts_encoding(x, "gzip"); }
 
 void respond_continue(struct http_exchange *x)
 {

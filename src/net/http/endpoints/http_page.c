@@ -220,7 +220,8 @@ static void send_bundled_shop(struct http_exchange *x, struct span name)
 }
 
 /* Sends the bundle that the query "v=LANGUAGE.HASH" selects. Returns false without responding if
- * there is no such bundle, or if the client does not accept gzip. The plain file then works too. */
+ * there is no such bundle, or if the client accepts no compression. The plain file then works too.
+ */
 static bool send_bundle(struct http_exchange *x, struct span name)
 {
     struct span q = x->in.query;
@@ -228,7 +229,8 @@ static bool send_bundle(struct http_exchange *x, struct span name)
     size_t n = dot != NULL ? (size_t)(dot - q.data) : 0;
     const struct page_bundle *b =
         dot != NULL ? page_bundle_find(name, span_make(q.data + 2, n - 2)) : NULL;
-    if (b == NULL || !accepts_gzip(x)) {
+    bool brotli = b != NULL && accepts_encoding(x, "br");
+    if (b == NULL || !(brotli || accepts_gzip(x))) {
         return false;
     }
     put_headers(x, name);
@@ -237,8 +239,8 @@ static bool send_bundle(struct http_exchange *x, struct span name)
         x->cache = CACHE_CUSTOM;
         response_add_header(x, "Cache-Control", "public, max-age=31536000, immutable");
     }
-    response_add_header(x, "Content-Encoding", "gzip");
-    respond(x, 200, page_file_type(name), span_make((const char *)b->compressed, b->len));
+    response_add_header(x, "Content-Encoding", brotli ? "br" : "gzip");
+    respond(x, 200, page_file_type(name), brotli ? b->brotli : b->gzip);
     return true;
 }
 

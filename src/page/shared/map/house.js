@@ -23,11 +23,10 @@ const BLOCK_GAP = 2.2; // The distance between sections that are side by side. I
 const CURVATURE = 0.055; // How far the ends of a row curve toward the stage, as a fraction of half the row's width.
 
 /** Returns the number shown on a seat, which is its label without the section and row prefixes.
- * @param {string} label @param {string} row @param {string} section */
-function numberOf(label, row, section) {
+ * @param {string} label @param {string[]} prefixes The names of the section and the row, as labels spell them. */
+function numberOf(label, prefixes) {
     let rest = label;
-    for (const name of [section, row]) {
-        const plain = name.replace(/[\s:*=/,]/g, "_");
+    for (const plain of prefixes) {
         const after = rest.slice(plain.length), splitsNumber = /\d$/.test(plain) && /^\d/.test(after);
         if (after && rest.startsWith(plain) && !splitsNumber) rest = after.replace(/^[-_ ]+(?=.)/, "");
     }
@@ -227,8 +226,10 @@ export function buildGeometry(layout) {
     const rows = layout.rows.map((one, index) => {
         /** @type {Row} */
         const row = { name: one.row, section: one.section, seats: [], index };
-        row.seats = one.seats.map((seat) => ({ ...seat, label: seat.seat, x: seat.x ?? 0, y: seat.y ?? 0, rotation: 0, row,
-            number: numberOf(seat.seat, one.row, one.section) }));
+        const prefixes = [one.section, one.row].map((name) => name.replace(/[\s:*=/,]/g, "_"));
+        // Adding members after a spread is several times slower, which matters for 20,000 seats.
+        row.seats = one.seats.map((seat) => Object.assign({}, seat, { label: seat.seat, x: seat.x ?? 0, y: seat.y ?? 0,
+            rotation: 0, row, number: numberOf(seat.seat, prefixes) }));
         return row;
     });
     if (layout.coordinates) rows.forEach(rotateSeats); else arrange(rows, layout.levels);

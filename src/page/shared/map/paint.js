@@ -16,13 +16,13 @@ const ROW_NAME_PX = 11; // The on-screen font size of row names, unless the rows
 /** Formats a coordinate with at most one decimal place, to keep paths short. @param {number} n */
 const rounded = (n) => String(Math.round(n * 10) / 10);
 
-/** @type {Map<string, string>} */
+/** The outlines that have been computed, by size and rotation in hundredths. @type {Map<number, string>} */
 const shapes = new Map();
 
 /** Returns the outline of a seat with a rounded back, as SVG path commands relative to the seat's center.
  * @param {number} half Half the seat's size, in seat widths. @param {number} rotation The rotation in radians. */
 function seatOutline(half, rotation) {
-    const key = `${half} ${rotation.toFixed(2)}`;
+    const key = Math.round(rotation * 100) * 100 + Math.round(half * 100);
     const cached = shapes.get(key);
     if (cached) return cached;
     const cos = Math.cos(rotation), sin = Math.sin(rotation), s = half * UNIT, front = s * 0.36, back = s * 0.72;
