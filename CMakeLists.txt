@@ -322,7 +322,7 @@ enable_testing()
 # Only ./dev proof runs these tests. They are the longest, and ./dev test must stay under 12 minutes.
 set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functional/clients_table
     spec/functional/command_reference spec/functional/cut_off spec/functional/deploy
-    spec/functional/debug_adapter spec/functional/replay_window
+    spec/functional/debug_adapter spec/functional/replay_window spec/functional/waiting_room
     spec/functional/seat_map spec/page/live_map
     spec/functional/archive spec/functional/erasure
     spec/functional/overload

@@ -43,6 +43,7 @@ nav:
           - guides/codes.md
           - guides/best-seats.md
           - guides/waiting-list.md
+          - guides/waiting-room.md
           - guides/policy-hooks.md
           - guides/custom-commands.md
           - guides/test-policy.md
@@ -95,6 +96,7 @@ nav:
       - reference/resp.md
       - reference/metrics.md
       - reference/limits.md
+      - reference/draw.md
       - reference/performance.md
   - Internals:
       - internals/contributing.md

@@ -112,6 +112,13 @@ static int run_in_cluster_or_locally(const struct console_options *co, int argc,
     return cluster_defines(co, argv[0]) ? oneshot_main(co, argc, argv) : run_local(argc, argv);
 }
 
+/* Runs `verify-draw FILE` on this machine, unless the cluster has its own command of that name. */
+static int run_draw(const struct console_options *co, int argc, char **argv)
+{
+    return cluster_defines(co, argv[0]) ? oneshot_main(co, argc, argv)
+                                        : draw_main(co->format, argc - 1, argv + 1);
+}
+
 static int run_plan(const struct console_options *co, int argc, char **argv)
 {
     return plan_main(co, co->format, argc, argv);
@@ -315,10 +322,14 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
                    ? folder_main(name, o->argc, o->argv)
                    : command_program(o, run_in_cluster_or_locally, word);
     }
+    bool names_cluster = explicit_addresses(o) != NULL || o->profile != NULL || o->file != NULL;
     if (strcmp(name, "plugin") == 0 && plugin_is_local(o->argc, o->argv)) {
-        bool names_cluster = explicit_addresses(o) != NULL || o->profile != NULL || o->file != NULL;
         return name == word && names_cluster ? command_program(o, run_in_cluster_or_locally, word)
                                              : plugin_main(NULL, o->argc, o->argv);
+    }
+    if (strcmp(name, "verify-draw") == 0 && draw_is_local(o->argc, o->argv)) {
+        return name == word && names_cluster ? command_program(o, run_draw, word)
+                                             : draw_main(o->format, o->argc, o->argv);
     }
     if (strcmp(word, "policy") == 0 && policy_is_local(o->argc, o->argv)) {
         return policy_main(NULL, o->argc, o->argv);

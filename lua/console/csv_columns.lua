@@ -29,6 +29,10 @@ local PLUGIN_CHANGE = layout("name version revision enabled before already remov
     .. " sha256 index", "index")
 local PLUGIN_DETAILS = layout("name version enabled revision author time summary sha256 permissions settings secrets"
     .. " jobs revisions files index data_bytes", "revisions")
+local QUEUE_PLACE = layout("event customer status until_ms opens ahead index position missed number group slot head"
+    .. " token", "number")
+local WAITING_ROOM = layout("event status now opens commitment joined draw called skipped per_minute paused rate active"
+    .. " active_max claim_ms window_ms party left held currency currency_exponent prices poll_ms index", "commitment")
 local LOG = layout "index term time user what kind request effects"
 
 --- The CSV layouts of each command. A response uses the first layout whose `key` field it has. A response that is an
@@ -38,7 +42,7 @@ local LAYOUTS = {
     ledger = { layout("entry kind at order event amount currency method reference user payment payment_reference"
         .. " other_order sold lines paid refund_owed recorded_at amount_decimal sold_decimal") },
     events = { EVENTS },
-    event = { layout(EVENT_NAMES .. " index seats categories areas", "counts") },
+    event = { layout(EVENT_NAMES .. " index seats categories areas waiting_room", "counts") },
     ["restore-event"] = { layout "event restored orders failed unpaid next index" },
     ["remove-event"] = { layout("event index removed cancelled next", "removed") },
     charts = { layout(CHART_NAMES) },
@@ -49,6 +53,10 @@ local LAYOUTS = {
     waits = { layout(WAIT_NAMES .. " contact") },
     wait = { layout(WAIT_NAMES .. " waiting already index order status seats expires_at price currency lines metadata"
         .. " booked_at refunds" .. LATER_ORDER_NAMES, "customer") },
+    join = { QUEUE_PLACE }, place = { QUEUE_PLACE },
+    ["waiting-room"] = { WAITING_ROOM }, ["set-waiting-room"] = { WAITING_ROOM },
+    draw = { layout("event commitment size groups list seed entries more signed index", "commitment") },
+    ["verify-draw"] = { layout "verified entries commitment seed number drawn position" },
     unwait = { layout(WAIT_NAMES .. " waiting already index contact") },
     admissions = { layout(ADMISSION_NAMES .. " balance currency") },
     admit = { layout(ADMISSION_NAMES .. " index balance currency ticket") },

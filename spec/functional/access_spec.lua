@@ -9,16 +9,16 @@ local json = require "cjson"
 local LEVEL = {
     public = [[events event seats prices help commands whoami permissions exit history complete complete-argument watch
         seat-names programme productions production
-        get-showtimes get-state questions shop-features]],
+        get-showtimes get-state questions shop-features waiting-room draw]],
     client = [[hold book best extend confirm release cancel cancel-seat move set-seats swap split give set-order order
-        agenda my-orders explain wait unwait reserve-seat guest-forms
+        agenda my-orders explain wait unwait reserve-seat guest-forms join place verify-draw
         plugin-menu set-answers tickets reissue enqueue pay refund ledger
         start-payment set-payment settle expire-payment payment payments latest-payment]],
     operator = [[add-chart chart charts remove-chart add-event set-event open-event close-event remove-event block
         restore-event
         unblock orders forget get set keys waits status nodes leader is-leader health doctor latency config scripts
         forget-email erase-step
-        arrange-chart arrangement
+        arrange-chart arrangement set-waiting-room
         sell collect set-contact customer guest-list event-totals keep-house-seats release-house-seats house-seats
         admit admissions webhooks ps kill log monitor reserve cancel-event cancel-orders reconcile search lookup-orders
         takings sales codes set-code remove-code ticket scan jobs audit

@@ -152,6 +152,13 @@ describe("the examples of commands", function()
     end
     function PREPARE.reserve(words) words["2027%-05%-01"] = os.date("%Y-%m-%d", os.time() + 30 * 86400) end
     PREPARE.waits = PREPARE.unwait
+    for _, name in ipairs { "join", "place", "waiting-room", "set-waiting-room", "draw", "verify-draw" } do
+        PREPARE[name] = function()
+            must("deploy-policy", [[return policy {
+                rulesets = { sale = { waiting_room = { opens = "2025-01-01", rate = 60 } } } }]])
+            must("set-event", "1", "--rules", "sale")
+        end
+    end
     PREPARE["restore-event"] = function()
         must("book", "1", "ann", "A1")
         must("remove-event", "1", "--cancel-orders")

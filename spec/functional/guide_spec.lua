@@ -25,7 +25,8 @@ local PAGES = {
     { "guides/season", 11 },
     { "guides/test-policy", 7 },
     { "guides/undo-removal", 4 },
-    { "guides/waiting-list", 12 },
+    { "guides/waiting-list", 6 },
+    { "guides/waiting-room", 12 },
     { "guides/write-policy", 10, manual.CINEMA },
 }
 

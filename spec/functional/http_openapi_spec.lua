@@ -288,6 +288,16 @@ describe("/openapi.json", function()
         validate()
     end)
 
+    it("matches the responses of the waiting room", function()
+        c:must(1, "add-event", "queued", "hall", "--rules", "sale")
+        send("shopGetEvent", "/shop/events/queued")
+        local token = send("shopJoin", "/shop/join", { event = "queued" }).token
+        send("shopPlace", "/shop/place", { event = "queued" })
+        send("shopGetWaitingRoom", "/shop/waiting-room?event=queued")
+        send("shopGetDraw", "/shop/draw?event=queued&token=" .. token)
+        validate()
+    end)
+
     it("lists the errors that commands return", function()
         c:must(1, "add-event", "6", "hall")
         local held, booked = c:must(1, "hold", "6", "jo", "A1", "A2").order, c:must(1, "book", "6", "kim", "A3").order

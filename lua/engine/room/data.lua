@@ -29,6 +29,7 @@ local PASS = "\1room-pass:" -- A full node reads this key, followed by a custome
 --- The end of a room's list. It is stored apart from the Room, because every join rewrites it.
 ---@class RoomList
 ---@field joined integer The number of entries.
+---@field joined_at? integer When the last entry was added.
 ---@field head string The head of the last entry.
 ---@field sizes table<string, integer> The number of entries in each group.
 

@@ -17,7 +17,7 @@ local ROUNDS = 64
 ---@class Receipt
 ---@field number integer The entry's number, in order of arrival.
 ---@field group integer The visitor's group.
----@field slot integer The entry's number within its group.
+---@field slot integer The entry's number within its group, or 0 if the visitor joined after the opening.
 ---@field head string A hash of the commitment and of all entries up to this one.
 
 local function hash(text) return crypto.hex(crypto.sha256(text)) end
@@ -70,7 +70,7 @@ function M.token_text(receipt, commitment)
 end
 
 local HASH = ("%x"):rep(64)
-local TOKEN = ("^([1-9]%%d*)%%.([1-9]%%d*)%%.([1-9]%%d*)%%.(%s)%%.(%s)%%.%%x+$"):format(HASH, HASH)
+local TOKEN = ("^([1-9]%%d*)%%.([1-9]%%d*)%%.(%%d+)%%.(%s)%%.(%s)%%.%%x+$"):format(HASH, HASH)
 
 --- Parses a token without checking its signature. Returns nil if the token is malformed.
 ---@param token string

@@ -10,7 +10,7 @@ local SECOND_MS, MINUTE_MS = 1000, 60000
 local BURST_MS = 10000 -- After a quiet time, this much of the rate may be used at once.
 local BUYERS_MIN = 10 -- The stock never limits the buyers to fewer, or absent visitors would stall the last seats.
 local MARK_MS, MARKS = 20000, 6 -- The speed is measured over the last two minutes.
-local KEEP_MS = 7 * 86400000 -- A room is deleted this long after its event has started.
+local KEEP_MS = 7 * 86400000 -- A room is deleted this long after its event has started and its last use.
 local EXPIRED_MAX = 500 -- The number of waves, and of passes, that one step ends.
 
 --- Returns the numbers of free and of held places, including those of standing areas.
@@ -120,8 +120,10 @@ function M.per_minute(tx, room)
     return math.ceil((room.called - first[2]) * MINUTE_MS / (tx.now - first[1]))
 end
 
---- Returns when an idle room is next looked at: when it may be deleted, or in a week if that is unknown or past.
-local function idle_until(tx, event) return math.max(event.starts_at or 0, tx.now) + KEEP_MS end
+--- Returns when a room may be deleted. If its event has no start time, that time is always a week away.
+local function kept_until(tx, event, room, list)
+    return math.max(event.starts_at or tx.now, list.joined_at or 0, room.paced) + KEEP_MS
+end
 
 --- Does everything that is due in a room, and saves it.
 ---@param tx Tx
@@ -136,7 +138,7 @@ function M.advance(tx, event, room, settings, opens)
     if not room.draw then return data.save(tx, event.id, room, math.min(opens, tx.now + MINUTE_MS)) end
     if room.fixed_index then return data.save(tx, event.id, room, tx.now) end
     local due = math.min(end_waves(tx, event, room) or math.maxinteger, end_passes(tx, event, room) or math.maxinteger,
-        idle_until(tx, event))
+        math.max(kept_until(tx, event, room, list), tx.now + MINUTE_MS))
     local is_calling = not room.paused and event.status == "open"
     if is_calling then call(tx, event, room, settings, list.joined - room.called) end
     local has_queue = list.joined > room.called
@@ -179,8 +181,7 @@ end
 local function tick_room(tx, id, room)
     local event = tx:event(id)
     if not event then return data.remove(tx, id) end
-    local is_idle = room.active + room.pending == 0
-    if is_idle and event.starts_at and tx.now >= event.starts_at + KEEP_MS then return data.remove(tx, id) end
+    if tx.now >= kept_until(tx, event, room, data.list(tx, id, room)) then return data.remove(tx, id) end
     local settings = tx:settings(event).waiting_room
     local opens = settings and settings.opens(event)
     if not opens then return data.save(tx, id, room, tx.now + 10 * MINUTE_MS) end

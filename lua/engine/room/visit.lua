@@ -114,7 +114,8 @@ local function append(tx, visit)
     local entry = ("%d:%016x%016x"):format(group, tx:random(0, math.maxinteger), tx:random(0, math.maxinteger))
     local slot = (list.sizes[tostring(group)] or 0) + 1
     list.joined, list.head, list.sizes[tostring(group)] = list.joined + 1, draw.append(list.head, entry), slot
-    visit.visitor = { number = list.joined, group = group, slot = slot, head = list.head }
+    list.joined_at = tx.now
+    visit.visitor = { number = list.joined, group = group, slot = room.draw and 0 or slot, head = list.head }
     data.save_list(tx, id, list)
     tx:set(data.prefix(id, room, "e") .. list.joined, entry)
     tx:set(visit.key, visit.visitor)

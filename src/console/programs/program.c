@@ -143,6 +143,8 @@ static const struct usage {
                 "editors, or run its specs\n" },
     { "plan", "usher plan check FILE | import ID FILE [--hall H] [--sheet S] [--columns C]   read "
               "a seating plan\n" },
+    { "verify-draw", "usher verify-draw EVENT|FILE.json [--token T] [--commitment HASH] "
+                     "[--position N]   check a waiting room's draw\n" },
     { "restore",
       "usher restore FILE [--data DIR] [--id N] [--config PROFILE] [--dry-run]   create a new "
       "cluster from a backup\n"

@@ -15,7 +15,7 @@ object("QueuePlace", "A customer's status in a waiting room.", {
         "`joined` means that the draw has not been made yet. `over` means that the pass or the turn has expired." },
     { "number?", "integer", "The number of the customer's entry in the list, in order of arrival." },
     { "group?", "integer", "The customer's group. The draw puts lower groups first." },
-    { "slot?", "integer", "The number of the entry within its group." },
+    { "slot?", "integer", "The number of the entry within its group, or 0 if it was added after the opening." },
     { "head?", "string", "A hash of the commitment and of the list up to this entry." },
     { "token?", "string", "The signed receipt for the entry, from which `verify-draw` computes the position." },
     { "position?", "integer", "The position, starting at 1. It never changes." },
@@ -44,6 +44,16 @@ object("DrawList", "One page of the list of a draw.", {
     { "more?", "boolean", "True if more entries follow." },
     { "signed?", "boolean", "With `--token`, whether this cluster has signed the token for this event." },
     INDEX,
+})
+
+object("VerifiedDraw", "A draw that has passed every check.", {
+    { "verified", "boolean", "Always true." },
+    { "entries", "integer", "The number of visitors in the draw." },
+    COMMITMENT,
+    { "seed?", "string", "The seed." },
+    { "number?", "integer", "With `--token`, the number of the visitor's entry." },
+    { "drawn?", "boolean", "With `--token`, false if the visitor joined after the opening." },
+    { "position?", "integer", "With `--token`, the visitor's position." },
 })
 
 object("WaitingRoom", "The state of a waiting room.", {

@@ -1,0 +1,38 @@
+--- The command `verify-draw`, which checks the draw of a waiting room in this cluster. console/verify_draw.lua checks a
+--- saved list without a cluster.
+local node = ...
+local verifier = node.require "engine.room.verify"
+
+local function verify_draw(_, req)
+    local list, message, code = usher.call("usher:draw", { req.event, token = req.token })
+    if not list then return nil, message, code end
+    return verifier.verify(list, req, function(after)
+        return assert(usher.call("usher:draw", { req.event, after = after })).entries
+    end)
+end
+
+return {
+    command {
+        name = "verify-draw", kind = "node", group = "events", access = "client",
+        since = "0.3.0", response = "VerifiedDraw",
+        summary = "Check the draw of a waiting room, and recompute a position",
+        example = "verify-draw 1",
+        description = [[Checks that the seed matches the commitment and that the list is complete and unchanged. With a
+            visitor's token, it also checks that the list contains the visitor's entry, and computes the position.
+
+            On the command line, you can give a file whose name ends in `.json` instead of an event. It is the list that
+            the shop's waiting page saves, and checking it needs no cluster.]],
+        args = { { "event", "string", help = "the event's ID" } },
+        options = {
+            { "token", "string", help = "the token that a visitor received on joining" },
+            { "commitment", "string", meta = "HASH", help = "the commitment that was published before the opening" },
+            { "position", "int", meta = "N", help = "the position that the token's owner was given" },
+        },
+        errors = {
+            BADARG = "The token is malformed, or `--position` is given without it.",
+            NOTFOUND = "The event does not exist or has no waiting room.",
+            CONFLICT = "A check has failed, or the draw has not been made yet.",
+        },
+        run = verify_draw,
+    },
+}

@@ -1,0 +1,22 @@
+--- Implements `usher verify-draw FILE`, which checks a saved list of a waiting room's draw without a cluster.
+local verifier = require "engine.room.verify"
+
+--- Returns the result as JSON, or nil, a message and an error code.
+---@param text string The contents of the file, as UTF-8.
+---@param token? string
+---@param commitment? string
+---@param position? string
+---@return string|nil result
+---@return string? message
+---@return string? code
+return function(text, token, commitment, position)
+    local list, problem = json.decode(text)
+    if problem then return nil, "the file is not valid JSON: " .. problem, "BADARG" end
+    if type(list) == "table" and list.more then
+        return nil, "the file has only one page of the list; save the whole list from the waiting page", "BADARG"
+    end
+    local claims = { token = token, commitment = commitment, position = position and math.tointeger(position) }
+    if position and not claims.position then return nil, "--position must be a whole number", "BADARG" end
+    local result, message, code = verifier.verify(list, claims, function() return nil end)
+    return result and json.encode(result), message, code
+end

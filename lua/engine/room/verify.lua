@@ -1,0 +1,113 @@
+--- Checks the published list of a draw against its commitment and a visitor's token. It trusts nothing in the list,
+--- which may come from a file.
+local draw = require "engine.room.draw"
+
+local M = {}
+
+--- What the person who verifies already knows.
+---@class DrawClaims
+---@field token? string The token that a visitor received on joining.
+---@field commitment? string The commitment that was published before the opening.
+---@field position? integer The position that the visitor was given.
+
+local HASH = "^" .. ("[0-9a-f]"):rep(64) .. "$"
+local ENTRY = "^([1-9]%d?):" .. ("[0-9a-f]"):rep(32) .. "$"
+
+local function fail(code, text, ...) error({ code = code, message = text:format(...) }, 0) end
+local function mismatch(text, ...) fail("CONFLICT", "the draw does not verify: " .. text, ...) end
+local function is_hash(value) return type(value) == "string" and value:find(HASH) ~= nil end
+local function is_count(value) return math.type(value) == "integer" and value >= 0 end
+
+local function check_format(list)
+    if not (type(list) == "table" and is_hash(list.commitment) and is_hash(list.list) and is_count(list.size)
+        and type(list.groups) == "table" and type(list.entries) == "table") then
+        fail("BADARG", "this is not the list of a draw, which has commitment, size, groups, list and entries")
+    end
+    if list.size > 0 and list.seed == nil then fail("CONFLICT", "the draw has not been made yet") end
+end
+
+--- Returns the entry that the token describes, or nil without a token. Also checks that the list has the commitment
+--- that the visitor saw, and that the seed matches it.
+local function check_commitment(list, claims)
+    local receipt, commitment
+    if claims.token then
+        receipt, commitment = draw.read_token(claims.token)
+        if not receipt then fail("BADARG", "the token is incomplete or malformed; copy all of it") end
+        if commitment ~= list.commitment then mismatch "the token was issued under another commitment" end
+        if receipt.slot > 0 and receipt.number > list.size then
+            mismatch "the token was issued before the opening, but its entry was left out of the draw"
+        end
+    end
+    if claims.position and not receipt then fail("BADARG", "--position needs --token") end
+    if claims.commitment and claims.commitment:lower() ~= list.commitment then
+        mismatch "the commitment differs from the published one"
+    end
+    if list.size > 0 and not (is_hash(list.seed) and draw.commitment(list.seed) == list.commitment) then
+        mismatch "the seed does not match the commitment"
+    end
+    return receipt
+end
+
+--- Follows the hash chain through all entries. Returns the size of each group.
+local function check_entries(list, receipt, next_page)
+    local head, number, sizes, entries = list.commitment, 0, {}, list.entries
+    while entries do
+        for _, entry in ipairs(entries) do
+            local group = type(entry) == "string" and math.tointeger(entry:match(ENTRY))
+            if not group then mismatch("entry %d is malformed", number + 1) end
+            head, number, sizes[group] = draw.append(head, entry), number + 1, (sizes[group] or 0) + 1
+            if receipt and receipt.number == number
+                and (receipt.head ~= head or receipt.group ~= group or receipt.slot ~= sizes[group]) then
+                mismatch("the first %d entries are not the ones that the token confirms", number)
+            end
+        end
+        entries = number < list.size and #entries > 0 and next_page(number) or nil
+    end
+    if number ~= list.size then mismatch("the list has %d entries, but the draw counts %d", number, list.size) end
+    if head ~= list.list then mismatch "the entries do not match the hash of the list" end
+    return sizes
+end
+
+local function check_groups(list, sizes)
+    local previous = 0
+    for _, one in ipairs(list.groups) do
+        if not (type(one) == "table" and is_count(one.group) and one.group > previous and is_count(one.size)
+            and one.size == sizes[one.group]) then
+            mismatch "the sizes of the groups do not match the entries"
+        end
+        previous, sizes[one.group] = one.group, nil
+    end
+    if next(sizes) then mismatch("the draw omits group %d", next(sizes)) end
+end
+
+local function verify(list, claims, next_page)
+    check_format(list)
+    local receipt = check_commitment(list, claims)
+    check_groups(list, check_entries(list, receipt, next_page))
+    if list.signed == false then mismatch "this cluster did not sign the token for this event" end
+    local out = { verified = true, entries = list.size, commitment = list.commitment, seed = list.seed }
+    if receipt then
+        out.number, out.drawn = receipt.number, receipt.number <= list.size
+        out.position = draw.position(list, receipt)
+    end
+    if claims.position and claims.position ~= out.position then
+        mismatch("the token gives position %d, not %d", out.position, claims.position)
+    end
+    return out
+end
+
+--- Verifies a draw. Returns the response of `verify-draw`, or nil, a message and an error code.
+---@param list any The first page of the response of `draw`, or a file's contents.
+---@param claims DrawClaims
+---@param next_page fun(after: integer): string[]|nil Returns the entries that follow the first `after` ones.
+---@return table|nil result
+---@return string? message
+---@return string? code
+function M.verify(list, claims, next_page)
+    local is_valid, result = pcall(verify, list, claims, next_page)
+    if is_valid then return result end
+    if type(result) ~= "table" then error(result, 0) end
+    return nil, result.message, result.code
+end
+
+return M

@@ -1,0 +1,103 @@
+/* Runs `usher verify-draw FILE`. The checks are in lua/console/verify_draw.lua. */
+#include <errno.h>
+#include <lauxlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/text_decode.h"
+#include "console/programs/program.h"
+#include "console/programs/venue/venue_programs.h"
+#include "console/terminal/render.h"
+#include "sandbox/lua_json.h"
+
+#define SUFFIX ".json"
+
+struct draw_check {
+    struct buf file, result;
+    const char *token, *commitment, *position;
+    struct error error;
+};
+
+bool draw_is_local(int argc, char **argv)
+{
+    size_t len = argc > 0 ? strlen(argv[0]) : 0;
+    return len > strlen(SUFFIX) && strcmp(argv[0] + len - strlen(SUFFIX), SUFFIX) == 0;
+}
+
+/* Calls the Lua verifier. Run this under lua_pcall(), with a struct draw_check as its argument. */
+static int call_verifier(lua_State *L)
+{
+    struct draw_check *check = lua_touserdata(L, 1);
+    spec_host_open(L);
+    (void)lua_json_open(L, NULL);
+    lua_pushcfunction(L, spec_host_require);
+    lua_pushliteral(L, "console.verify_draw");
+    lua_call(L, 1, 1);
+    lua_pushlstring(L, (const char *)check->file.data, check->file.len);
+    lua_pushstring(L, check->token);
+    lua_pushstring(L, check->commitment);
+    lua_pushstring(L, check->position);
+    lua_call(L, 4, 3);
+    if (lua_isstring(L, -3)) {
+        buf_put_str(&check->result, lua_tostring(L, -3));
+    } else {
+        bool is_malformed = strcmp(lua_tostring(L, -1), "BADARG") == 0;
+        error_set(&check->error, is_malformed ? ERR_BADARG : ERR_CONFLICT, "%s",
+                  lua_tostring(L, -2));
+    }
+    return 0;
+}
+
+/* Reads and verifies the file, and fills in check->result or check->error. */
+static void verify_file(struct draw_check *check, const char *path)
+{
+    FILE *in = fopen(path, "re");
+    if (in == NULL) {
+        error_set(&check->error, ERR_NOTFOUND, "cannot read %s: %s", path, strerror(errno));
+        return;
+    }
+    int rc = text_read(in, path, TEXT_REFUSE_LEGACY, &check->file, &check->error);
+    if (rc != 0) {
+        return;
+    }
+    lua_State *L = luaL_newstate();
+    if (L == NULL) {
+        error_set(&check->error, ERR_NOMEM, "out of memory");
+        return;
+    }
+    lua_pushcfunction(L, call_verifier);
+    lua_pushlightuserdata(L, check);
+    if (lua_pcall(L, 1, 0, 0) != LUA_OK) {
+        error_set(&check->error, ERR_INTERNAL, "%s", luaL_tolstring(L, -1, NULL));
+    }
+    lua_close(L);
+}
+
+int draw_main(const char *format, int argc, char **argv)
+{
+    struct draw_check check = { .file = BUF_INIT, .result = BUF_INIT };
+    const struct option_def defs[] = { { "--token", &check.token, NULL },
+                                       { "--commitment", &check.commitment, NULL },
+                                       { "--position", &check.position, NULL },
+                                       { NULL, NULL, NULL } };
+    struct program_options o = { .word = "verify-draw" };
+    int status = options_parse(&o, argc, argv, defs);
+    if (status == 0 && o.argc > 1) {
+        status = usage_error(o.word, "unexpected argument ", o.argv[1]);
+    }
+    mem_free(o.argv);
+    if (status != 0) {
+        return status;
+    }
+    struct render *render;
+    verify_file(&check, argv[0]);
+    if (check.error.code == 0 && render_new(format, stdout, &render, &check.error) == 0) {
+        render_print(render, buf_span(&check.result), SPAN_EMPTY);
+        render_free(render);
+    } else {
+        render_error(&check.error, SPAN_EMPTY);
+    }
+    buf_free(&check.file);
+    buf_free(&check.result);
+    return check.error.code == 0 ? EXIT_DONE : EXIT_FAILED;
+}
