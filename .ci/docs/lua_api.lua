@@ -68,7 +68,8 @@ local OBJECT_FILES = { "lua/engine/rule_runner.lua", "lua/engine/policy.lua", "l
     "lua/engine/questions.lua", "lua/engine/guests.lua", "lua/engine/plugin_settings.lua",
     "lua/engine/plugin_page.lua", table.unpack(annotations.POLICY_TYPES) }
 local OBJECT_SECTIONS = {
-    { "Definitions", "PolicySpec RuleSpec Rule Denial Hooks OrderHook Charge CommandSpec ArgumentSpec Settings Json" },
+    { "Definitions", "PolicySpec RuleSpec Rule Denial Hooks OrderHook Charge CommandSpec ArgumentSpec Settings Json "
+        .. "WaitingRoomSpec" },
     { "Plugins", "PluginSpec PluginNeeds PluginSetting PluginPage" },
     { "Questions and guests", "Question GuestDeclaration GuestForm Label" },
     { "Requests", "Ask Request User" },

@@ -2,6 +2,7 @@
 local verifier = require "engine.room.verify"
 
 --- Returns the result as JSON, or nil, a message and an error code.
+---@param json Json
 ---@param text string The contents of the file, as UTF-8.
 ---@param token? string
 ---@param commitment? string
@@ -9,7 +10,7 @@ local verifier = require "engine.room.verify"
 ---@return string|nil result
 ---@return string? message
 ---@return string? code
-return function(text, token, commitment, position)
+return function(json, text, token, commitment, position)
     local list, problem = json.decode(text)
     if problem then return nil, "the file is not valid JSON: " .. problem, "BADARG" end
     if type(list) == "table" and list.more then

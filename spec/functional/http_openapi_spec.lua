@@ -14,6 +14,7 @@ local POLICY = [[
 local rules = require "usher.rules"
 return policy {
     name = "typed",
+    rulesets = { sale = { waiting_room = { opens = "2025-01-01", rate = 60 } } },
     rules = { rules.max_per_customer(6) },
     price = rules.price_zones { default = { 3500, child = 1500 } },
     charges = { { text = "Fee", per = "ticket", price = 150, refundable = false },
@@ -295,6 +296,7 @@ describe("/openapi.json", function()
         send("shopPlace", "/shop/place", { event = "queued" })
         send("shopGetWaitingRoom", "/shop/waiting-room?event=queued")
         send("shopGetDraw", "/shop/draw?event=queued&token=" .. token)
+        c:must(1, "remove-event", "queued")
         validate()
     end)
 

@@ -71,14 +71,13 @@ describe("a waiting room", function()
             outputs[#outputs + 1] = out .. err
         end
         assert.matches("has not been made yet", outputs[3])
-        -- A transaction that moves the opening fixes the list, but cannot see the seed before it is undone.
-        local client = c:connect(node)
-        client:call "MULTI"
-        client:call("set-event", "1", "--merge", OPEN_NOW)
-        for _ = 1, 3 do client:call("set-waiting-room", "1", "--resume") end
-        client:call("hold", "1", "nobody", "A1")
-        outputs[#outputs + 1] = json.encode { client:call "EXEC" }
-        client:close()
+        -- A dry run can move the opening in its copy of the state, but gets no further than fixing the list.
+        cluster.write(c.dir .. "/peek.lua", ([[assert(usher.call("set-event", "1", "--merge", %q))
+            for _ = 1, 3 do print(json.encode(assert(usher.call("set-waiting-room", "1", "--resume")))) end]])
+            :format(OPEN_NOW))
+        local _, peeked = c:run("run", "--dry-run", c.dir .. "/peek.lua")
+        assert.matches('"draw"', peeked)
+        assert.not_matches('"seed"', peeked)
         assert.equal("before", must("waiting-room", "1", "--linearizable").status)
         outputs[#outputs + 1] = select(2, process.run { "grep", "-rhaoE", "[0-9a-f]{64}", c.dir })
     end)

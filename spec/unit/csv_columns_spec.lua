@@ -9,9 +9,10 @@ for _, declaration in ipairs(require "node.api.types") do declared[declaration.n
 -- Each command, its row type, and the fields of that type that only other commands return.
 local CASES = {
     { "orders", "Order", "index already waiting codes_applied codes_ignored" }, { "book", "Order", "waiting" },
-    { "events", "Event", "index seats categories areas notes" }, { "event", "Event", "notes" },
-    { "add-event", "Event", "seats categories areas" }, { "remove-event", "EventRemoved" },
+    { "events", "Event", "index seats categories areas notes waiting_room" }, { "event", "Event", "notes" },
+    { "add-event", "Event", "seats categories areas waiting_room" }, { "remove-event", "EventRemoved" },
     { "charts", "Chart", "index notes plan" }, { "add-chart", "Chart" }, { "waits", "Wait", "index waiting already" },
+    { "join", "QueuePlace" }, { "waiting-room", "WaitingRoom" }, { "draw", "DrawList" },
     { "wait", "Wait" }, { "wait", "Order", "codes_applied codes_ignored" },
     { "admissions", "Admission", "index ticket" }, { "admit", "Admission" },
     { "explain", "Explanation" }, { "block", "Blocked" }, { "get", "Value" }, { "key", "Key", "key index" },

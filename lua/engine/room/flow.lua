@@ -39,14 +39,11 @@ function M.draw_of(list)
     return { size = list.joined, groups = groups, list = list.head }
 end
 
---- Fixes the list at the opening, and reveals the seed in a later log entry. Within one entry, a dry run could move the
---- opening, read the seed and be undone. For the same reason, a draw without visitors never reveals its seed.
-local function make_draw(tx, event, room, list, opens)
-    if not room.draw and tx.now >= opens then
-        room.draw, room.fixed_index = M.draw_of(list), list.joined > 0 and tx.index or nil
-    elseif room.fixed_index and tx.index > room.fixed_index then
-        room.draw.seed, room.fixed_index = data.seed(tx, event.id, room.serial), nil
-    end
+--- Reveals the seed of a draw whose list was fixed in an earlier log entry. Only the leader's schedule does this. If a
+--- command could, a script's dry run could move the opening, read the seed, and leave no trace.
+local function reveal(tx, id, room)
+    if not (room.fixed_index and tx.index > room.fixed_index) then return end
+    room.draw.seed, room.fixed_index = data.seed(tx, id, room.serial), nil
 end
 
 local function wave_key(event, room, position) return ("%s%010d"):format(data.prefix(event.id, room, "w"), position) end
@@ -133,7 +130,9 @@ end
 ---@param opens integer
 function M.advance(tx, event, room, settings, opens)
     local list = data.list(tx, event.id, room)
-    make_draw(tx, event, room, list, opens)
+    if not room.draw and tx.now >= opens then
+        room.draw, room.fixed_index = M.draw_of(list), list.joined > 0 and tx.index or nil -- An empty draw has no seed.
+    end
     -- Before the opening, look every minute, because a new start time or a new policy can move the opening.
     if not room.draw then return data.save(tx, event.id, room, math.min(opens, tx.now + MINUTE_MS)) end
     if room.fixed_index then return data.save(tx, event.id, room, tx.now) end
@@ -185,6 +184,7 @@ local function tick_room(tx, id, room)
     local settings = tx:settings(event).waiting_room
     local opens = settings and settings.opens(event)
     if not opens then return data.save(tx, id, room, tx.now + 10 * MINUTE_MS) end
+    reveal(tx, id, room)
     M.advance(tx, event, room, settings, opens)
 end
 

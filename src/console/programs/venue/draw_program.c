@@ -29,15 +29,15 @@ static int call_verifier(lua_State *L)
 {
     struct draw_check *check = lua_touserdata(L, 1);
     spec_host_open(L);
-    (void)lua_json_open(L, NULL);
     lua_pushcfunction(L, spec_host_require);
     lua_pushliteral(L, "console.verify_draw");
     lua_call(L, 1, 1);
+    (void)lua_json_open(L, NULL);
     lua_pushlstring(L, (const char *)check->file.data, check->file.len);
     lua_pushstring(L, check->token);
     lua_pushstring(L, check->commitment);
     lua_pushstring(L, check->position);
-    lua_call(L, 4, 3);
+    lua_call(L, 5, 3);
     if (lua_isstring(L, -3)) {
         buf_put_str(&check->result, lua_tostring(L, -3));
     } else {
