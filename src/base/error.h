@@ -54,6 +54,8 @@ enum error_reason {
     /* A CONFLICT error because the request ID was used before with other arguments. */
     REASON_REQUEST_ID_REUSED = 1,
     REASON_UNKNOWN_COMMAND = 2, /* A NOTFOUND error because no command has the given name. */
+    /* An INTERNAL error from another node, which ran out of memory. */
+    REASON_OUT_OF_MEMORY = 3,
 };
 
 #define ERROR_MESSAGE_BYTES 400

@@ -37,6 +37,12 @@ return {
         test = "test_service", case = "test_lost_response_is_retried",
     },
     {
+        name = "rejected-retry", breaks = "a rejected retry does not claim that nothing was done",
+        file = "src/service/requests/forward.c",
+        from = "p->may_be_in_log && is_temporary_failure(", to = "false && is_temporary_failure(",
+        test = "test_service", case = "test_rejected_retry_gives_unknown",
+    },
+    {
         name = "local-read-speculates", breaks = "local reads show only committed state, even on the leader",
         file = "src/service/requests/read_window.c",
         from = "    if (!w->open) {\n", to = "    if (!w->open && w->store == NULL) {\n",

@@ -22,9 +22,12 @@
  * - After OUTCOME_NOT_LEADER, the request is sent again on the next tick or leader change.
  * - After UNKNOWN from a deposed leader, the request is sent again; its ID prevents a second
  *   effect.
+ * - If the leader cannot evaluate a write that was sent before, for example because its disk is
+ *   full, the client gets UNKNOWN. The earlier attempt may have taken effect.
  *
  * Invariants: a write is always forwarded with a request ID, and always with the same one. A
  * response applies only to the request number that it names, and only once. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -340,6 +343,14 @@ static bool read_response(struct reader *r, struct leader_response *a)
     return !r->failed;
 }
 
+/* Returns true if the error means that the leader could not evaluate the request for the moment. It
+ * then has not looked up the result of an earlier attempt either. */
+static bool is_temporary_failure(int code, uint64_t reason)
+{
+    return code == ERR_BUSY || code == ERR_NOSPACE || code == ERR_NOTREADY ||
+           code == ERR_NOQUORUM || reason == REASON_OUT_OF_MEMORY;
+}
+
 /* Passes the leader's response to the client. An older leader sends no metadata, so in that case
  * the metadata is recovered from the response's text. */
 static void deliver_response(struct pending *p, const struct leader_response *a, int code)
@@ -361,6 +372,11 @@ static void deliver_response(struct pending *p, const struct leader_response *a,
     } else if (a->outcome == OUTCOME_OK) {
         pending_respond(
             p, &(struct answer){ .json = a->json, .index = facts.index, .facts = encoded });
+    } else if (p->may_be_in_log && is_temporary_failure(code, facts.reason)) {
+        char why[100];
+        (void)snprintf(why, sizeof why, "the leader could not process the retry (%s)",
+                       error_text(code == ERR_INTERNAL ? ERR_NOMEM : code));
+        pending_respond_unknown(p, why);
     } else {
         e.code = code != 0 ? code : ERR_INTERNAL;
         e.reason = (int)facts.reason;

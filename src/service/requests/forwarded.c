@@ -89,7 +89,8 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
     if (a->code == 0) {
         facts_put_number(facts, FACT_INDEX, a->index);
     } else {
-        facts_put_number(facts, FACT_REASON, (uint64_t)a->error->reason);
+        int reason = a->code == ERR_NOMEM ? REASON_OUT_OF_MEMORY : a->error->reason;
+        facts_put_number(facts, FACT_REASON, (uint64_t)reason);
         facts_put_text(facts, FACT_MESSAGE, span_of(a->error->message));
         facts_put_text(facts, FACT_FIELDS, a->fields);
     }

@@ -91,6 +91,8 @@ void old_leader_error(struct buf *facts, int code, struct span message, struct s
     if (code == ERR_CONFLICT && message.len >= reused.len &&
         span_eq(span_make(message.data, reused.len), reused)) {
         facts_put_number(facts, FACT_REASON, REASON_REQUEST_ID_REUSED);
+    } else if (code == ERR_INTERNAL && span_is(message, "out of memory; nothing was done")) {
+        facts_put_number(facts, FACT_REASON, REASON_OUT_OF_MEMORY);
     }
     (void)offer_put_from_hint(&all, OFFER_FREE_NEARBY, hint);
     (void)offer_put_from_hint(&all, OFFER_POSSIBLE, hint);

@@ -330,6 +330,44 @@ static void test_lost_response_is_retried(void **state)
     end_test(w, a, 2);
 }
 
+/* A follower has lost the response to a committed booking, and the leader rejects the retry because
+ * the disks have become full. The client must not conclude that nothing was booked. */
+static void reject_retry(bool new_leader)
+{
+    struct ask a[3] = { 0 };
+    struct world *w = start_three_nodes(16);
+    struct node *l = world_wait_leader(w), *f = world_follower(w);
+    sim_run(w->sim, 200);
+    sim_block(w->sim, l->address, f->address, true);
+    ask(&a[0], f, "book 1 ann A1");
+    sim_run(w->sim, 50);
+    expect_ok(&a[1], l, "seats 1 --linearizable");
+    assert_int_equal(json_number(&a[1], "booked"), 1);
+    for (unsigned i = 0; i < 3; i++) {
+        struct env *env = w->nodes[i].env;
+        sim_set_disk_bytes(env, sim_disk_used(env) + 1024 * 1024);
+    }
+    sim_run(w->sim, 2500);
+    assert_int_equal(a[0].answers, 0);
+    if (new_leader) {
+        node_crash(l, SIM_KILL);
+    }
+    sim_reset(w->sim, l->address, f->address);
+    sim_heal(w->sim);
+    ask_wait(&a[0]);
+    assert_int_equal(a[0].code, ERR_UNKNOWN);
+    assert_non_null(strstr(a[0].e.message, "full"));
+    expect_error(&a[2], f, ERR_NOSPACE, "book 1 bob A2");
+    end_test(w, a, 3);
+}
+
+static void test_rejected_retry_gives_unknown(void **state)
+{
+    (void)state;
+    reject_retry(true);
+    reject_retry(false);
+}
+
 /* Without a majority, a write is rejected within two seconds with a hint that names the nodes to
  * start. Local reads still work. */
 static void test_rejects_writes_without_quorum(void **state)
@@ -600,6 +638,7 @@ int main(void)
         cmocka_unit_test(test_isolated_leader),
         cmocka_unit_test(test_kill_leader),
         cmocka_unit_test(test_lost_response_is_retried),
+        cmocka_unit_test(test_rejected_retry_gives_unknown),
         cmocka_unit_test(test_rejects_writes_without_quorum),
         cmocka_unit_test(test_deadline_gives_unknown),
         cmocka_unit_test(test_stops_with_pending_reads),
