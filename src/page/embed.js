@@ -4,11 +4,20 @@
  *     <usher-seats event="1"></usher-seats>
  *
  * The element holds an iframe that resizes to fit its content. Without `event`, it shows the list of events. It reports the
- * buyer's progress with the DOM events `usher-held`, `usher-checkout` and `usher-booked`, whose `detail` describes the order. */
+ * buyer's progress with the DOM events `usher-held`, `usher-checkout` and `usher-booked`, whose `detail` describes the order.
+ * `usher-turn` reports that the buyer's turn in a waiting room has come. */
 (() => {
     const script = document.currentScript;
     if (!(script instanceof HTMLScriptElement) || customElements.get("usher-seats")) return;
     const shopUrl = new URL(".", script.src); // The shop may be under a sub-path.
+
+    /** Puts `text` in front of a hidden tab's title, until the tab is visible again. @param {string} text */
+    function flagTab(text) {
+        const title = document.title;
+        if (!document.hidden) return;
+        document.title = `${text} · ${title}`;
+        document.addEventListener("visibilitychange", () => { document.title = title; }, { once: true });
+    }
 
     class UsherSeats extends HTMLElement {
         static observedAttributes = ["event"];
@@ -19,8 +28,9 @@
             if (message.source !== this.#frame.contentWindow || message.origin !== shopUrl.origin) return;
             const { usher, ...detail } = message.data ?? {};
             if (usher === "height") this.#frame.style.height = `${Math.min(Math.max(Number(detail.height) || 0, 320), 4000)}px`;
-            else if (["held", "checkout", "booked"].includes(usher)) {
-                this.dispatchEvent(new CustomEvent(`usher-${usher}`, { detail, bubbles: true }));
+            else if (["turn", "held", "checkout", "booked"].includes(usher)) {
+                const event = new CustomEvent(`usher-${usher}`, { detail, bubbles: true, cancelable: usher === "turn" });
+                if (this.dispatchEvent(event) && usher === "turn") flagTab(detail.text);
             }
         };
 

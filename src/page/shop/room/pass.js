@@ -4,6 +4,7 @@ import { announce, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
 import { onQueueRejection } from "../event/basket.js";
 import { isOnWaitingList } from "../event/waiting.js";
+import { notifyEmbedder } from "../frame.js";
 import { formatClock } from "./format.js";
 import { createProof } from "./proof.js";
 
@@ -50,6 +51,7 @@ export function showPass(visit, { notes, element, basket, availability }) {
     tick();
     if (visit.status() !== "admitted") return;
     document.title = `${translate("room-turn")} · ${title}`;
+    notifyEmbedder("turn", { event: visit.event, until_ms: visit.record()?.receipt.until_ms, text: translate("room-turn") });
     if (document.hasFocus()) note.focus({ preventScroll: true }); // The control that had the focus is gone.
     announce(`${translate("room-turn")}. ${text.textContent} ${clock.textContent}`, "assertive");
 }

@@ -112,10 +112,10 @@ class Wait {
         const visit = this.#visit, room = this.#room;
         if (visit.status() === "absent" && isCalling(room) && room.joined <= room.called && !this.#hasJoined) await this.#join();
         await visit.observe(room);
-        if (!visit.isWaiting() || room.status === "closed") return;
-        void rememberGuest();
+        if (visit.isWaiting()) void rememberGuest();
         const position = visit.position(), hasDoubt = Boolean(visit.record()?.faults.length) && !this.#hasAsked;
-        if (hasDoubt || (position ? position <= room.called : room.draw?.seed)) {
+        const isDue = visit.isWaiting() && room.status !== "closed" && (position ? position <= room.called : room.draw?.seed);
+        if (hasDoubt || isDue) {
             await visit.place(room);
             this.#hasAsked ||= hasDoubt;
         }
