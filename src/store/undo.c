@@ -81,6 +81,8 @@ static void apply_event(struct store *s, const struct undo *u, bool forward)
         event_link(s, u->old.p != NULL ? u->old.p : u->new.p, to.p != NULL);
         if (u->old.p == NULL) {
             s->next_event = u->number + forward;
+        } else if (!forward) {
+            lists_repair(s, u->old.p);
         }
     }
 }

@@ -182,6 +182,7 @@ static void move_to_chart(struct model *m, struct m_event *ev, uint8_t layout, c
     for (int i = 0; i < M_ORDERS; i++) {
         struct m_order *o = &m->orders[i];
         struct m_place places[M_PLACES];
+        struct m_removed removed[M_PLACES] = { 0 };
         uint32_t n = 0;
         for (int k = 0; o->used && k < o->places_count; k++) {
             struct m_place p = o->places[k];
@@ -189,11 +190,13 @@ static void move_to_chart(struct model *m, struct m_event *ev, uint8_t layout, c
                 p.event == ev->number ? same_place(from, to, seats, p.number) : p.number;
             if (number >= 0) {
                 p.number = (uint32_t)number;
+                removed[n] = o->removed[k];
                 places[n++] = p;
             }
         }
         if (o->used) {
             model_set_places(o, places, n);
+            memcpy(o->removed, removed, sizeof removed);
         }
     }
     ev->layout = layout;
@@ -290,7 +293,10 @@ static uint64_t event_remove(struct model *m, const struct m_op *op)
     for (struct m_order *o = m->orders; op->typed && o < m->orders + M_ORDERS; o++) {
         for (int k = 0; o->used && k < o->places_count; k++) {
             if (o->places[k].event == ev->number) {
-                o->removed_currency[k] = ev->currency;
+                const struct m_layout *l = &m_layouts[ev->layout];
+                uint32_t n = o->places[k].number;
+                uint8_t name = n & PLACE_AREA ? l->area[n & ~PLACE_AREA] : l->label[n];
+                o->removed[k] = (struct m_removed){ (uint8_t)(op->event + 1), name, ev->currency };
             }
         }
     }
@@ -407,6 +413,7 @@ uint64_t model_do(struct model *m, const struct m_op *op)
     case EFFECT_ORDER_DROP: return model_amend_or_drop(m, op);
     case EFFECT_ORDER_FIELDS:
     case EFFECT_ORDER_MIGRATE: return model_order_fields(m, op);
+    case EFFECT_REINSTATE: return model_reinstate(m, op);
     case EFFECT_GIVE: return model_give(m, op);
     case EFFECT_FORGET: return model_forget(m, op);
     case EFFECT_FORGET_ORDER: return model_forget_order(m, op);

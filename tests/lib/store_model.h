@@ -53,6 +53,13 @@ struct m_place {
  * texts, or 0 if the order lacks it. All tickets get the same data. */
 enum m_field { M_CODES, M_REFUNDS, M_CONTACT, M_TICKET_DATA, M_FIELDS };
 
+/* What an order remembers about a place whose event was removed. */
+struct m_removed {
+    uint8_t event; /* The event's ID + 1, or 0 if the order remembers nothing. */
+    uint8_t name;  /* The seat's label or the area's name. */
+    uint8_t currency;
+};
+
 struct m_order {
     bool typed;
     uint8_t fields[M_FIELDS];
@@ -63,7 +70,7 @@ struct m_order {
     uint64_t expires, first_held, changed, index, serial;
     int64_t price;
     struct m_place places[M_PLACES];
-    uint8_t removed_currency[M_PLACES]; /* The currency of each place's event, if it was removed. */
+    struct m_removed removed[M_PLACES];
 };
 
 struct m_event {
@@ -171,6 +178,7 @@ uint64_t model_amend_or_drop(struct model *m, const struct m_op *op);
 /* Both orders must exist. For a payment, op->number is the serial that the entry will get. */
 uint64_t model_ledger(struct model *m, const struct m_op *op);
 uint64_t model_order_fields(struct model *m, const struct m_op *op);
+uint64_t model_reinstate(struct model *m, const struct m_op *op);
 uint64_t model_give(struct model *m, const struct m_op *op);
 uint64_t model_forget(struct model *m, const struct m_op *op);
 uint64_t model_forget_order(struct model *m, const struct m_op *op);

@@ -33,7 +33,7 @@ static bool open_money(const struct model *m, unsigned order, struct m_money *mo
     uint64_t before = money->currency;
     for (int i = o->places_count; i-- > 0 && (money->order_serial == 0 || model_live(o));) {
         const struct m_event *ev = model_event(m, o->places[i].event);
-        uint8_t currency = ev != NULL ? ev->currency : o->removed_currency[i];
+        uint8_t currency = ev != NULL ? ev->currency : o->removed[i].currency;
         money->currency = currency != 0 ? currency : money->currency;
     }
     money->order_serial = o->serial;

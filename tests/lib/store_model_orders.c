@@ -417,6 +417,50 @@ uint64_t model_amend_or_drop(struct model *m, const struct m_op *op)
     return 0;
 }
 
+/* Sets a place's number to that of the seat or area with this name. Returns false if the layout has
+ * none. */
+static bool find_by_name(const struct m_layout *l, uint8_t name, struct m_place *p)
+{
+    uint32_t area = p->number & PLACE_AREA;
+    for (uint32_t i = 0; i < (area ? l->areas : l->seats); i++) {
+        if ((area ? l->area[i] : l->label[i]) == name) {
+            p->number = area | i;
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t model_reinstate(struct model *m, const struct m_op *op)
+{
+    struct m_order *o = &m->orders[op->order], back = *o;
+    const struct m_event *ev = &m->events[op->event];
+    if (!o->used || !ev->used) {
+        return ERROR_BIT(ERR_NOTFOUND);
+    }
+    bool moved = false, found = true;
+    for (int i = 0; i < o->places_count; i++) {
+        if (o->removed[i].event == op->event + 1) {
+            moved = true;
+            found &= find_by_name(&m_layouts[ev->layout], o->removed[i].name, &back.places[i]);
+            back.places[i].event = ev->number;
+        }
+    }
+    if (o->status != ORDER_CANCELLED || !o->typed || o->booked == 0 || !moved || !found) {
+        return ERROR_BIT(ERR_CONFLICT);
+    }
+    uint64_t errors = event_errors(m, back.places, back.places_count, false) |
+                      place_errors(m, -1, back.places, back.places_count, o->overbook);
+    if (errors == 0) {
+        *o = back;
+        o->status = ORDER_BOOKED;
+        memset(o->removed, 0, sizeof o->removed);
+        stamp(m, o);
+        model_touch(m, o->places, o->places_count, true);
+    }
+    return errors;
+}
+
 uint64_t model_give(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order];

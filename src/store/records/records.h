@@ -105,6 +105,7 @@ bool lists_reserve(struct store *s, const struct order *to);
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first);
 void lists_remove(struct store *s, uint32_t slot, const struct order *o);
 void lists_move(struct store *s, uint32_t slot, const struct order *from, const struct order *to);
+void lists_repair(struct store *s, struct event_object *ev);
 
 /* ---- Events and charts (events.c) ---- */
 bool events_init(struct store *s);

@@ -146,7 +146,7 @@ static const struct {
     { EFFECT_POLICY_PUT, 4 },     { EFFECT_RECORD_SET, 10 },    { EFFECT_EMIT, 5 },
     { EFFECT_CHART_REMOVE, 4 },   { EFFECT_EVENT_RECHART, 20 }, { EFFECT_GIVE, 30 },
     { EFFECT_FORGET_ORDER, 10 },  { EFFECT_LEDGER, 40 },        { EFFECT_ORDER_FIELDS, 50 },
-    { EFFECT_ORDER_MIGRATE, 25 },
+    { EFFECT_ORDER_MIGRATE, 25 }, { EFFECT_REINSTATE, 15 },
 };
 #define KINDS (sizeof weights / sizeof weights[0])
 
@@ -295,6 +295,18 @@ static void random_ledger_op(struct world *w, struct m_op *op)
     }
 }
 
+/* Usually picks an order that has a place at a removed event, and that event's ID. */
+static void random_reinstate(struct world *w, struct m_op *op)
+{
+    for (uint8_t i = 0; i < M_ORDERS; i++) {
+        const struct m_removed *removed = &w->m.orders[i].removed[below(w, 2)];
+        if (removed->event != 0 && one_in(w, 2)) {
+            op->order = i;
+            op->event = one_in(w, 10) ? op->event : removed->event - 1;
+        }
+    }
+}
+
 static void random_op(struct world *w, struct m_op *op)
 {
     memset(op, 0, sizeof *op);
@@ -339,6 +351,8 @@ static void random_op(struct world *w, struct m_op *op)
         random_seats(w, op);
     } else if (op->kind == EFFECT_LEDGER) {
         random_ledger_op(w, op);
+    } else if (op->kind == EFFECT_REINSTATE) {
+        random_reinstate(w, op);
     } else if (op->kind == EFFECT_BLOCK || op->kind == EFFECT_UNBLOCK) {
         random_places(w, op);
     } else if ((op->kind >= EFFECT_TAKE && op->kind <= EFFECT_SPLIT) ||
@@ -435,6 +449,7 @@ static void to_effect(struct world *w, const struct m_op *op, struct effect *f)
     case EFFECT_LEDGER:
     case EFFECT_SPLIT: f->id2 = order_text(op->order2); break;
     case EFFECT_RESEAT: f->id2 = op->exchange ? order_text(op->order2) : span_make("", 0); break;
+    case EFFECT_REINSTATE: f->id2 = pick(events, op->event); break;
     case EFFECT_BLOCK: f->text = pick(types, op->text); break;
     case EFFECT_KV_SET: f->id = pick(keys, op->key); break;
     case EFFECT_RESULT:
@@ -509,6 +524,24 @@ void one_op(struct world *w)
     apply_to_both(w, op);
 }
 
+/* Adds a removed event again, sometimes with another chart or currency, and tries to reinstate all
+ * ended orders. `was` is the event before its removal. */
+static void restore_event(struct world *w, uint8_t event, struct m_event was)
+{
+    apply_to_both(w,
+                  (struct m_op){ .kind = EFFECT_EVENT_PUT,
+                                 .event = event,
+                                 .number = w->m.next_event,
+                                 .open = !one_in(w, 10),
+                                 .chart = one_in(w, 3) ? (uint8_t)below(w, M_CHARTS) : was.chart,
+                                 .currency = one_in(w, 10) ? (uint8_t)below(w, 3) : was.currency });
+    for (uint8_t i = 0; i < M_ORDERS; i++) {
+        if (is_wanted(w, &w->m.orders[i], ENDED)) {
+            apply_to_both(w, (struct m_op){ .kind = EFFECT_REINSTATE, .order = i, .event = event });
+        }
+    }
+}
+
 void cancel_event(struct world *w)
 {
     const struct m_event *ev = random_event(w);
@@ -522,7 +555,12 @@ void cancel_event(struct world *w)
         }
     }
     if (ev != NULL) {
-        apply_to_both(
-            w, (struct m_op){ .kind = EFFECT_EVENT_REMOVE, .event = (uint8_t)(ev - w->m.events) });
+        struct m_event was = *ev;
+        uint8_t event = (uint8_t)(ev - w->m.events);
+        apply_to_both(w, (struct m_op){
+                             .kind = EFFECT_EVENT_REMOVE, .event = event, .typed = !one_in(w, 4) });
+        if (one_in(w, 2)) {
+            restore_event(w, event, was);
+        }
     }
 }

@@ -77,7 +77,8 @@ const struct m_event *random_event(struct world *w);
 void apply_to_both(struct world *w, struct m_op op);
 void one_op(struct world *w);
 
-/* Cancels all live orders of a random event and removes it, like `remove-event --cancel-orders`. */
+/* Cancels all live orders of a random event and removes it, like `remove-event --cancel-orders`.
+ * Half of the time, it then restores the event. */
 void cancel_event(struct world *w);
 
 #endif

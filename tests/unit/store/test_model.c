@@ -448,6 +448,7 @@ static void test_store_equals_model(void **state)
         assert_true(accepted[kind] >= 100 && (always_accepted || rejected[kind] >= 100));
     }
     assert_true(accepted[EFFECT_LEDGER] >= 100 && rejected[EFFECT_LEDGER] >= 100);
+    assert_true(accepted[EFFECT_REINSTATE] >= 100 && rejected[EFFECT_REINSTATE] >= 100);
     assert_true(accepted[EFFECT_FORGET_ORDER] >= 100);
     print_message("%llu times out of memory\n", (unsigned long long)out_of_memory);
     assert_true(total >= ROUND_OPS && out_of_memory >= 20);

@@ -11,7 +11,9 @@
  *
  * Invariants
  *   1 The lists and arrays are sorted by serial.
- *   2 A removed event keeps its array, and its ended orders stay linked to each other. */
+ *   2 Nothing follows or updates the list and the array of a removed event. They stay as they were
+ *     at the removal, in case that is undone. The exception is an order that was reinstated, which
+ *     has lost its links; lists_repair() restores them. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -64,16 +66,11 @@ static struct list list_of_all(struct store *s)
  * order. If `b` is 0, `a` becomes the last. */
 static void join_slots(struct store *s, const struct list *l, uint32_t a, uint32_t b)
 {
-    if (a != 0) {
-        *next_link(l, record_at(s, a)) = b;
-    } else if (l->first != NULL) {
-        *l->first = b;
+    if (l->first == NULL) { /* The list's event has been removed (invariant 2). */
+        return;
     }
-    if (b != 0) {
-        *previous_link(l, record_at(s, b)) = a;
-    } else if (l->last != NULL) {
-        *l->last = a;
-    }
+    *(a != 0 ? next_link(l, record_at(s, a)) : l->first) = b;
+    *(b != 0 ? previous_link(l, record_at(s, b)) : l->last) = a;
 }
 
 static void list_remove(struct store *s, const struct list *l, uint32_t slot)
@@ -251,4 +248,22 @@ void lists_move(struct store *s, uint32_t slot, const struct order *from, const 
         list_insert(s, &b, slot);
     }
     update_extra_arrays(s, slot, to, true);
+}
+
+/* Repairs the order list of an event whose removal has just been undone. An order that was
+ * reinstated at another event in the meantime has come back without its links, so the search for
+ * its successor continues in the list of all orders. */
+void lists_repair(struct store *s, struct event_object *ev)
+{
+    for (uint32_t slot = ev->first; slot != ev->last;) {
+        struct order_record *r = record_at(s, slot);
+        if (r->event_next == 0) {
+            r->event_next = r->all_next;
+            while (first_event(record_at(s, r->event_next)->v) != ev->pub.number) {
+                r->event_next = record_at(s, r->event_next)->all_next;
+            }
+        }
+        record_at(s, r->event_next)->event_prev = slot;
+        slot = r->event_next;
+    }
 }
