@@ -44,8 +44,8 @@ int run_script_in_console(struct client *client, const struct client_hooks *hook
 /* Runs `usher console`. It is interactive on a terminal, and otherwise runs each line of standard
  * input. */
 int console_main(const struct console_options *o);
-/* Runs `usher demo`, which starts a profile's nodes as child processes, imports a sample cinema and
- * opens a console. */
+/* Runs `usher demo`, which starts a profile's nodes as child processes, imports a sample theater
+ * and a cinema, and opens a console. */
 int demo_main(int argc, char **argv);
 /* Runs `usher check DATADIR`, which verifies a stopped node's files. Returns 0 if they are intact,
  * and 1 if they are damaged or in use. */

@@ -127,7 +127,7 @@ static const struct usage {
     { "", "usher COMMAND [ARG...] [--at ADDR] [-w FORMAT]   run one command (usher help lists "
           "them)\n" },
     { "demo", "usher demo [--config PROFILE] [--file config.lua]   start a local cluster with a "
-              "sample cinema\n" },
+              "sample theater and a cinema\n" },
     { "bench", "usher bench [--at ADDR] [--mode M] [--clients N]...   measure speed (usher bench "
                "--help)\n" },
     { "config",

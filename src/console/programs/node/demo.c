@@ -1,5 +1,5 @@
 /* Implements `usher demo`. It starts each node of a profile as a child process, sets up a sample
- * cinema and a theatre, and opens a console on the first node.
+ * theater and a cinema, and opens a console on the first node.
  *
  * The nodes stop when the console closes or the demo is killed. They get SIGTERM, and SIGKILL after
  * a deadline. Their logs go to files in data/demo. Their data is kept, so the next demo has the
