@@ -240,6 +240,38 @@ describe("an archive", function()
         fails_with("^NOTFOUND the archive lacks entry", preview(c, "end"))
     end)
 
+    it("fills a gap in one node's folder from another node's folder", function()
+        c = start(3)
+        local function book_everywhere(customer, seat)
+            local order = write(c, "book", "1", customer, seat)
+            for i = 1, 3 do wait_archived(c, i, order.index) end
+        end
+        -- A restarted node begins a new file, so each of the three rounds has its own files on every node.
+        local rounds = { {}, {}, {} }
+        for round, seat in ipairs { "A1", "A2", "A3" } do
+            book_everywhere("ann", seat)
+            for i = 1, 3 do c:stop(i) end
+            for i = 1, 3 do rounds[i][round] = archived(c, i, "log") end
+            for i = 1, round < 3 and 3 or 0 do c:start(i) end
+            if round < 3 then c:ready() end
+        end
+        local whole = assert(preview(c, "end"))
+        --- Deletes the files that node i wrote in a round.
+        local function lose(i, round)
+            local paths = rounds[i][round]
+            for k = #(rounds[i][round - 1] or {}) + 1, #paths do assert(os.remove(paths[k])) end
+        end
+
+        lose(1, 2)
+        lose(2, 3)
+        lose(3, 2)
+        lose(3, 3)
+        local filled = assert(preview(c, "end"))
+        assert.same({ 3, 3 }, { whole.orders_live, filled.orders_live })
+        lose(2, 2)
+        fails_with("^NOTFOUND the archive lacks entry", preview(c, "end"))
+    end)
+
     it("keeps the node selling while its directory is unusable, and then continues", function()
         c = start(1)
         book(c, "ann", "A1")
