@@ -4,12 +4,13 @@
 ---
 ---   \1erased/KIND/HASH   { time, index } of the latest erasure of a customer ID, email address, order or API key
 ---   \1purge              the log index of the latest request for a purge, which src/node/purge.c carries out
+---   \1purge-time         the time of that request
 ---   \1purge-due          the time of the next automatic purge, while one is needed
 local crypto = require "usher.crypto"
 
 local M = {}
 
-local PREFIX, PURGE, PURGE_DUE = "\1erased/", "\1purge", "\1purge-due"
+local PREFIX, PURGE, PURGE_TIME, PURGE_DUE = "\1erased/", "\1purge", "\1purge-time", "\1purge-due"
 -- How long an automatic purge of erased data from the nodes' files is delayed. A purge discards the log entries that
 -- the debugger replays, so all erasures within this time share one purge.
 local PURGE_DELAY_MS = 12 * 3600 * 1000
@@ -38,6 +39,7 @@ end
 ---@param tx Tx
 function M.request_purge(tx)
     tx:set(PURGE, tx.index)
+    tx:set(PURGE_TIME, tx.now)
     if tx:get(PURGE_DUE) then tx:set(PURGE_DUE, nil) end
 end
 

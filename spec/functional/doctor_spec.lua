@@ -1,7 +1,9 @@
 --- Tests the findings of `doctor` and `health` that normally take days or a wrong clock to appear.
 local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
 local process = require "spec.support.process"
 local shim = require "spec.support.shim"
+local uv = require "luv"
 
 local function finding(c, check)
     for _, row in ipairs(c:must(1, "doctor")) do
@@ -20,14 +22,64 @@ describe("doctor", function()
         assert.matches("^ok", finding(c, "clock"))
         c:faults(1, "clock -3600 wall")
         assert.matches("^error: .*the clocks were set back", finding(c, "clock"))
+        local hours = tonumber(files.read("contrib/prometheus/usher.rules.yml"):match "backup_time.-> (%d+) %* 3600")
+        c:faults(1, ("clock %d wall"):format((hours - 1) * 3600))
+        assert.matches("^ok", finding(c, "backup"))
+        c:faults(1, ("clock %d wall"):format(hours * 3600 + 1))
+        assert.equal(("warn: none for %d hours"):format(hours), finding(c, "backup"))
         c:faults(1, ("clock %d wall"):format(8 * 86400))
         assert.equal("warn: none for 8 days", finding(c, "backup"))
+    end)
+
+    it("reports a purge that a node has not completed within an hour", function()
+        local c = shim.new { n = 1 }
+        finally(function() shim.close(c) end)
+        local function wait_for_purge_row(pattern)
+            process.wait_for(pattern, 60, function() return (finding(c, "purge") or "none"):find(pattern) end)
+        end
+        process.wait_for("feature level 3", 30, function() return c:must(1, "status").feature_level == 3 end)
+        c:must(1, "add-event", "1", '[{"row":"A","seats":2}]')
+        c:must(1, "book", "1", "ann", "A1")
+        -- The node cannot record a completed purge while a folder is in the way.
+        local outcome = ("%s/default/%s/purged"):format(c.dir, c.nodes[1].address)
+        assert(uv.fs_mkdir(outcome, 448))
+        assert.is_false(c:must(1, "purge", "--timeout", "1ms").complete)
+        assert.is_nil(finding(c, "purge"))
+        c:faults(1, "clock 7200 wall")
+        wait_for_purge_row "^warn: .* may still have erased data, 2 hours after"
+        assert(uv.fs_rmdir(outcome))
+        c:must(1, "purge")
+        c:faults(1, "clock 14400 wall")
+        wait_for_purge_row "^none"
+    end)
+
+    it("reports an automatic purge that no leader has requested", function()
+        local c = shim.new { n = 2 }
+        finally(function() shim.close(c) end)
+        local requests = 0
+        local function write(...)
+            local words = { ... }
+            requests = requests + 1
+            table.move({ "--request", "r" .. requests }, 1, 2, #words + 1, words)
+            return process.wait_for(words[1], 30, function() return c:json(1, table.unpack(words)) end)
+        end
+        process.wait_for("feature level 3", 30, function() return c:must(1, "status").feature_level == 3 end)
+        write("add-event", "1", '[{"row":"A","seats":2}]')
+        write("book", "1", "ann", "A1")
+        write("forget", "ann")
+        local last = write("book", "1", "bob", "A2").index
+        process.wait_for("node 1 has applied it", 30, function() return c:must(1, "status").applied >= last end)
+        c:kill(2)
+        c:faults(1, ("clock %d wall"):format(12 * 3600))
+        assert.is_nil(finding(c, "purge"))
+        c:faults(1, ("clock %d wall"):format(15 * 3600))
+        assert.equal("warn: the automatic purge is 3 hours late", finding(c, "purge"))
     end)
 
     it("ignores the order of users when it compares profiles, but notices a different user", function()
         local c = cluster.new { n = 2, start = false, profile = "users = { USERS }" }
         finally(function() c:close() end)
-        local profile = require("spec.support.files").read(c.config)
+        local profile = files.read(c.config)
         local function start(i, names)
             local users = names:gsub("%a", '%0 = { password = "pw", access = "admin" },')
             cluster.write(c.config, (profile:gsub("USERS", users)))

@@ -361,7 +361,9 @@ local function check_plugin_hosts(members, rows)
     end
 end
 
-local BACKUP_DAYS, DAY_MS = 7, 86400000
+local HOUR_MS, DAY_MS = 3600000, 86400000
+-- The same limit as in the alert UsherBackupOld (contrib/prometheus). It allows for one backup a day.
+local BACKUP_AGE_MAX_MS = 26 * HOUR_MS
 
 --- Adds a row with the number of orders that are still stored in an older version's format, if there are any.
 local function check_migration(rows, status)
@@ -374,9 +376,28 @@ end
 local function check_backup(status)
     local advice = "run `backup FILE`, and schedule it (docs/guides/backup.md)"
     if status.backup_ms == 0 then return row("backup", "warn", "this cluster has never been backed up", advice) end
-    local days = math.max(0, now() - status.backup_ms) / DAY_MS
-    if days < BACKUP_DAYS then return row("backup", "ok", ("%.1f days ago"):format(days)) end
-    return row("backup", "warn", ("none for %d days"):format(math.floor(days)), advice)
+    local age = math.max(0, now() - status.backup_ms)
+    if age <= BACKUP_AGE_MAX_MS then return row("backup", "ok", ("%.1f days ago"):format(age / DAY_MS)) end
+    return row("backup", "warn", age < 2 * DAY_MS and ("none for %d hours"):format(age // HOUR_MS)
+        or ("none for %d days"):format(age // DAY_MS), advice)
+end
+
+--- Returns a warning if a purge of erased personal data is more than an hour late, and otherwise nil. Either the leader
+--- has not requested the automatic purge, or a member has not reported that it has completed the latest one.
+local function check_purge(members)
+    local purges, late = node.purges(), {}
+    if purges.due_ms and now() - purges.due_ms > HOUR_MS then
+        return row("purge", "warn", ("the automatic purge is %d hours late"):format((now() - purges.due_ms) // HOUR_MS),
+            "run `purge`; the automatic one needs a leader whose policy loads")
+    end
+    if not purges.requested_ms or now() - purges.requested_ms <= HOUR_MS then return nil end
+    for _, member in ipairs(members) do
+        if not member.vitals or member.vitals.purged < purges.index then late[#late + 1] = member end
+    end
+    if #late == 0 then return nil end
+    return row("purge", "warn", ("%s may still have erased data, %d hours after the last purge began"):format(
+        names_of(late), (now() - purges.requested_ms) // HOUR_MS),
+        "start the node if it is down; otherwise check its log and its free disk space")
 end
 
 --- Checks that this node's log archive is not falling behind the log. Returns nil if the profile has no archive.
@@ -413,8 +434,8 @@ return {
         summary = "Check the cluster for problems and suggest fixes",
         example = "doctor",
         description = [[Checks the quorum, the leader, replication lag, disks, clocks, state digests, versions,
-            profiles, tzdata, the policy, scripts, webhooks, jobs and the age of the last backup. Scripts can add their
-            own checks with `check(name, fn)`.
+            profiles, tzdata, the policy, scripts, webhooks, jobs, overdue purges and the age of the last backup.
+            Scripts can add their own checks with `check(name, fn)`.
 
             `usher doctor` exits with status 1 if a check reports an error, and with 0 if there are only warnings.]],
         run = function()
@@ -444,6 +465,7 @@ return {
             check_migration(rows, status)
             rows[#rows + 1] = check_backup(status)
             rows[#rows + 1] = check_archive(node.archive())
+            rows[#rows + 1] = check_purge(members)
             rows[#rows + 1] = check_clients(status)
             for _, check in ipairs(node.checks()) do
                 rows[#rows + 1] = row(check.name, SEVERITIES[check.status] and check.status or "error", check.text,

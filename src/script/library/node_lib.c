@@ -3,6 +3,7 @@
  * levels apply. */
 #include <string.h>
 
+#include "base/text.h"
 #include "cluster/core/feature.h"
 #include "command/permission.h"
 #include "policy/policy.h"
@@ -150,6 +151,29 @@ static int node_kept_files(lua_State *L)
     return 1;
 }
 
+/* Sets the field `name` of the table on top of the stack to the integer that is stored under `key`,
+ * if there is one. */
+static void set_stored_integer(lua_State *L, const char *name, const char *key)
+{
+    struct span value;
+    int64_t number;
+    if (store_kv(cluster_store(script_cluster(L)), span_of(key), &value) &&
+        text_int64(value, &number)) {
+        script_set_integer(L, name, (uint64_t)number);
+    }
+}
+
+/* Implements node.purges(), which returns what lua/engine/erasures.lua has stored about purges of
+ * erased personal data: the log index and time of the latest request, and when the next is due. */
+static int node_purges(lua_State *L)
+{
+    lua_newtable(L);
+    set_stored_integer(L, "index", POLICY_INTERNAL_PREFIX "purge");
+    set_stored_integer(L, "requested_ms", POLICY_INTERNAL_PREFIX "purge-time");
+    set_stored_integer(L, "due_ms", POLICY_INTERNAL_PREFIX "purge-due");
+    return 1;
+}
+
 /* Implements node.commands(): returns all command definitions, sorted by name. */
 static int node_commands(lua_State *L)
 {
@@ -294,6 +318,7 @@ int script_push_node(lua_State *L)
         { "totals", node_totals },
         { "config", node_config },
         { "kept_files", node_kept_files },
+        { "purges", node_purges },
         { "commands", node_commands },
         { "command", node_command },
         { "may", node_may },
