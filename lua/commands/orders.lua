@@ -77,10 +77,10 @@ local function explain(tx, req)
     local record = version and version > 0 and tx:policy_record(version) or nil
     local events, seen = json.list {}, {}
     for _, place in ipairs(order.seats) do
-        local event = place.event
-        if not seen[event.id] then
-            seen[event.id] = true
-            events[#events + 1] = rules_of(tx, event)
+        local exists, id = pcall(function() return place.event.id end) -- This fails if the event was removed.
+        if exists and not seen[id] then
+            seen[id] = true
+            events[#events + 1] = rules_of(tx, place.event)
         end
     end
     return {

@@ -104,7 +104,7 @@ object("Explanation", "The policy versions and rules that apply to an order.", {
     { "changed_index", "integer", "The log index of the last change." },
     { "changed_policy?", "integer", "The policy version that was active at the last change, if it is still known." },
     { "current_policy", "integer", "The policy version that is active now." },
-    { "current_rules", "EventRules[]", "The current rules for each event of the order." },
+    { "current_rules", "EventRules[]", "The current rules for each event of the order that has not been removed." },
     INDEX,
 })
 
