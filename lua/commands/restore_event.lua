@@ -1,4 +1,4 @@
---- The command `restore-event`, which undoes `remove-event --cancel-orders`.
+--- The command `restore-event`, which undoes `remove-event --cancel-orders`, and the command `removed-events`.
 local audit = require "engine.audit"
 local code_uses = require "engine.code_uses"
 local helpers = require "engine.order_helpers"
@@ -7,6 +7,7 @@ local removed_events = require "engine.removed_events"
 
 --- `restore-event` stops after using this percentage of the transaction's budget, and must then be called again.
 local USED_MAX = 40
+local LISTED_MAX = 50 -- Listing a removed event parses its attributes, which can be long.
 
 local function unless_empty(text) return text ~= "" and text or nil end
 
@@ -131,7 +132,31 @@ local function restore_event(tx, req)
     return result
 end
 
+--- Implements `removed-events`, which returns one page of the events that `restore-event` can bring back.
+local function list(tx, req)
+    local removals, last = removed_events.list(tx, req.after, LISTED_MAX)
+    local rows = {}
+    for i, removal in ipairs(removals) do
+        local attributes = json.decode(unless_empty(removed_events.attributes(tx, removal)) or "{}")
+        local function text(name) return type(attributes[name]) == "string" and attributes[name] or nil end
+        rows[i] = { event = removal.event, title = text "title", start = text "start", removed_at = removal.at,
+            restorable_until = removal.at + removed_events.WINDOW_MS }
+    end
+    return helpers.list(rows, last ~= nil, last and "removed-events --after " .. last)
+end
+
 return {
+    command {
+        name = "removed-events", group = "events", kind = "transaction", access = "operator", read = "local",
+        staff_role = "manager",
+        since = "0.3.0", response = "(RemovedEvent|More)[]",
+        summary = "List the removed events that can be restored",
+        example = "removed-events",
+        description = [[Lists the events that `remove-event --cancel-orders` removed in the last 7 days, by ID. An event
+            stays in the list until `restore-event` has restored all of it.]],
+        options = { { "after", "string", meta = "EVENT", help = "continue the list after this event" } },
+        run = list,
+    },
     command {
         name = "restore-event", group = "events", kind = "transaction", access = "operator",
         staff_role = "manager",

@@ -43,6 +43,7 @@ local LAYOUTS = {
         .. " other_order sold lines paid refund_owed recorded_at amount_decimal sold_decimal") },
     events = { EVENTS },
     event = { layout(EVENT_NAMES .. " index seats categories areas waiting_room", "counts") },
+    ["removed-events"] = { layout "event title start removed_at restorable_until" },
     ["restore-event"] = { layout "event restored orders failed unpaid next index" },
     ["remove-event"] = { layout("event index removed cancelled next", "removed") },
     charts = { layout(CHART_NAMES) },

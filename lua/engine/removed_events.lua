@@ -49,6 +49,18 @@ function M.get(tx, id)
     return removal and removal.at + M.WINDOW_MS > tx.now and removal or nil
 end
 
+--- Returns the removals that can still be undone among the next `limit` records after the event ID `after`. The second
+--- result is the ID to continue after, if there may be more records.
+---@param tx Tx
+---@param after? string
+---@param limit integer
+---@return Removal[], string|nil
+function M.list(tx, after, limit)
+    local keys, removals = tx:keys(RECORD, after and RECORD .. after, limit), {}
+    for _, key in ipairs(keys) do removals[#removals + 1] = M.get(tx, key:sub(#RECORD + 1)) end
+    return removals, #keys == limit and keys[limit]:sub(#RECORD + 1) or nil
+end
+
 ---@param tx Tx
 ---@param removal Removal
 function M.put(tx, removal) tx:set(RECORD .. removal.event, removal) end

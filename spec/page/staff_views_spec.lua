@@ -15,6 +15,7 @@ local SCENES = {
     { "door", "scans", "accept input from a handheld scanner and explain rejected tickets" },
     { "door", "finds", "find an order by name, email address, customer, seat, ID and QR code" },
     { "payments", "collects", "collect a balance and record a refund" },
+    { "payments", "restores", "restore a removed event with its bookings" },
     { "papers", "names", "keep names as plain text on the page, on tickets and in CSV files" },
     { "papers", "list", "print the door list" },
     { "plans", "json", "preview a JSON plan and create an event from an existing chart" },

@@ -19,6 +19,51 @@ local function state_of(h, id)
     return { order, tickets.tickets }
 end
 
+describe("removed-events", function()
+    it("lists the events that can still be restored", function()
+        local h = house()
+        h:grants "book 1 ann A1"
+        h:grants "book 2 ann A1"
+        h:grants "remove-event 1 --cancel-orders"
+        h:advance "1d"
+        h:grants "remove-event 2 --cancel-orders"
+        h:grants "remove-event 3 --cancel-orders"
+        local list = h:grants "removed-events"
+        assert.same({ 2, "1", "Hamlet", "2" }, { #list, list[1].event, list[1].title, list[2].event })
+        assert.equal(7 * 86400000, list[1].restorable_until - list[1].removed_at)
+        h:advance "6d"
+        assert.same({ list[2] }, h:grants "removed-events")
+        h:grants "restore-event 2"
+        assert.same({}, h:grants "removed-events")
+    end)
+
+    it("continues a long list on the next page", function()
+        local h = house()
+        for i = 101, 151 do
+            h:grants(("add-event %d %s"):format(i, h:grants "event 1".chart))
+            h:grants(("book %d ann A1"):format(i))
+            h:grants(("remove-event %d --cancel-orders"):format(i))
+        end
+        local page = h:grants "removed-events"
+        assert.same({ 51, "151" }, { #page, h:grants(page[51].next)[1].event })
+    end)
+end)
+
+describe("an order of a removed event", function()
+    it("can still be shown and explained", function()
+        local h = house()
+        local id = h:grants "book 1 ann A1 2:A1 --method cash".order
+        h:grants("cancel " .. id)
+        h:grants "remove-event 1"
+        for _, name in ipairs { "order", "tickets", "ledger", "payments", "latest-payment" } do
+            h:grants(name .. " " .. id)
+        end
+        local explained = h:grants("explain " .. id)
+        assert.same({ "cancelled", 1, "2" },
+            { explained.status, #explained.current_rules, explained.current_rules[1].event })
+    end)
+end)
+
 describe("restore-event", function()
     it("brings back the event, its blocked seats, and its bookings with their tickets and payments", function()
         local h, before = house(), {}

@@ -55,6 +55,14 @@ object("Area", "A general admission area at one event.", {
     { "booked", "integer", "The number of booked places." },
 })
 
+object("RemovedEvent", "A removed event that can be restored.", {
+    EVENT,
+    { "title?", "string", "The event's attribute `title`." },
+    { "start?", "string", "The event's attribute `start`." },
+    { "removed_at", "time", "When the event was removed." },
+    { "restorable_until", "time", "The time until which `restore-event` can bring the event back." },
+})
+
 object("EventRestored", "The result of restoring a removed event.", {
     EVENT,
     { "restored", "boolean", "False if the command must be repeated to finish." },

@@ -10,6 +10,7 @@ import { countsLine, occupancyBar, totals } from "../parts/event_bar.js";
 import { eventPages } from "../parts/event_pages.js";
 import { staffUrl, poll } from "../parts/go.js";
 import { runAction } from "../parts/problem.js";
+import { removedEvents } from "./removed_events.js";
 
 /** @typedef {import("../data/ask.js").Event} Event */
 
@@ -121,5 +122,5 @@ export async function open() {
     await pages.load();
     return { title: t("nav-events"), close: poll(POLL_MS, pages.load), element: h("div", { class: "stack wide-gap events" },
         h("header", { class: "page-head" }, h("h1", null, day(Date.now())), pages.search), empty, todaySection, upcomingSection,
-        pages.more, past.element) };
+        pages.more, past.element, can("removed-events") && removedEvents()) };
 }

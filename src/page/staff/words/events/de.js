@@ -15,6 +15,19 @@ export default {
     "state-sold-out": "ausverkauft",
     "state-counter-only": "nur Kasse",
 
+    "removed": "Entfernte Veranstaltungen",
+    "restore": "Wiederherstellen",
+    "restorable-until": "Kann bis {time} wiederhergestellt werden.",
+    "restore-question": "{name} wiederherstellen?",
+    "restore-text":
+        "Die Veranstaltung wird mit ihren Buchungen und Tickets wiederhergestellt. Noch nicht ausgezahlte Erstattungen entfallen.",
+    "restored": {
+        one: "{name}: {count} Buchung wurde wiederhergestellt.",
+        other: "{name}: {count} Buchungen wurden wiederhergestellt.",
+    },
+    "restore-failed": "Diese Buchungen konnten nicht wiederhergestellt werden:",
+    "restore-unpaid": "Bei diesen Buchungen ist ein Betrag offen, zum Beispiel weil sie bereits erstattet wurden:",
+
     "seats": "Plätze",
     "tickets": "Tickets",
     "status": "Status",

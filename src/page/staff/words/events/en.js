@@ -15,6 +15,19 @@ export default {
     "state-sold-out": "sold out",
     "state-counter-only": "counter only",
 
+    "removed": "Removed events",
+    "restore": "Restore",
+    "restorable-until": "Can be restored until {time}.",
+    "restore-question": "Restore {name}?",
+    "restore-text":
+        "The event comes back with its bookings and tickets. Refunds that have not been paid yet are withdrawn.",
+    "restored": {
+        one: "{name}: {count} booking was restored.",
+        other: "{name}: {count} bookings were restored.",
+    },
+    "restore-failed": "These bookings could not be restored:",
+    "restore-unpaid": "These bookings have a balance due, for example because they were already refunded:",
+
     "seats": "Seats",
     "tickets": "Tickets",
     "status": "Status",

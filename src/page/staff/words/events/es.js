@@ -15,6 +15,19 @@ export default {
     "state-sold-out": "agotado",
     "state-counter-only": "solo taquilla",
 
+    "removed": "Eventos eliminados",
+    "restore": "Restaurar",
+    "restorable-until": "Se puede restaurar hasta: {time}.",
+    "restore-question": "¿Restaurar {name}?",
+    "restore-text":
+        "El evento se restaura con sus pedidos y entradas. Se anulan los reembolsos que aún no se han pagado.",
+    "restored": {
+        one: "{name}: se ha restaurado {count} pedido.",
+        other: "{name}: se han restaurado {count} pedidos.",
+    },
+    "restore-failed": "No se han podido restaurar estos pedidos:",
+    "restore-unpaid": "Estos pedidos tienen un importe pendiente, por ejemplo porque ya se habían reembolsado:",
+
     "seats": "Asientos",
     "tickets": "Entradas",
     "status": "Estado",

@@ -15,6 +15,19 @@ export default {
     "state-sold-out": "complet",
     "state-counter-only": "guichet uniquement",
 
+    "removed": "Événements supprimés",
+    "restore": "Restaurer",
+    "restorable-until": "Restauration possible jusqu’au {time}.",
+    "restore-question": "Restaurer {name} ?",
+    "restore-text":
+        "L’événement est restauré avec ses commandes et ses billets. Les remboursements pas encore versés sont annulés.",
+    "restored": {
+        one: "{name} : {count} commande a été restaurée.",
+        other: "{name} : {count} commandes ont été restaurées.",
+    },
+    "restore-failed": "Ces commandes n’ont pas pu être restaurées :",
+    "restore-unpaid": "Ces commandes ont un solde à payer, par exemple parce qu’elles ont déjà été remboursées :",
+
     "seats": "Places",
     "tickets": "Billets",
     "status": "État",

@@ -1,0 +1,73 @@
+/* The start page's list of recently removed events, each with a button that restores the event and its bookings. */
+import { fill, h } from "../../shared/dom.js";
+import { fetchAll, runCommand } from "../data/ask.js";
+import { dateAndTime, startOf } from "../data/words.js";
+import { useWords } from "../parts/assets.js";
+import { staffUrl } from "../parts/go.js";
+import { confirmDialog, runAction } from "../parts/problem.js";
+
+/** @typedef {{ event: string, title?: string, start?: string, restorable_until: number }} RemovedEvent */
+/** @typedef {{ orders: number, failed: { order: string, message: string }[], unpaid: string[] }} Outcome */
+
+const t = useWords("events");
+
+/** Restores an event, which takes several commands if it is large. It adds their results to `outcome`, so that they
+ * are kept if a later command fails.
+ * @param {string} id @param {Outcome} outcome */
+async function restore(id, outcome) {
+    let part;
+    do {
+        part = await runCommand("usher:restore-event", { id });
+        outcome.orders += part.orders ?? 0;
+        outcome.failed.push(...part.failed ?? []);
+        outcome.unpaid.push(...part.unpaid ?? []);
+    } while (!part.restored);
+}
+
+/** Returns a note with the number of restored bookings, and links to those that staff must look at.
+ * @param {string} name @param {Outcome} outcome */
+function report(name, { orders, failed, unpaid }) {
+    const link = (/** @type {string} */ order) => h("a", { href: staffUrl("orders", order) }, order);
+    return h("div", { class: "note stack" }, h("p", null, t("restored", { name, count: orders })),
+        failed.length > 0 && [h("p", null, t("restore-failed")),
+            h("ul", null, failed.map(({ order, message }) => h("li", null, link(order), ": ", message)))],
+        unpaid.length > 0 && [h("p", null, t("restore-unpaid")), h("p", { class: "line" }, unpaid.map(link))]);
+}
+
+/** Returns an event's title, followed by its start if it has one. @param {RemovedEvent} removed */
+function nameOf({ event, title, start }) {
+    const when = startOf({ attributes: { start } });
+    return [title ?? event, when ? dateAndTime(when) : start].filter(Boolean).join(", ");
+}
+
+/** Creates the section of removed events. It stays hidden while there are none. */
+export function removedEvents() {
+    const list = h("div", { class: "stack" }), result = h("div", { role: "status" }), errorSlot = h("div");
+    const element = h("section", { class: "stack", hidden: true }, h("h2", null, t("removed")), result, errorSlot, list);
+    /** @param {RemovedEvent} removed */
+    function item(removed) {
+        const name = nameOf(removed), button = h("button", { "aria-label": `${t("restore")}: ${name}` }, t("restore"));
+        button.onclick = () => runAction(button, errorSlot, async () => {
+            if (!await confirmDialog(t("restore-question", { name }), t("restore"), { text: t("restore-text") })) return;
+            /** @type {Outcome} */
+            const outcome = { orders: 0, failed: [], unpaid: [] };
+            try {
+                await restore(removed.event, outcome);
+                fill(result, report(name, outcome));
+            } catch (error) {
+                if (outcome.orders + outcome.failed.length > 0) fill(result, report(name, outcome));
+                throw error;
+            }
+            await load();
+        });
+        return h("div", { class: "apart" }, h("p", null, h("bdi", null, name), " ",
+            h("span", { class: "soft" }, t("restorable-until", { time: dateAndTime(removed.restorable_until) }))), button);
+    }
+    async function load() {
+        const events = await fetchAll("usher:removed-events");
+        fill(list, events.map(item));
+        element.hidden = events.length === 0 && !result.hasChildNodes();
+    }
+    void runAction(null, errorSlot, load);
+    return element;
+}
