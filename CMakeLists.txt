@@ -334,7 +334,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/http_rolling spec/functional/jobs_failover spec/functional/new_cluster_indices
     spec/functional/outgoing_faults spec/functional/payment_proof spec/functional/payment_providers
     spec/functional/payment_sdks spec/functional/plugin_faults spec/functional/quorum
-    spec/functional/shop_hoarding
+    spec/functional/shop_hoarding spec/page/hoarding
     spec/functional/shop_guest spec/functional/stream spec/functional/surfaces
     spec/functional/webhooks_failover spec/functional/webhooks_manual spec/page/buyer
     spec/page/languages spec/page/loading spec/page/programme spec/page/seat_choice

@@ -61,20 +61,20 @@ end
 --- the number of records that this may have added.
 local function claim_order(tx, request, declaration, order)
     local before, added = request.orders[order.id], 0
-    local is_booked_now = order.status == "booked" and (not before or before.expires_at ~= nil)
     local counts, events = places_by_event(order)
     for _, event in ipairs(events) do
         local scope = scope_of(request, event)
         local key = records.key(request.network, event, "claim", order.id)
         local stored = tx:get(key)
         local claim = stored or { event = event.id, order = order.id }
-        claim.free = claim.free or is_booked_now and order.price == 0 or nil
+        local has_grown = counts[event] > (before and before.places[event] or 0)
+        local is_free = order.status == "booked" and order.price == 0
+        claim.free = claim.free or is_free and (has_grown or before and before.expires_at ~= nil) or nil
         if records.places_of(tx, claim) > 0 then
             tx:set(key, claim)
             -- A free booking counts only for the network that books it, so that network must have room for it even if
             -- another one held the seats.
-            local has_grown = counts[event] > (before and before.places[event] or 0) or claim.free and not stored
-            if has_grown and (declaration.reserves or declaration.books) then check_share(tx, scope) end
+            if has_grown or claim.free and not stored then check_share(tx, scope) end
             if order.status == "held" then
                 claim.clocks = clocks.update(tx, scope, order, claim.clocks or {}, declaration.reserves or false,
                     before and before.expires_at)

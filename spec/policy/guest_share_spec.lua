@@ -18,6 +18,9 @@ return policy {
     commands = {
         reserving("pair", pair),
         reserving("quiet-pair", function(tx, req) return { ok = pair(tx, req) ~= nil } end),
+        command { name = "rebook", args = { { "order", "order" }, { "event", "event" } },
+            guest = { args = { "order", "event" }, order = "order" },
+            run = function(tx, req) return tx:reseat(req.order, { req.event:seat "B60" }) end },
         command { name = "records", read = "local",
             run = function(tx) return { count = #tx:keys "\1guests/" } end },
     },
@@ -77,6 +80,15 @@ describe("the share of an address", function()
         ann.refuses(("set-seats %s A1..A31"):format(order), OVER)
         ann.grants(("set-seats %s B1..B30"):format(order))
         ann.grants("confirm " .. order)
+    end)
+
+    it("limits a move of an unpaid booking from another event", function()
+        guest().grants "best 1 ME 30"
+        local ann = guest()
+        local order = ann.grants("book 2 ME A1").order
+        ann.refuses(("rebook %s 1"):format(order), OVER)
+        house:grants(("pay %s --method cash"):format(order))
+        ann.grants(("rebook %s 1"):format(order))
     end)
 
     it("is freed by releases, expiry and payments, but not by booking", function()
