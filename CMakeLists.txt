@@ -327,6 +327,7 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/archive spec/functional/erasure
     spec/functional/overload
     spec/functional/alerts spec/functional/reload spec/functional/rotation
+    spec/functional/on_sale
     spec/functional/disk spec/functional/embed_build spec/functional/follow spec/functional/guide
     spec/functional/hooks spec/functional/http_openapi spec/functional/http_proxy
     spec/functional/language_server spec/functional/membership spec/functional/rehearse

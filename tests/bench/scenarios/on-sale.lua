@@ -1,0 +1,47 @@
+--- Rehearses an on-sale: visitors join a waiting room over HTTP, wait, choose seats and pay, and the leader is killed
+--- halfway. It prints the latency of each step and the nodes' peak memory, and fails if a check of the outcome fails.
+---
+---     ./dev bench on-sale [VISITORS] [SEATS] [POLL_SECONDS] [BUILD_FOLDER]
+package.path = "./?.lua;" .. package.path
+local checks = require "tests.bench.on_sale.checks"
+local cluster = require "spec.support.cluster"
+local rehearsal = require "tests.bench.on_sale.rehearsal"
+
+local visitors, seats = math.tointeger(tonumber(arg[1] or 100000)), math.tointeger(tonumber(arg[2] or 20000))
+local poll_seconds = tonumber(arg[3] or 20)
+if not (visitors and seats and poll_seconds and visitors >= 100 and seats >= 10 and poll_seconds > 0) then
+    io.stderr:write "usage: ./dev bench on-sale [VISITORS, 100 or more] [SEATS, 10 or more] [POLL_SECONDS]\n"
+    os.exit(2)
+end
+cluster.usher = (arg[4] or "build/release") .. "/usher"
+
+local poll_ms = math.ceil(poll_seconds * 1000)
+local evidence = rehearsal.run { visitors = visitors, seats = seats, poll_ms = poll_ms,
+    limit_ms = math.max(20 * poll_ms, 60000), progress = function(text) io.stderr:write(text) end }
+
+print(("\n%d visitors, %d seats: %d buyers, %d requests in %.0f s"):format(visitors, seats, #evidence.purchases,
+    evidence.requests, evidence.seconds))
+print(("\n%-44s %10s %10s %10s %10s"):format("Step, including retries", "Count", "p50 (ms)", "p99 (ms)", "Max (ms)"))
+for _, step in ipairs(evidence.steps) do
+    print(("%-44s %10d %10.1f %10.1f %10.1f"):format(step.step, step.count, step.p50, step.p99, step.max))
+end
+
+print(("\n%-44s %10s %21s"):format("Process", "CPU (s)", "Peak memory (MiB)"))
+for _, node in ipairs(evidence.nodes) do
+    print(("%-44s %10.1f %21.0f"):format(node.name, node.cpu_seconds, node.peak_mib))
+end
+print(("%-44s %10.1f\n"):format("the simulator", evidence.cpu_seconds))
+
+local counts = {}
+for name, count in pairs(evidence.counts) do counts[#counts + 1] = ("%-64s %12d"):format(name, count) end
+table.sort(counts)
+print(table.concat(counts, "\n") .. "\n")
+
+local passed = true
+for _, result in ipairs(checks.run(evidence)) do
+    print((result.failure and "FAILED  " or "ok      ") .. result.title)
+    if result.failure then print("        " .. result.failure) end
+    passed = passed and not result.failure
+end
+if not passed then io.stderr:write(evidence.logs, "\n") end
+os.exit(passed)
