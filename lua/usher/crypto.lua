@@ -74,16 +74,13 @@ function M.verify(public_key, data, signature)
     return valid
 end
 
-local HEX_OF, BYTE_OF = {}, {}
-for byte = 0, 255 do
-    local char, digits = string.char(byte), ("%02x"):format(byte)
-    HEX_OF[char], BYTE_OF[digits] = digits, char
-end
+local BYTE_OF = {}
+for byte = 0, 255 do BYTE_OF[("%02x"):format(byte)] = string.char(byte) end
 
 --- Encodes bytes as lowercase hexadecimal digits.
 ---@param bytes string The bytes to encode.
 ---@return string text Two digits for each byte.
-function M.hex(bytes) return (string.gsub(bytes, ".", HEX_OF)) end
+function M.hex(bytes) return native.hex(bytes) end
 
 --- Decodes hexadecimal digits in either case.
 ---@param text string The digits.

@@ -11,6 +11,10 @@ uint64_t hash64_seed(const void *data, size_t len, uint64_t seed);
 /* The size of a SHA-256 hash as 64 hexadecimal digits and a NUL. */
 #define SHA256_HEX_BYTES 65
 void hash_sha256_hex(const void *data, size_t len, char out[SHA256_HEX_BYTES]);
+/* Returns OpenSSL's SHA-256 (an EVP_MD), which the caller must not free. */
+const struct evp_md_st *hash_sha256_algorithm(void);
+/* Writes `len` bytes to `out` as 2 * len lowercase hexadecimal digits, without a NUL. */
+void hash_put_hex(const void *data, size_t len, char *out);
 /* Combines two 64-bit values into one hash. The state digest uses this for small records. */
 static inline uint64_t hash_mix(uint64_t a, uint64_t b)
 {

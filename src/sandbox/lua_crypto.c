@@ -9,6 +9,7 @@
 #include <openssl/rand.h>
 
 #include "base/base64.h"
+#include "base/hash.h"
 #include "sandbox/lua_codecs.h"
 #include "sandbox/secret.h"
 
@@ -25,7 +26,7 @@ static const EVP_MD *check_hash(lua_State *L)
 {
     static const char *const names[] = { "sha1", "sha256", "sha512", NULL };
     int choice = luaL_checkoption(L, 1, NULL, names);
-    return choice == 0 ? EVP_sha1() : choice == 1 ? EVP_sha256() : EVP_sha512();
+    return choice == 0 ? EVP_sha1() : choice == 1 ? hash_sha256_algorithm() : EVP_sha512();
 }
 
 /* Returns the bytes of a string or secret argument, and charges the budget for reading them. */
@@ -62,6 +63,18 @@ static int crypto_hmac(lua_State *L)
         return luaL_error(L, "not enough memory");
     }
     lua_pushlstring(L, (const char *)out, len);
+    return 1;
+}
+
+/* Implements hex(bytes). It does not accept a secret, because the result would reveal it. */
+static int crypto_hex(lua_State *L)
+{
+    size_t len;
+    const char *bytes = luaL_checklstring(L, 1, &len);
+    luaL_Buffer out;
+    lua_codecs_charge(L, 10 + len / 4);
+    hash_put_hex(bytes, len, luaL_buffinitsize(L, &out, 2 * len));
+    luaL_pushresultsize(&out, 2 * len);
     return 1;
 }
 
@@ -211,6 +224,7 @@ void lua_crypto_open(lua_State *L)
     static const luaL_Reg functions[] = {
         { "hash", crypto_hash },
         { "hmac", crypto_hmac },
+        { "hex", crypto_hex },
         { "equal", crypto_equal },
         { "random", crypto_random },
         { "base64", crypto_base64 },

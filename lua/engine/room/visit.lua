@@ -105,7 +105,8 @@ end
 --- Appends the customer to the list, if the rules allow it. The entry is random, so the public list identifies nobody.
 local function append(tx, visit)
     local id, room = visit.event.id, visit.room
-    local granted, denial = tx:judge { verb = "join", event = visit.event, customer = visit.customer, trace = true }
+    local granted, denial = tx:judge { verb = "join", event = visit.event, customer = visit.customer,
+        trace = tx.dry_run }
     if not granted then error(denial, 0) end
     local list, group = data.list(tx, id, room), group_of(tx, visit)
     if list.joined >= JOINED_MAX then
