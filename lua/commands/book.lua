@@ -193,9 +193,12 @@ local function best(tx, req)
     local events = events_of(tx, req.events)
     local settings = tx:settings(events[1]).best or {}
     local ttl = not req.book and (req.ttl or shortest_ttl(tx, events)) or nil
-    local seats, reason, why = tx:best { event = #events > 1 and events or events[1],
+    local search = { event = #events > 1 and events or events[1],
         customer = req.customer, count = count, types = types, category = req.category, split = req.split,
-        hold = ttl, score = settings.score, orphans = settings.orphans, avoid = req.avoided_seats }
+        hold = ttl, score = settings.score, orphans = settings.orphans }
+    local seats, reason, why = tx:best(search)
+    search.avoid = seats and req.seats_to_avoid and req.seats_to_avoid(seats) -- See engine/guest_share.lua.
+    if search.avoid then seats, reason, why = tx:best(search) end
     local choices = seats and { types and helpers.with_types(seats, types) or seats }
         or #events == 1 and helpers.areas_for(events[1], req.category, count, types) or {}
     if #choices == 0 then deny_best(req, reason, why) end

@@ -124,16 +124,22 @@ function M.update(tx, scope, order, running, reserves, expired_at)
     return names
 end
 
---- Appends the seats whose clocks are used up to `seats`, so that `best` can choose others.
+--- Returns whether the network has held a seat for so long that it cannot hold it again.
+---@param tx Tx
+---@param scope GuestScope
+---@param label string
+---@return boolean
+function M.is_seat_used_up(tx, scope, label) return is_used_up(tx, scope, (read(tx, scope, "seat " .. label))) end
+
+--- Appends the seats whose clocks are used up to `seats`.
 ---@param tx Tx
 ---@param scope GuestScope
 ---@param seats Seat[]
 function M.add_used_up_seats(tx, scope, seats)
     local prefix = key_of(scope, "seat ")
     for _, key in ipairs(tx:keys(prefix)) do
-        if is_used_up(tx, scope, (records.read_clock(tx, tx:get(key)))) then
-            seats[#seats + 1] = scope.event:seat(key:sub(#prefix + 1))
-        end
+        local label = key:sub(#prefix + 1)
+        if M.is_seat_used_up(tx, scope, label) then seats[#seats + 1] = scope.event:seat(label) end
     end
 end
 

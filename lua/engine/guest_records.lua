@@ -5,6 +5,7 @@
 ---   \1guests/NETWORK EVENT claim ID     a Claim: an order or a waiting list entry that counts toward the share
 ---   \1guests/NETWORK EVENT clock NAME   a Clock: how long the network has held a place (engine/guest_clocks.lua)
 ---   \1guests/NETWORK EVENT slot         the standing slot that the network used last, until `expires_at`
+---   \1guests/NETWORK EVENT total        at least the sum of the network's claims, until `expires_at`
 ---   \1guests/                           the key after which the sweep continues
 local productions = require "engine.productions"
 
@@ -32,7 +33,7 @@ local USED_MAX = 10 -- The share of the transaction's budget, in percent, that o
 --- Returns the key of a record. With the name "", it returns the prefix of all records of that kind.
 ---@param network string
 ---@param event Event
----@param kind "claim"|"clock"|"slot"
+---@param kind "claim"|"clock"|"slot"|"total"
 ---@param name? string
 ---@return string
 function M.key(network, event, kind, name)

@@ -12,6 +12,9 @@ local M = {}
 -- The sweep that runs once a minute cannot keep up with an on-sale. The requests in every SWEEP_EVERY-th log entry
 -- therefore examine records too, on average twice as many as requests add.
 local SWEEP_EVERY = 8
+-- A network with more claims than this gets a running total, so that not every request has to read all of them. The
+-- total misses what staff or other networks add to its orders, so it is used for TOTAL_MS only.
+local MANY_CLAIMS, TOTAL_MS = 16, 60000
 
 --- The setting, and the guest's orders before the command.
 ---@class GuestRequest
@@ -40,17 +43,32 @@ local function scope_of(request, event)
         limit = math.max(request.seats, places * request.millionths // 1000000) }
 end
 
---- Rejects the request if the network has more than its share of the event.
-local function check_share(tx, scope)
-    local prefix, count, keys = records.key(scope.network, scope.event, "claim", ""), 0, {}
+--- Returns the number of places that the network has at the event, or an upper bound if that is within its share.
+--- `added` is the number of places that the request has added.
+local function count_places(tx, scope, added)
+    local total_key = records.key(scope.network, scope.event, "total")
+    local total = tx:get(total_key)
+    if total and total.expires_at > tx.now and total.places + added <= scope.limit then
+        total.places = total.places + added
+        tx:set(total_key, total)
+        return total.places
+    end
+    local prefix, count, claims, keys = records.key(scope.network, scope.event, "claim", ""), 0, 0, {}
     repeat
         keys = tx:keys(prefix, keys[#keys])
         for _, key in ipairs(keys) do
             local places = records.places_of(tx, tx:get(key))
             if places == 0 then tx:set(key, nil) end
-            count = count + places
+            count, claims = count + places, claims + 1
         end
     until #keys == 0
+    if total or claims > MANY_CLAIMS then tx:set(total_key, { places = count, expires_at = tx.now + TOTAL_MS }) end
+    return count
+end
+
+--- Rejects the request if the network has more than its share of the event.
+local function check_share(tx, scope, added)
+    local count = count_places(tx, scope, added)
     if count <= scope.limit then return end
     deny { code = "LIMIT", rule = "guest_share",
         message = ("buyers on one network can have at most %d unpaid seats at this event"):format(scope.limit),
@@ -74,7 +92,7 @@ local function claim_order(tx, request, declaration, order)
             tx:set(key, claim)
             -- A free booking counts only for the network that books it, so that network must have room for it even if
             -- another one held the seats.
-            if has_grown or claim.free and not stored then check_share(tx, scope) end
+            if has_grown or claim.free and not stored then check_share(tx, scope, counts[event]) end
             if order.status == "held" then
                 claim.clocks = clocks.update(tx, scope, order, claim.clocks or {}, declaration.reserves or false,
                     before and before.expires_at)
@@ -92,10 +110,24 @@ local function claim_waiting_list_entry(tx, request, event)
     if not entry or entry.network then return end
     waiting_list.set_network(tx, entry, request.network)
     tx:set(records.key(request.network, event, "claim", entry.key), { event = event.id, entry = entry.key })
-    check_share(tx, scope_of(request, event))
+    check_share(tx, scope_of(request, event), entry.count)
 end
 
---- Notes the guest's orders before a command runs. For `best`, it also sets `req.avoided_seats`.
+--- Returns nil if the network may hold the seats that `best` has chosen. Otherwise returns all seats that it may not
+--- hold, so that `best` can choose others.
+local function seats_to_avoid(tx, request, chosen)
+    local avoided, seen = {}, {}
+    for _, seat in ipairs(chosen) do
+        local scope = not seen[seat.event] and scope_of(request, seat.event)
+        if scope and clocks.is_seat_used_up(tx, scope, seat.label) then
+            seen[seat.event] = true
+            clocks.add_used_up_seats(tx, scope, avoided)
+        end
+    end
+    return avoided[1] and avoided or nil
+end
+
+--- Notes the guest's orders before a command runs. For `best`, it also sets the function `req.seats_to_avoid`.
 ---@param tx Tx
 ---@param req table
 ---@param command table The command's definition.
@@ -111,12 +143,9 @@ function M.before(tx, req, command, customer, share)
             request.orders[order.id] = { expires_at = order.expires_at, places = (places_by_event(order)) }
         end
     end
-    local avoided = {}
-    for id in (command.name == "best" and req.events or ""):gmatch "[^,]+" do
-        local event = tx:event(id)
-        if event then clocks.add_used_up_seats(tx, scope_of(request, event), avoided) end
+    if command.name == "best" then
+        req.seats_to_avoid = function(chosen) return seats_to_avoid(tx, request, chosen) end
     end
-    if avoided[1] then req.avoided_seats = avoided end
     return request
 end
 

@@ -59,6 +59,16 @@ describe("the share of an address", function()
         house:grants "best 1 ann 50 --split"
     end)
 
+    it("is exact for an address with many orders", function()
+        local ann = guest()
+        local order = ann.grants("best 1 ME 1").order
+        for _ = 2, 30 do guest().grants "best 1 ME 1" end
+        guest().refuses("best 1 ME 1", OVER)
+        ann.grants("release " .. order)
+        guest().refuses("best 1 ME 2", OVER)
+        guest().grants "best 1 ME 1"
+    end)
+
     it("is at least 12 seats, and includes standing places", function()
         open { "A: " .. ("."):rep(20) }
         guest().grants "best 1 ME 12"
