@@ -1,6 +1,7 @@
 #include "base/hash.h"
 
 #include <openssl/evp.h>
+#include <openssl/hmac.h>
 #include <pthread.h>
 
 #include "base/assert.h"
@@ -28,6 +29,12 @@ const struct evp_md_st *hash_sha256_algorithm(void)
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     (void)pthread_once(&once, fetch_sha256);
     return sha256 != NULL ? sha256 : EVP_sha256();
+}
+
+bool hash_hmac_sha256(const void *key, size_t key_len, const void *data, size_t len,
+                      unsigned char out[SHA256_BYTES])
+{
+    return HMAC(EVP_sha256(), key, (int)key_len, data, len, out, NULL) != NULL;
 }
 
 void hash_put_hex(const void *data, size_t len, char *out)

@@ -3,6 +3,7 @@
 #ifndef USHER_BASE_HASH_H
 #define USHER_BASE_HASH_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -11,6 +12,10 @@ uint64_t hash64_seed(const void *data, size_t len, uint64_t seed);
 /* The size of a SHA-256 hash as 64 hexadecimal digits and a NUL. */
 #define SHA256_HEX_BYTES 65
 void hash_sha256_hex(const void *data, size_t len, char out[SHA256_HEX_BYTES]);
+#define SHA256_BYTES 32
+/* Writes the HMAC-SHA256 of the data to `out`. Returns false if out of memory. */
+bool hash_hmac_sha256(const void *key, size_t key_len, const void *data, size_t len,
+                      unsigned char out[SHA256_BYTES]);
 /* Returns OpenSSL's SHA-256 (an EVP_MD), which the caller must not free. */
 const struct evp_md_st *hash_sha256_algorithm(void);
 /* Writes `len` bytes to `out` as 2 * len lowercase hexadecimal digits, without a NUL. */

@@ -1,10 +1,9 @@
 /* The `tx` methods that read and write the optional fields of orders. field_values.h describes how
  * the fields look in Lua. */
 #include <lauxlib.h>
-#include <openssl/hmac.h>
-#include <openssl/sha.h>
 
 #include "base/guest_key.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "policy/objects/orders/field_values.h"
 #include "policy/objects/orders/order_tickets.h"
@@ -260,15 +259,14 @@ static int tx_guest_key(lua_State *L)
  * `text`. */
 static int tx_derive(lua_State *L)
 {
-    unsigned char derived[SHA256_DIGEST_LENGTH];
+    unsigned char derived[SHA256_BYTES];
     object_check_tx(L);
     struct span secret = store_record(vm_store(L), span_of(TICKET_KEY_RECORD));
     struct span text = vm_check_span(L, 2, "the text");
     if (secret.len == 0) {
         vm_rejectf(L, ERR_CONFLICT, "tx:derive cannot be used while a node runs an older version");
     }
-    if (HMAC(EVP_sha256(), secret.data, (int)secret.len, (const unsigned char *)text.data, text.len,
-             derived, NULL) == NULL) {
+    if (!hash_hmac_sha256(secret.data, secret.len, text.data, text.len, derived)) {
         return luaL_error(L, "not enough memory");
     }
     lua_pushlstring(L, (const char *)derived, sizeof derived);
