@@ -10,10 +10,18 @@ end)
 
 local LIMIT, PRICE, FEE = 6, 2500, 150
 local ID_PATTERN = "^[%w_.@-]+$" -- Text that matches needs no escaping in JSON.
-local RESPONSE = '{"order":"%s","status":"booked","customer":"%s","expires_at":null,"seats":[%s],"lines":['
-    .. '{"event":"%s","category":"default","count":%d,"price":' .. PRICE .. ',"total":%d},'
-    .. '{"event":"%s","text":"Fee","count":%d,"price":' .. FEE .. ',"total":%d}],'
-    .. '"price":%d,"currency":null,"metadata":null,"booked_at":%d,"paid":%d,"balance":0,"index":%d}'
+
+-- Converting numbers to text is slow in Lua, so the parts of the response that depend only on the number of seats are
+-- prepared once.
+local PARTS = {}
+for count = 1, LIMIT do
+    local total = count * (PRICE + FEE)
+    PARTS[count] = {
+        '","category":"default","count":' .. count .. ',"price":' .. PRICE .. ',"total":' .. count * PRICE .. "},",
+        '","text":"Fee","count":' .. count .. ',"price":' .. FEE .. ',"total":' .. count * FEE .. '}],"price":' .. total
+            .. ',"currency":null,"metadata":null,"paid":' .. total .. ',"balance":0,',
+    }
+end
 
 -- FCALL sell 1 EVENT CUSTOMER SEAT... does what Usher's `book` does under the policy in policies.lua. It stores
 -- the owner of each seat, the customer's number of seats and orders, the order with its prices, and a ledger entry.
@@ -32,8 +40,7 @@ redis.register_function("sell", function(keys, args)
     if found[1] then has, orders = cmsgpack.unpack(found[1]) end
     if has + count > LIMIT then return redis.error_reply("LIMIT at most " .. LIMIT .. " seats for each customer") end
 
-    local tickets, fees = count * PRICE, count * FEE
-    local total, time = tickets + fees, redis.call("TIME")
+    local total, time = count * (PRICE + FEE), redis.call("TIME")
     local now = time[1] * 1000 + math.floor(time[2] / 1000)
     local id = string.format("%x", math.random(0x40000000) * 0x400000 + math.random(0x3fffff))
     local owners, seats = {}, nil
@@ -43,6 +50,8 @@ redis.register_function("sell", function(keys, args)
     end
     redis.call("HSET", event, customer_key, cmsgpack.pack(has + count, orders .. id), "order:" .. id,
         cmsgpack.pack("booked", now, total, PRICE, "Fee", FEE, unpack(args)), unpack(owners))
-    local serial = redis.call("RPUSH", "ledger", cmsgpack.pack("payment", now, id, event, count, tickets, total))
-    return RESPONSE:format(id, customer, seats, event, count, tickets, event, count, fees, total, now, total, serial)
+    local serial = redis.call("RPUSH", "ledger", cmsgpack.pack("payment", now, id, event, count, count * PRICE, total))
+    return '{"order":"' .. id .. '","status":"booked","customer":"' .. customer .. '","expires_at":null,"seats":['
+        .. seats .. '],"lines":[{"event":"' .. event .. PARTS[count][1] .. '{"event":"' .. event .. PARTS[count][2]
+        .. string.format('"booked_at":%d,"index":%d}', now, serial)
 end)
