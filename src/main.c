@@ -62,6 +62,19 @@ static char **find_addresses(const struct program_options *o, struct error *e)
     return list;
 }
 
+/* Returns whether the profile can be loaded. An installed profile often cannot, because only the
+ * nodes have its secret in their environment. */
+static bool profile_loads(const struct program_options *o)
+{
+    struct config config;
+    struct error ignored;
+    if (config_load(o->file, o->profile, &config, &ignored) != 0) {
+        return false;
+    }
+    config_free(&config);
+    return true;
+}
+
 typedef int (*client_main)(const struct console_options *co, int argc, char **argv);
 
 static int run_console(const struct console_options *co, int argc, char **argv)
@@ -317,12 +330,12 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
      * the cluster defines takes precedence over the built-in one. */
     size_t qualifier = strlen(COMMAND_QUALIFIER);
     const char *name = strncmp(word, COMMAND_QUALIFIER, qualifier) == 0 ? word + qualifier : word;
+    bool names_cluster = explicit_addresses(o) != NULL || o->profile != NULL || o->file != NULL;
     if (folder_is_command(name, o->argv[0])) {
-        return name != word || strcmp(name, "policy") == 0
+        return name != word || strcmp(name, "policy") == 0 || !(names_cluster || profile_loads(o))
                    ? folder_main(name, o->argc, o->argv)
                    : command_program(o, run_in_cluster_or_locally, word);
     }
-    bool names_cluster = explicit_addresses(o) != NULL || o->profile != NULL || o->file != NULL;
     if (strcmp(name, "plugin") == 0 && plugin_is_local(o->argc, o->argv)) {
         return name == word && names_cluster ? command_program(o, run_in_cluster_or_locally, word)
                                              : plugin_main(NULL, o->argc, o->argv);

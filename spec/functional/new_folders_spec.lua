@@ -2,6 +2,8 @@
 -- precedence over them. plugin_folder_spec.lua tests `plugin new`.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
+local process = require "spec.support.process"
+local uv = require "luv"
 
 describe("a new folder", function()
     local c
@@ -24,6 +26,18 @@ describe("a new folder", function()
         assert.matches("2 successes", run(0, "script", "test", dir))
         c:must(1, "hold", "1", "ann", "A1")
         assert.matches("holds released: 1", run(0, "run", dir .. "/script.lua", "1"))
+    end)
+
+    it("is created even if the default profile needs a secret that the user does not have", function()
+        local dir = c.dir .. "/installed"
+        assert(uv.fs_mkdir(dir, 448))
+        files.write(dir .. "/config.lua",
+            'return { default = { nodes = { "localhost:1" }, secret = env "USHER_UNSET_SECRET" } }')
+        for _, kind in ipairs { "plugin", "script" } do
+            local status, out, err = process.run({ uv.fs_realpath(cluster.usher), kind, "new", "my-" .. kind },
+                { cwd = dir })
+            assert.equal(0, status, out .. err)
+        end
     end)
 
     it("lets specs see a script's neighbors, exit status and errors", function()
