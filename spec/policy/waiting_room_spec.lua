@@ -113,6 +113,29 @@ describe("the waiting room's admission", function()
         h:grants("wait 1 c40 2", { place = 1 })
     end)
 
+    for name, claims in pairs { ["have left"] = false, ["do not want them"] = true } do
+        it("speeds up if the last seats stay unsold because the visitors " .. name, function()
+            local h = house('rate = 600, claim = "10s", window = "1h"', { seats = 2 })
+            join(h, 150)
+            local claimed = 10
+            for _ = 1, 30 do
+                h:pass "2s"
+                for i = claimed + 1, claims and room(h).called or 0 do claimed = h:grants("place 1 c" .. i).position end
+            end
+            assert.equal(150, room(h).called)
+        end)
+    end
+
+    it("continues soon after a deployment has removed the room by mistake", function()
+        local h = house 'rate = 6, claim = "1h"'
+        join(h, 9)
+        h:deploy "return policy {}"
+        h:pass "2s"
+        h:deploy(policy 'rate = 6, claim = "1h"')
+        h:pass "10s"
+        assert.equal(2, room(h).called)
+    end)
+
     it("skips a visitor who does not claim the turn, and lets them join again at the back", function()
         local h = house 'rate = 600, active = 1, claim = "30s"'
         join(h, 4)
@@ -181,6 +204,18 @@ describe("a pass of the waiting room", function()
         h:refuses(("set-seats %s A1 A3"):format(order), { rule = "queue" })
         h:grants(("set-seats %s A1"):format(order))
         h:grants("confirm " .. order)
+    end)
+
+    it("is not needed for an offer of the waiting list, even if the customer has joined the room again", function()
+        local h = house('rate = 60, window = "1m"', { seats = 1 })
+        join(h, 2)
+        local order = h:grants "book 1 c1 A1".order
+        h:grants "wait 1 c2 1"
+        h:grants "set-waiting-room 1 --pause"
+        h:pass "2m"
+        h:grants("join 1 c2", { status = "waiting" })
+        h:grants("cancel " .. order)
+        assert.equal(1, #h:orders { customer = "c2" })
     end)
 
     it("is not needed where the policy has no waiting room", function()

@@ -21,6 +21,8 @@ local PASS = "\1room-pass:" -- A full node reads this key, followed by a custome
 ---@field active integer The number of visitors who have a pass and have not booked.
 ---@field paced integer The time up to which the rate has been used.
 ---@field marks? integer[][] Recent pairs of a time and `called`, oldest first, for measuring the speed of the queue.
+---@field boost? { factor: integer, at: integer, free: integer, was_limit?: boolean } The factor on the buyers that the
+--- stock allows, when it was set, the free places at that time, and whether the stock has held up the queue since.
 ---@field due? integer When the leader next advances the room.
 ---@field paused? boolean Whether staff have paused the room.
 ---@field rate? integer The rate that staff have set.

@@ -9,6 +9,7 @@ local M = {}
 local SECOND_MS, MINUTE_MS = 1000, 60000
 local BURST_MS = 10000 -- After a quiet time, this much of the rate may be used at once.
 local BUYERS_MIN = 10 -- The stock never limits the buyers to fewer, or absent visitors would stall the last seats.
+local BOOST_MAX = 1024 -- The most by which adjust_boost multiplies the buyers that the stock allows.
 local MARK_MS, MARKS = 20000, 6 -- The speed is measured over the last two minutes.
 local KEEP_MS = 7 * 86400000 -- A room is deleted this long after its event has started and its last use.
 local EXPIRED_MAX = 500 -- The number of waves, and of passes, that one step ends.
@@ -73,24 +74,41 @@ local function end_passes(tx, event, room)
     return tx.now
 end
 
+--- Raises the number of buyers that the stock allows while that number holds up the queue and little sells, and lowers
+--- it otherwise. Without this, visitors who have left, or who do not want the last seats, would block them for days.
+local function adjust_boost(tx, room, settings, free)
+    local last = room.boost
+    if last and tx.now < last.at + settings.claim then return end
+    local factor = last and last.factor or 1
+    if last then
+        local is_stalled = last.was_limit and free > last.free * 0.9
+        factor = is_stalled and math.min(factor * 2, BOOST_MAX) or math.max(factor // 2, 1)
+    end
+    room.boost = { at = tx.now, free = free, factor = factor }
+end
+
 --- Returns how many more buyers the limit on active buyers and the stock allow.
 ---
 --- While all remaining places are held, hardly anyone is called, because some places will return within minutes. Once
 --- the event is sold out, visitors are called again. They can then join the waiting list in order, and the queue
 --- empties, so that it does not block the sale of seats that are returned later.
-local function vacancies(event, room, settings)
+local function vacancies(tx, event, room, settings)
+    local inside = room.active + room.pending
     local most = room.active_max or settings.active or math.maxinteger
     local free, held = M.stock(event)
-    local buyers = free > 0 and math.ceil((free + held) / settings.party) or 0
-    if free + held > 0 then most = math.min(most, math.max(buyers, BUYERS_MIN)) end
-    return most - room.active - room.pending
+    if free + held == 0 then return most - inside end
+    local buyers = math.max(free > 0 and math.ceil((free + held) / settings.party) or 0, BUYERS_MIN)
+    local function allowed() return buyers * (free > 0 and room.boost and room.boost.factor or 1) end
+    if free > 0 and allowed() <= inside and room.boost then room.boost.was_limit = true end
+    adjust_boost(tx, room, settings, free)
+    return math.min(most, allowed()) - inside
 end
 
 --- Calls as many waiting visitors as the rate, the active buyers and the stock allow.
 local function call(tx, event, room, settings, waiting)
     local rate = room.rate or settings.rate
     local paced = math.max(room.paced, tx.now - math.max(BURST_MS, math.ceil(MINUTE_MS / rate)))
-    local count = math.min(waiting, (tx.now - paced) * rate // MINUTE_MS, vacancies(event, room, settings))
+    local count = math.min(waiting, (tx.now - paced) * rate // MINUTE_MS, vacancies(tx, event, room, settings))
     if count <= 0 then return end
     room.paced = paced + math.ceil(count * MINUTE_MS / rate)
     room.called, room.pending = room.called + count, room.pending + count
@@ -183,7 +201,10 @@ local function tick_room(tx, id, room)
     if tx.now >= kept_until(tx, event, room, data.list(tx, id, room)) then return data.remove(tx, id) end
     local settings = tx:settings(event).waiting_room
     local opens = settings and settings.opens(event)
-    if not opens then return data.save(tx, id, room, tx.now + 10 * MINUTE_MS) end
+    if not opens then
+        local has_queue = data.list(tx, id, room).joined > room.called
+        return data.save(tx, id, room, tx.now + (has_queue and 10 * SECOND_MS or 10 * MINUTE_MS))
+    end
     reveal(tx, id, room)
     M.advance(tx, event, room, settings, opens)
 end

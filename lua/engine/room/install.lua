@@ -54,10 +54,12 @@ local function check_pass(settings, tx, ask)
     local event, customer = ask.event, ask.customer
     -- A buyer who only changes answers or ticket types needs no pass, and can still pay after it has expired.
     if ask.verb == "reseat" and common.heads(ask.gains, event) <= 0 then return true end
+    -- The waiting list makes this offer, and the customer needed a pass to get on that list.
+    if ask.waiting and ask.verb ~= "wait" then return true end
     local room = data.find(tx, event.id)
     local visitor = room and tx:get(data.prefix(event.id, room, "v") .. customer)
     local until_ms = visitor and visitor.until_ms
-    if until_ms and until_ms > (ask.waiting or tx.now) or not settings.opens(event) then return true end
+    if until_ms and until_ms > tx.now or not settings.opens(event) then return true end
     if until_ms then return nil, { message = "the time for buying is over", hint = "join again" } end
     return nil, { message = visitor and "it is not your turn yet" or "buyers queue for this event",
         hint = ("%s %s %s"):format(visitor and "place" or "join", event.id, customer) }

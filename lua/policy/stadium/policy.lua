@@ -5,7 +5,10 @@ local rules = require "usher.rules"
 return policy {
     name = "stadium",
     hold_ttl = "8m", hold_max = "15m", wait_ttl = "15m",
-    waiting_room = { opens = "-60d", rate = 600, active = 2000, window = "15m", exempt = { "box-office" } },
+    waiting_room = {
+        opens = "-60d", rate = 600, active = 2000, window = "15m", exempt = { "box-office" },
+        group = function(tx) return tx:codes().MEMBER and 1 or 2 end, -- Only members can buy at the opening.
+    },
     rules = {
         -- Members can buy for the first two days, then fans too, and after four days everyone.
         rules.window { from = "-60d", to = "-56d", codes = { MEMBER = "-60d", FAN = "-58d" },

@@ -29,6 +29,14 @@ describe("the stadium's waiting room", function()
         h:grants("join 1 late", { status = "waiting", position = 31, ahead = 20 })
     end)
 
+    it("puts members first", function()
+        local h = house()
+        enter(h, "ann", "bob", "cid")
+        h:grants "join 1 eve --code MEMBER"
+        h:at "2026-03-02 20:00"
+        h:grants("place 1 eve", { position = 1 })
+    end)
+
     it("lets an admitted customer buy only for a limited time", function()
         local h = house "2026-03-02 20:00"
         enter(h, "ann")
