@@ -53,8 +53,8 @@ local function check_entries(list, receipt, next_page)
     local head, number, sizes, entries = list.commitment, 0, {}, list.entries
     while entries do
         for _, entry in ipairs(entries) do
-            local group = type(entry) == "string" and math.tointeger(entry:match(ENTRY))
-            if not group then mismatch("entry %d is malformed", number + 1) end
+            local group = type(entry) == "string" and math.tointeger(entry:match(ENTRY)) or 0
+            if group == 0 then mismatch("entry %d is malformed", number + 1) end
             head, number, sizes[group] = draw.append(head, entry), number + 1, (sizes[group] or 0) + 1
             if receipt and receipt.number == number
                 and (receipt.head ~= head or receipt.group ~= group or receipt.slot ~= sizes[group]) then

@@ -25,7 +25,7 @@ const hurry = (page) => page.addInitScript(() => {
 
 /** Passes a page's responses from `path` through `change`. Routing also turns off the browser's cache.
  * @param {Page} page @param {string} path @param {(json: any) => void} change */
-const rewrite = (page, path, change) => page.route(`**/shop/${path}*`, async (route) => {
+const rewrite = (page, path, change) => page.route(`**/shop/usher:${path}*`, async (route) => {
     try {
         const json = await (await route.fetch()).json();
         change(json);
@@ -82,7 +82,7 @@ exports.draw = async ({ buyer, open, shown, command }) => {
     assert.deepEqual([saved.suggestedFilename(), JSON.parse(readFileSync(await saved.path(), "utf8")).entries.length],
         ["draw-final.json", 8]);
     await inspect(page, "room-paused");
-    assert.deepEqual(requested.filter((path) => /^\/shop\/(place|events\/.*\/)/.test(path)), []);
+    assert.deepEqual(requested.filter((path) => /^\/shop\/(usher:place|events\/.*\/)/.test(path)), []);
 
     // The second guest receives a list with a replaced entry, and then another seed.
     await doubter.getByRole("heading", { name: /^Your position is/ }).waitFor();

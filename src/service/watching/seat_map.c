@@ -186,13 +186,14 @@ static void pack_bits(struct seat_map *m)
     }
 }
 
-struct run {
+struct status_run {
     uint32_t length;
     uint8_t code;
 };
 
 /* Adds seats to the current run. If their code differs, it first writes that run to `out`. */
-static inline void extend_run(struct buf *out, struct run *run, uint8_t code, uint32_t length)
+static inline void extend_run(struct buf *out, struct status_run *run, uint8_t code,
+                              uint32_t length)
 {
     if (code != run->code && run->length > 0) {
         buf_put_varint(out, (uint64_t)run->length * RUN_CODES + run->code);
@@ -206,7 +207,7 @@ static inline void extend_run(struct buf *out, struct run *run, uint8_t code, ui
  * RUN_SAME. Returns false if the runs are larger than two bits per seat. */
 static bool pack_runs(struct seat_map *m, uint64_t oldest)
 {
-    struct run run = { 0 };
+    struct status_run run = { 0 };
     buf_clear(&m->packed);
     for (uint32_t start = 0; start < m->seats_count && m->packed.len <= bits_size(m);
          start += BLOCK_SEATS) {

@@ -56,7 +56,7 @@ export function isSameList(a, b) {
  * @returns {Promise<{ entries: string[] }>} */
 export async function downloadList(event, size, progress) {
     const fetchPage = (/** @type {number} */ after) =>
-        request("GET", `/shop/draw?${new URLSearchParams({ event, after: String(after) })}`);
+        request("GET", `/shop/usher:draw?${new URLSearchParams({ event, after: String(after) })}`);
     const list = await fetchPage(0);
     while (list.more && list.entries.length <= size) {
         progress(list.entries.length);

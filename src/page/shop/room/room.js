@@ -26,7 +26,8 @@ const POLLS_PER_MS = 5; // After the opening, the polls of all visitors are spre
 
 /** Fetches the document that all visitors share.
  * @param {string} event @param {Parameters<typeof request>[3]} [options] @returns {Promise<Room>} */
-const fetchRoom = (event, options) => request("GET", `/shop/waiting-room?${new URLSearchParams({ event })}`, undefined, options);
+const fetchRoom = (event, options) =>
+    request("GET", `/shop/usher:waiting-room?${new URLSearchParams({ event })}`, undefined, options);
 
 /** Loads the room's messages and its stylesheet, which must precede the venue's own stylesheet. */
 function loadAssets() {
@@ -114,7 +115,7 @@ class Wait {
         await visit.observe(room);
         if (visit.isWaiting()) void rememberGuest();
         const position = visit.position(), hasDoubt = Boolean(visit.record()?.faults.length) && !this.#hasAsked;
-        const isDue = visit.isWaiting() && room.status !== "closed" && (position ? position <= room.called : room.draw?.seed);
+        const isDue = visit.isWaiting() && (position ? position <= room.called : room.draw?.seed);
         if (hasDoubt || isDue) {
             await visit.place(room);
             this.#hasAsked ||= hasDoubt;

@@ -84,12 +84,12 @@ export class Visit {
 
     /** Joins the waiting room with the visitor's codes. Throws a Problem if the node rejects the request.
      * @param {Room} room */
-    async join(room) { this.#store(await request("POST", "/shop/join", { event: this.event, ...codeArgument() }), room); }
+    async join(room) { this.#store(await request("POST", "/shop/usher:join", { event: this.event, ...codeArgument() }), room); }
 
     /** Fetches the visitor's receipt from the leader. This claims the turn if the position has been called.
      * @param {Room} [room] */
     async place(room) {
-        this.#store(await request("POST", "/shop/place", { event: this.event }).catch((error) => {
+        this.#store(await request("POST", "/shop/usher:place", { event: this.event }).catch((error) => {
             if (error instanceof Problem && error.code === "NOAUTH") return { status: "absent" }; // There is no cookie.
             throw error;
         }), room);
