@@ -64,6 +64,17 @@ describe("confirm-email", function()
         as("guest-a"):refuses("hold 1 guest-a A1", UNCONFIRMED)
     end)
 
+    it("forgets a guest's earlier address, so that its next owner does not affect the guest", function()
+        house:install "."
+        confirm("guest-a", "ann@example.org")
+        house:pass "2m"
+        confirm("guest-a", "work@example.org")
+        assert.is_nil(house:plugin_data("confirm-email", "mailbox/ann@example.org"))
+        house:pass "24h"
+        confirm("guest-b", "ann@example.org")
+        as("guest-a"):grants "hold 1 guest-a A1"
+    end)
+
     it("deletes addresses when they expire, and when the guest is erased", function()
         house:install "."
         confirm("guest-a", "ann@example.org")

@@ -73,6 +73,8 @@ local confirm = command {
         local key, expires_at = mailbox_key(sent.email), tx.now + tx.plugin.settings.valid_for
         local mailbox = current(tx, key) or {}
         check_owner(tx, mailbox, req.customer)
+        local earlier = tx:get("guest/" .. req.customer)
+        if earlier then tx:set(mailbox_key(earlier.email), nil) end
         if mailbox.customer then tx:set("guest/" .. mailbox.customer, nil) end
         tx:set(key, { email = sent.email, customer = req.customer, confirmed_at = tx.now, sent_at = mailbox.sent_at,
             expires_at = expires_at })
