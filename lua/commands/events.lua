@@ -351,8 +351,8 @@ local function events(tx, req)
     return helpers.list(list, more, more and "events --after " .. last.id)
 end
 
---- Implements `event`. If the opening of a waiting room cannot be determined, the room still counts, because its rule
---- then rejects every buyer.
+--- Implements `event`. The response also reports a waiting room whose opening time cannot be determined, because that
+--- room's rule rejects every buyer.
 local function event(tx, req)
     local out, room = describe_event(tx, req.event), tx:settings(req.event).waiting_room
     if room then

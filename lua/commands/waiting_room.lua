@@ -12,7 +12,8 @@ local LIMIT_MAX = 1000000
 
 local function status(tx, req) return report.status(tx, req.event) end
 
---- Returns the new value of a limit that staff can set. 0 restores the policy's value.
+--- Returns the value to store for a limit that staff can override: `given`, or `current` if the option was omitted. If
+--- `given` is 0, it returns nil, so that the policy's value applies again.
 local function changed_limit(name, given, current)
     if not given then return current end
     if given < 0 or given > LIMIT_MAX then

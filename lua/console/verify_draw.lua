@@ -1,7 +1,7 @@
 --- Implements `usher verify-draw FILE`, which checks a saved list of a waiting room's draw without a cluster.
 local verifier = require "engine.room.verify"
 
---- Returns the result as JSON, or nil, a message and an error code.
+--- Verifies the draw in `text`. Returns the result as JSON. On failure, returns nil, a message and an error code.
 ---@param json Json
 ---@param text string The contents of the file, as UTF-8.
 ---@param token? string

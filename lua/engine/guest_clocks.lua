@@ -1,7 +1,8 @@
 --- Keeps the guests at one address from restarting the time limit of a hold by releasing it and holding it again.
 ---
---- A clock belongs to a place and an address, and not to a guest, who can delete the cookie, or to a whole address,
---- which many buyers may share. A new hold continues the clocks of its places. These are the names of the clocks:
+--- A clock measures how long one address has held one place. A clock per guest would not be enough, because a guest can
+--- delete the cookie. A single clock per address would be unfair, because many buyers may share an address. A new hold
+--- continues the clocks of its places. These are the names of the clocks:
 ---   seat LABEL    a numbered seat
 ---   slot NUMBER   a standing place. Standing places are interchangeable, so an address has as many slots as its share
 ---                 has places, and uses them in turn. Buyers share a slot only after all others have been used.
@@ -10,7 +11,7 @@ local records = require "engine.guest_records"
 
 local M = {}
 
---- The guests of one network at one event.
+--- Identifies the guests of one network (an IPv4 address or an IPv6 /64) at one event.
 ---@class GuestScope
 ---@field network string
 ---@field event Event
@@ -19,19 +20,22 @@ local M = {}
 local function key_of(scope, name) return records.key(scope.network, scope.event, "clock", name) end
 local function read(tx, scope, name) return records.read_clock(tx, tx:get(key_of(scope, name))) end
 
---- Returns whether so little of `hold_max` is left on a clock that a new hold would be useless.
+--- Returns whether a place that has been held for `held_ms` is so close to the limit `hold_max` that a new hold would
+--- be uselessly short.
 local function is_used_up(tx, scope, held_ms)
     local settings = tx:settings(scope.event)
     return (held_ms or 0) > settings.hold_max - settings.hold_ttl // 10
 end
 
+--- Rejects the request because the guest's network has already held the place `label` for the maximum time.
 local function reject(label)
     deny { code = "LIMIT", rule = "guest_clock", seat = label,
         message = "SEAT has been held from your network for as long as a hold may last",
         hint = "choose other seats, or try again later" }
 end
 
---- Returns the names of up to `count` slots that are neither in use nor used up.
+--- Chooses clocks ("slots") for up to `count` standing places, and returns their names. It skips the clocks that are
+--- running or have reached the time limit.
 local function next_slots(tx, scope, count)
     local key, names = records.key(scope.network, scope.event, "slot"), {}
     local number = (tx:get(key) or {}).number or 0
@@ -46,8 +50,9 @@ local function next_slots(tx, scope, count)
     return names
 end
 
---- Returns the names of the clocks for a hold's places at the event, and a map from each name to the place's label. The
---- hold keeps the slots that are among its `running` clocks. If `strict`, a lack of slots rejects the request.
+--- Returns two values: the names of the clocks that time a hold's places at the event, and a map from each name to the
+--- place's label. `running` lists the hold's current clocks, which are reused for its standing places. If `strict` is
+--- true and too few clocks are available for the standing places, it rejects the request.
 local function clock_names(tx, scope, order, running, strict)
     local names, labels, standing, area = json.list {}, {}, 0, nil
     local function add(name, label) names[#names + 1], labels[name] = name, label end
@@ -72,7 +77,7 @@ local function clock_names(tx, scope, order, running, strict)
     return names, labels
 end
 
---- Stops a clock, unless another order has taken it over.
+--- Stops the clock that measures how long `order` has held a place, unless another order now uses that clock.
 local function stop(tx, scope, order, name)
     local clock = tx:get(key_of(scope, name))
     if not clock or clock.order ~= order.id then return end
@@ -80,8 +85,9 @@ local function stop(tx, scope, order, name)
     tx:set(key_of(scope, name), clock)
 end
 
---- Shortens a hold according to its clocks. `added_ms` is the highest time on the clocks of the places that the request
---- added, and `held_ms` the highest time on any of its clocks. `expired_at` is the hold's expiry before the request.
+--- Shortens a hold because the guest's network has held some of its places before. `added_ms` is the longest time for
+--- which a newly added place has been held, and `held_ms` is the longest time for any place of the hold. `expired_at`
+--- is the hold's expiry before the request, or nil if the hold is new.
 local function shorten(tx, scope, order, added_ms, held_ms, expired_at)
     local settings, expires_at = tx:settings(scope.event), order.expires_at
     local ttl = expires_at - tx.now
@@ -95,7 +101,8 @@ local function shorten(tx, scope, order, added_ms, held_ms, expired_at)
     if expires_at < order.expires_at then tx:extend(order, expires_at, { rules = false }) end
 end
 
---- Starts and stops the clocks of a hold that a guest has created or changed, and shortens the hold if they require it.
+--- Starts and stops the clocks that measure how long the guest's network has held each place of a new or changed hold.
+--- Shortens the hold if the network has held its places before.
 ---@param tx Tx
 ---@param scope GuestScope
 ---@param order Order
@@ -131,7 +138,7 @@ end
 ---@return boolean
 function M.is_seat_used_up(tx, scope, label) return is_used_up(tx, scope, (read(tx, scope, "seat " .. label))) end
 
---- Appends the seats whose clocks are used up to `seats`.
+--- Appends to `seats` every seat that the network has held for so long that it cannot hold it again.
 ---@param tx Tx
 ---@param scope GuestScope
 ---@param seats Seat[]

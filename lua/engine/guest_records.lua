@@ -26,11 +26,13 @@ local M = {}
 
 local PREFIX, PAGE = "\1guests/", 200
 local UNDATED_MS = 90 * 86400000 -- How long a booking counts if its event has no start time.
--- A clock runs on for this long after a hold has ended, so that a short break gains nothing.
+-- The time for which a place has been held keeps increasing for this long after the hold has ended, so that a guest
+-- gains nothing by releasing the place briefly.
 local OVERRUN_MS = 60000
-local USED_MAX = 10 -- The share of the transaction's budget, in percent, that one sweep may use.
+local USED_MAX = 10 -- The percentage of the transaction's budget that one call of M.sweep may use.
 
---- Returns the key of a record. With the name "", it returns the prefix of all records of that kind.
+--- Returns the key of a record about a network's guests at an event. If `name` is "", it returns the prefix of all
+--- records of that kind.
 ---@param network string
 ---@param event Event
 ---@param kind "claim"|"clock"|"slot"|"total"
@@ -40,7 +42,7 @@ function M.key(network, event, kind, name)
     return ("%s%s %s %s%s"):format(PREFIX, network, event.id, kind, name and " " .. name or "")
 end
 
---- Stores the claim for a hold that the waiting list has offered to a guest.
+--- Makes a hold that the waiting list has offered to a guest count toward the seat limit of the guest's network.
 ---@param tx Tx
 ---@param network string
 ---@param event Event
@@ -55,7 +57,7 @@ end
 ---@return boolean
 function M.is_held(tx, order) return order.status == "held" and order.expires_at > tx.now end
 
---- Returns the number of places that a claim counts toward its network's share.
+--- Returns how many places of an order or a waiting list entry (`claim`) currently count toward its network's limit.
 ---@param tx Tx
 ---@param claim Claim
 ---@return integer
@@ -72,7 +74,8 @@ function M.places_of(tx, claim)
     return count
 end
 
---- Returns the time on a clock, or nil if there is no clock or it no longer applies.
+--- Returns how long a network has held a place according to `clock`. Returns nil if there is no clock, or if the place
+--- has been booked or was released long enough ago.
 ---@param tx Tx
 ---@param clock? Clock
 ---@return integer? held_ms
@@ -85,6 +88,7 @@ function M.read_clock(tx, clock)
     return math.min(tx.now, ends_at + OVERRUN_MS) - clock.since, not clock.stopped_at and M.is_held(tx, order)
 end
 
+--- Returns whether a stored record (a Clock, a Claim, or a value with `expires_at`) can be deleted.
 local function is_outdated(tx, record)
     if record.since then return not M.read_clock(tx, record) end
     if record.event then return M.places_of(tx, record) == 0 end

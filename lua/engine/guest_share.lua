@@ -9,14 +9,15 @@ local waiting_list = require "engine.waiting_list"
 
 local M = {}
 
--- The sweep that runs once a minute cannot keep up with an on-sale. The requests in every SWEEP_EVERY-th log entry
--- therefore examine records too, on average twice as many as requests add.
+-- During a rush, deleting outdated records once a minute is not enough. The requests in every SWEEP_EVERY-th log entry
+-- therefore look for outdated records too. On average, they examine two records for each record that is added.
 local SWEEP_EVERY = 8
--- A network with more claims than this gets a running total, so that not every request has to read all of them. The
--- total misses what staff or other networks add to its orders, so it is used for TOTAL_MS only.
+-- If a network has more than MANY_CLAIMS orders and waiting list entries, the total of their places is cached, so that
+-- not every request has to read them all. The cached total misses places that staff or other networks add to those
+-- orders, so it expires after TOTAL_MS.
 local MANY_CLAIMS, TOTAL_MS = 16, 60000
 
---- The setting, and the guest's orders before the command.
+--- The values of the setting `web.guests`, and the guest's orders as they were before the command.
 ---@class GuestRequest
 ---@field network string
 ---@field millionths integer The value of `share`.
@@ -24,7 +25,7 @@ local MANY_CLAIMS, TOTAL_MS = 16, 60000
 ---@field customer string
 ---@field orders table<string, { expires_at?: integer, places: table<Event, integer> }> The live orders, by ID.
 
---- Returns the number of an order's places at each event, and the events in order.
+--- Returns two values: a map from each event to the order's number of places there, and a list of those events.
 local function places_by_event(order)
     local counts, events = {}, {}
     for _, place in ipairs(order.seats) do
@@ -35,6 +36,7 @@ local function places_by_event(order)
     return counts, events
 end
 
+--- Returns the request's network and `event`, with the most unpaid places that the network may have at that event.
 ---@return GuestScope
 local function scope_of(request, event)
     local places = event.seats_total
@@ -43,8 +45,8 @@ local function scope_of(request, event)
         limit = math.max(request.seats, places * request.millionths // 1000000) }
 end
 
---- Returns the number of places that the network has at the event, or an upper bound if that is within its share.
---- `added` is the number of places that the request has added.
+--- Returns the number of unpaid places that the network has at the event. The result may be an overestimate, but only
+--- if it is still within the network's limit. `added` is the number of places that the request has added.
 local function count_places(tx, scope, added)
     local total_key = records.key(scope.network, scope.event, "total")
     local total = tx:get(total_key)
@@ -75,8 +77,8 @@ local function check_share(tx, scope, added)
         hint = "choose fewer seats, pay for the others first, or contact the box office" }
 end
 
---- Counts an order that the command has created or changed toward the network's share of each of its events. Returns
---- the number of records that this may have added.
+--- Counts a new or changed order toward the network's seat limit at each of the order's events. Returns an estimate of
+--- how many records it has stored.
 local function claim_order(tx, request, declaration, order)
     local before, added = request.orders[order.id], 0
     local counts, events = places_by_event(order)
@@ -90,8 +92,8 @@ local function claim_order(tx, request, declaration, order)
         claim.free = claim.free or is_free and (has_grown or before and before.expires_at ~= nil) or nil
         if records.places_of(tx, claim) > 0 then
             tx:set(key, claim)
-            -- A free booking counts only for the network that books it, so that network must have room for it even if
-            -- another one held the seats.
+            -- A free booking counts toward the limit of the network that books it. That limit must therefore be checked
+            -- even if the seats were held from another network.
             if has_grown or claim.free and not stored then check_share(tx, scope, counts[event]) end
             if order.status == "held" then
                 claim.clocks = clocks.update(tx, scope, order, claim.clocks or {}, declaration.reserves or false,

@@ -99,8 +99,8 @@ end
 
 -- ---- The price and charges functions of the ruleset ------------------------------------
 
--- The price list that was used last, with its booking request (`ask`) and its event. The state cannot change during an
--- evaluation.
+-- Caches the price list that was used last, with the booking request (`ask`) and the event that it was read for. The
+-- cache cannot become stale, because the state does not change while a request is evaluated.
 local last_ask, last_event, last_list
 
 --- Returns an event's price list, which the caller must not change. Rejects the request if there is none, so that

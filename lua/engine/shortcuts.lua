@@ -6,7 +6,7 @@ local price_warnings = require "engine.price_warnings"
 
 local M = {}
 
---- Conditions under which a rule certainly allows a new order at one event. An omitted field is no condition.
+--- Conditions under which a rule certainly allows a new order at one event. An omitted field sets no limit.
 ---@class Bounds
 ---@field size_min? integer The fewest places in the order.
 ---@field size_max? integer The most places in the order.
@@ -27,8 +27,9 @@ function M.allows(bounds, rule)
     return rule
 end
 
---- Returns the bounds of a ruleset's leading rules for new orders. It stops at the first rule that has none, because
---- that rule could change the request that later rules see.
+--- Returns, for each of a ruleset's first rules, the conditions (Bounds) under which the rule certainly allows a new
+--- order. The list ends before the first rule that declares no such conditions, because that rule could change the
+--- request that later rules see.
 ---@param set Settings
 ---@return Bounds[] bounds
 ---@return boolean complete Whether all of the ruleset's rules for new orders have bounds.
@@ -49,7 +50,8 @@ end
 ---@return any
 function M.get(tx, key) return tx:get(key) end
 
---- Returns `event.attributes`, which the caller must not change. The VM replaces this function as it does `get`.
+--- Returns `event.attributes`, which the caller must not change. The VM replaces this function with a C function that
+--- caches the decoded attributes.
 ---@param event Event
 ---@return table
 function M.attributes(event) return event.attributes end

@@ -99,8 +99,9 @@ local function concatenated(...)
     return all
 end
 
---- Makes a full node serve these routes, unless a route sets `priority` itself. The provider's notifications, and a
---- buyer who returns in another browser, carry no guest cookie.
+--- Sets `priority` on each route that does not set it, so that an overloaded node still serves the route. The node
+--- cannot recognize these requests as a buyer's: payment notifications carry no guest cookie, and neither does the
+--- request of a buyer who returns in another browser.
 local function with_priority(routes)
     for _, route in ipairs(routes) do
         if type(route) == "table" and route.priority == nil then route.priority = true end

@@ -7,7 +7,8 @@ local M = {}
 
 local STATE, LIST, SERIAL = "\1room:", "\1room-list:", "\1room-serial:"
 local DUE = "\1room-due:" -- src/policy/engine/tick.c reads the time in the first of these keys.
-local PASS = "\1room-pass:" -- A full node reads this key, followed by a customer's ID, to recognize a buyer.
+-- This prefix and a customer ID form the key by which an overloaded node recognizes a buyer.
+local PASS = "\1room-pass:"
 
 --- The state of an event's waiting room.
 ---@class Room
@@ -19,23 +20,25 @@ local PASS = "\1room-pass:" -- A full node reads this key, followed by a custome
 ---@field skipped integer No position up to this one can be claimed any more.
 ---@field pending integer The number of called visitors who can still claim their turn.
 ---@field active integer The number of visitors who have a pass and have not booked.
----@field paced integer The time up to which the rate has been used.
+---@field paced integer The rate limit allows new calls only for the time that has passed since this moment.
 ---@field marks? integer[][] Recent pairs of a time and `called`, oldest first, for measuring the speed of the queue.
----@field boost? { factor: integer, at: integer, free: integer, was_limit?: boolean } The factor on the buyers that the
---- stock allows, when it was set, the free places at that time, and whether the stock has held up the queue since.
+---@field boost? { factor: integer, at: integer, free: integer, was_limit?: boolean } `factor` multiplies the limit on
+--- buyers that follows from the unsold places. It was set at the time `at`, when `free` places were free. `was_limit`
+--- is true if that limit has been reached since then.
 ---@field due? integer When the leader next advances the room.
 ---@field paused? boolean Whether staff have paused the room.
 ---@field rate? integer The rate that staff have set.
 ---@field active_max? integer The number of active buyers that staff have set.
 
---- The end of a room's list. It is stored apart from the Room, because every join rewrites it.
+--- A summary of the list of visitors who have joined a waiting room. It is stored apart from the Room, because every
+--- join rewrites it.
 ---@class RoomList
 ---@field joined integer The number of entries.
 ---@field joined_at? integer When the last entry was added.
----@field head string The head of the last entry.
+---@field head string The hash of the list up to its last entry.
 ---@field sizes table<string, integer> The number of entries in each group.
 
---- A customer's latest entry in a room.
+--- The record of a customer who has joined a waiting room. Joining again replaces it.
 ---@class Visitor: Receipt
 ---@field position? integer The position. It is stored with the pass.
 ---@field until_ms? integer When the pass expires.
@@ -81,14 +84,14 @@ function M.save(tx, id, room, due)
     tx:set(STATE .. id, room)
 end
 
---- Returns the end of a room's list.
+--- Returns the summary (length, hash and group sizes) of the list of visitors who have joined a waiting room.
 ---@param tx Tx
 ---@param id string
 ---@param room Room
 ---@return RoomList
 function M.list(tx, id, room) return tx:get(LIST .. id) or { joined = 0, head = room.commitment, sizes = {} } end
 
---- Stores the end of a room's list.
+--- Stores the summary (length, hash and group sizes) of the list of visitors who have joined a waiting room.
 ---@param tx Tx
 ---@param id string
 ---@param list RoomList
@@ -101,7 +104,7 @@ function M.save_list(tx, id, list) tx:set(LIST .. id, list) end
 ---@return string
 function M.prefix(id, room, kind) return "\1room-data:" .. id .. ":" .. room.serial .. ":" .. kind end
 
---- Returns the key of an active buyer's pass. These keys sort by the time at which the pass expires.
+--- Returns the key that records an admitted visitor's pass (permission to buy). These keys sort by expiry time.
 ---@param id string
 ---@param room { serial: integer }
 ---@param visitor Visitor
@@ -143,7 +146,8 @@ function M.remove(tx, id)
     tx:set(LIST .. id, nil)
 end
 
---- Deletes a customer's record in one room. An active buyer's pass stays without the name until it expires.
+--- Deletes a customer's record in one waiting room, and returns whether there was one. If the customer has been
+--- admitted and has not booked, the record of the pass is kept until it expires, but without the customer's ID.
 local function forget_in_room(tx, id, room, customer)
     local key = M.prefix(id, room, "v") .. customer
     local visitor = tx:get(key)

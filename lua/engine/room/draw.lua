@@ -6,14 +6,14 @@ local M = {}
 
 local ROUNDS = 64
 
---- The part of the list that takes part in the draw.
+--- Describes the visitors in a waiting room's draw, which are those who joined before the opening.
 ---@class Draw
 ---@field size integer The number of visitors who joined before the opening.
 ---@field groups { group: integer, size: integer }[] Their groups, in ascending order.
----@field list string The head of the last of their entries.
+---@field list string The hash of the list up to the last of their entries.
 ---@field seed? string The seed, once it has been revealed.
 
---- A visitor's entry in the list.
+--- A visitor's entry in the list of those who have joined a waiting room.
 ---@class Receipt
 ---@field number integer The entry's number, in order of arrival.
 ---@field group integer The visitor's group.
@@ -22,12 +22,13 @@ local ROUNDS = 64
 
 local function hash(text) return crypto.hex(crypto.sha256(text)) end
 
---- Returns the commitment to a seed.
+--- Returns the commitment: the hash of the draw's seed, which is published while the seed is still secret.
 ---@param seed string
 ---@return string
 function M.commitment(seed) return hash(seed) end
 
---- Returns the head of a list after `entry` has been appended. The head of the empty list is the commitment.
+--- Returns the hash of a list after `entry` has been appended. `head` is the hash of the list so far. The hash chain
+--- starts with the draw's commitment.
 ---@param head string
 ---@param entry string
 ---@return string

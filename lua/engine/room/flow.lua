@@ -1,18 +1,22 @@
 --- Moves a waiting room forward: makes the draw, calls visitors, and ends unclaimed turns and passes.
 ---
 --- Waiting visitors write nothing. The leader calls a range of positions, a *wave*, by raising `room.called`. A visitor
---- who sees that claims the turn and gets a pass. Calling therefore costs the same for any number of visitors.
+--- whose position has been called sends a request to claim the turn, and gets a pass, which permits buying for a
+--- limited time. Calling therefore costs the same for any number of visitors.
 local data = require "engine.room.data"
 
 local M = {}
 
 local SECOND_MS, MINUTE_MS = 1000, 60000
-local BURST_MS = 10000 -- After a quiet time, this much of the rate may be used at once.
-local BUYERS_MIN = 10 -- The stock never limits the buyers to fewer, or absent visitors would stall the last seats.
-local BOOST_MAX = 1024 -- The most by which adjust_boost multiplies the buyers that the stock allows.
-local MARK_MS, MARKS = 20000, 6 -- The speed is measured over the last two minutes.
-local KEEP_MS = 7 * 86400000 -- A room is deleted this long after its event has started and its last use.
-local EXPIRED_MAX = 500 -- The number of waves, and of passes, that one step ends.
+local BURST_MS = 10000 -- After an idle period, up to this many milliseconds' worth of visitors may be called at once.
+-- The limit on simultaneous buyers falls as places are sold, but never below this number. Otherwise a few absent
+-- visitors would stall the sale of the last seats.
+local BUYERS_MIN = 10
+local BOOST_MAX = 1024 -- The largest factor by which adjust_boost raises the limit on simultaneous buyers.
+local MARK_MS, MARKS = 20000, 6 -- The queue's speed is measured from 6 samples, taken 20 seconds apart.
+local KEEP_MS = 7 * 86400000 -- A room is deleted this long after its event's start or its last use, whichever is later.
+-- The most expired passes, and the most expired ranges of called positions, that one step processes.
+local EXPIRED_MAX = 500
 
 --- Returns the numbers of free and of held places, including those of standing areas.
 ---@param event Event
@@ -40,8 +44,9 @@ function M.draw_of(list)
     return { size = list.joined, groups = groups, list = list.head }
 end
 
---- Reveals the seed of a draw whose list was fixed in an earlier log entry. Only the leader's schedule does this. If a
---- command could, a script's dry run could move the opening, read the seed, and leave no trace.
+--- Reveals the seed of a draw whose list was fixed in an earlier log entry. Only the leader's scheduled work calls
+--- this. If a command could reveal the seed, a script's dry run could move the opening, read the seed, and leave no
+--- trace.
 local function reveal(tx, id, room)
     if not (room.fixed_index and tx.index > room.fixed_index) then return end
     room.draw.seed, room.fixed_index = data.seed(tx, id, room.serial), nil
@@ -49,7 +54,8 @@ end
 
 local function wave_key(event, room, position) return ("%s%010d"):format(data.prefix(event.id, room, "w"), position) end
 
---- Skips the visitors who have not claimed their turn in time. Returns when the next wave ends, or nil.
+--- Skips the called visitors who have not claimed their turn in time. Returns the next deadline for claiming a turn, or
+--- nil if there is none.
 local function end_waves(tx, event, room)
     for _ = 1, EXPIRED_MAX do
         local key = tx:key_at(data.prefix(event.id, room, "w"), 1)
@@ -74,8 +80,9 @@ local function end_passes(tx, event, room)
     return tx.now
 end
 
---- Raises the number of buyers that the stock allows while that number holds up the queue and little sells, and lowers
---- it otherwise. Without this, visitors who have left, or who do not want the last seats, would block them for days.
+--- The number of unsold places limits the number of simultaneous buyers. This function adjusts a factor on that limit.
+--- The factor doubles if the limit was reached but few places were taken, and halves otherwise. Without the factor,
+--- visitors who have left, or who do not want the last seats, would block the sale of those seats for days.
 local function adjust_boost(tx, room, settings, free)
     local last = room.boost
     if last and tx.now < last.at + settings.claim then return end
@@ -87,7 +94,7 @@ local function adjust_boost(tx, room, settings, free)
     room.boost = { at = tx.now, free = free, factor = factor }
 end
 
---- Returns how many more buyers the limit on active buyers and the stock allow.
+--- Returns how many more visitors may be called, given the limit on active buyers and the number of unsold places.
 ---
 --- While all remaining places are held, hardly anyone is called, because some places will return within minutes. Once
 --- the event is sold out, visitors are called again. They can then join the waiting list in order, and the queue
@@ -104,7 +111,8 @@ local function vacancies(tx, event, room, settings)
     return math.min(most, allowed()) - inside
 end
 
---- Calls as many waiting visitors as the rate, the active buyers and the stock allow.
+--- Calls waiting visitors to their turn. Their number is limited by the rate per minute, the maximum number of active
+--- buyers and the number of unsold places.
 local function call(tx, event, room, settings, waiting)
     local rate = room.rate or settings.rate
     local paced = math.max(room.paced, tx.now - math.max(BURST_MS, math.ceil(MINUTE_MS / rate)))
@@ -115,7 +123,8 @@ local function call(tx, event, room, settings, waiting)
     tx:set(wave_key(event, room, room.called), { last = room.called, pending = count, ends = tx.now + settings.claim })
 end
 
---- Records the progress of a moving queue for M.per_minute.
+--- Records a sample of the time and the last called position, from which M.per_minute computes the queue's speed. If
+--- `moving` is false, it discards all samples.
 local function mark(tx, room, moving)
     local marks = moving and (room.marks or {}) or nil
     if marks and (not marks[1] or tx.now - marks[#marks][1] >= MARK_MS) then
@@ -125,7 +134,8 @@ local function mark(tx, room, moving)
     room.marks = marks
 end
 
---- Returns how many positions were called per minute recently, or nil if the queue has not moved for long enough.
+--- Returns how many positions were called per minute recently, or nil if the measurement began less than MARK_MS ago or
+--- is not running.
 ---@param tx Tx
 ---@param room Room
 ---@return integer|nil
@@ -135,12 +145,14 @@ function M.per_minute(tx, room)
     return math.ceil((room.called - first[2]) * MINUTE_MS / (tx.now - first[1]))
 end
 
---- Returns when a room may be deleted. If its event has no start time, that time is always a week away.
+--- Returns when a waiting room may be deleted. The room of an event without a start time never becomes due for
+--- deletion.
 local function kept_until(tx, event, room, list)
     return math.max(event.starts_at or tx.now, list.joined_at or 0, room.paced) + KEEP_MS
 end
 
---- Does everything that is due in a room, and saves it.
+--- Advances a waiting room and saves it: fixes the list for the draw at the opening, ends expired turns and passes, and
+--- calls further visitors.
 ---@param tx Tx
 ---@param event Event
 ---@param room Room
@@ -151,7 +163,7 @@ function M.advance(tx, event, room, settings, opens)
     if not room.draw and tx.now >= opens then
         room.draw, room.fixed_index = M.draw_of(list), list.joined > 0 and tx.index or nil -- An empty draw has no seed.
     end
-    -- Before the opening, look every minute, because a new start time or a new policy can move the opening.
+    -- Before the opening, check every minute, because a new start time or a new policy can move the opening.
     if not room.draw then return data.save(tx, event.id, room, math.min(opens, tx.now + MINUTE_MS)) end
     if room.fixed_index then return data.save(tx, event.id, room, tx.now) end
     local due = math.min(end_waves(tx, event, room) or math.maxinteger, end_passes(tx, event, room) or math.maxinteger,
@@ -181,7 +193,8 @@ function M.claim(tx, visit, position)
     data.save(tx, event.id, room, math.min(room.due or math.maxinteger, visitor.until_ms))
 end
 
---- Stops counting a customer who has booked as an active buyer. The pass stays valid until it expires.
+--- Removes a customer from the count of active buyers after a booking. The customer's pass stays valid until it
+--- expires.
 ---@param tx Tx
 ---@param event Event
 ---@param customer string
@@ -194,7 +207,8 @@ function M.finish(tx, event, customer)
     data.save(tx, event.id, room, room.due)
 end
 
---- Advances one room on the leader's schedule. A room whose event no longer has one in the policy keeps its positions.
+--- Advances one waiting room as part of the leader's scheduled work. If the policy no longer gives the event a waiting
+--- room, the visitors' positions are kept.
 local function tick_room(tx, id, room)
     local event = tx:event(id)
     if not event then return data.remove(tx, id) end

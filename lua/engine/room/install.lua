@@ -23,7 +23,8 @@ local KINDS_WITH_FUNCTION = {}
 for name, kind in pairs(KINDS) do KINDS_WITH_FUNCTION[name] = name == "opens" and "function" or kind end
 local RATE_MAX = 1000000
 
---- Wraps a policy's function `opens`, which returns a time in any form that rules accept, or nil.
+--- Wraps the policy's function `opens`, so that it returns milliseconds since 1970 or nil. The original function may
+--- return a time in any form that rules accept.
 local function opens_from(choose)
     return function(event)
         local value = choose(event)
@@ -49,12 +50,12 @@ function M.read(spec)
     return out
 end
 
---- The rule's `check`. It allows a request only if the customer has a valid pass for the event.
+--- Implements the waiting room's rule, which allows a request only if the customer has a valid pass for the event.
 local function check_pass(settings, tx, ask)
     local event, customer = ask.event, ask.customer
-    -- A buyer who only changes answers or ticket types needs no pass, and can still pay after it has expired.
+    -- A buyer who only changes answers or ticket types needs no pass, and can still pay after the pass has expired.
     if ask.verb == "reseat" and common.heads(ask.gains, event) <= 0 then return true end
-    -- The waiting list makes this offer, and the customer needed a pass to get on that list.
+    -- An offer from the waiting list needs no pass, because the customer needed one to get on that list.
     if ask.waiting and ask.verb ~= "wait" then return true end
     local room = data.find(tx, event.id)
     local visitor = room and tx:get(data.prefix(event.id, room, "v") .. customer)
@@ -65,6 +66,7 @@ local function check_pass(settings, tx, ask)
         hint = ("%s %s %s"):format(visitor and "place" or "join", event.id, customer) }
 end
 
+--- Implements the `booked` hook, which removes the customer from the active buyers of each of the order's events.
 local function on_booked(tx, order)
     local previous
     for _, place in ipairs(order.seats) do

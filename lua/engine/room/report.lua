@@ -9,6 +9,7 @@ local M = {}
 
 local POLL_MS, PAGE = 20000, 1000
 
+--- Returns the field `status` of the response of `waiting-room`. `joined` is the number of visitors who have joined.
 local function status_of(tx, event, room, opens, joined)
     if not room.draw and tx.now < opens then return "before" end
     if not flow.is_drawn(room) and joined > 0 then return "drawing" end

@@ -4,7 +4,7 @@ local draw = require "engine.room.draw"
 
 local M = {}
 
---- What the person who verifies already knows.
+--- The values that the user already has, and against which the published draw is checked.
 ---@class DrawClaims
 ---@field token? string The token that a visitor received on joining.
 ---@field commitment? string The commitment that was published before the opening.
@@ -68,6 +68,7 @@ local function check_entries(list, receipt, next_page)
     return sizes
 end
 
+--- Checks that the draw lists its groups in ascending order, with the `sizes` that were counted from its entries.
 local function check_groups(list, sizes)
     local previous = 0
     for _, one in ipairs(list.groups) do
@@ -96,7 +97,7 @@ local function verify(list, claims, next_page)
     return out
 end
 
---- Verifies a draw. Returns the response of `verify-draw`, or nil, a message and an error code.
+--- Verifies a draw. Returns the response of `verify-draw`. On failure, returns nil, a message and an error code.
 ---@param list any The first page of the response of `draw`, or a file's contents.
 ---@param claims DrawClaims
 ---@param next_page fun(after: integer): string[]|nil Returns the entries that follow the first `after` ones.

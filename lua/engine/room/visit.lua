@@ -28,7 +28,7 @@ function M.settings(tx, event)
     return settings --[[@as RoomSettings]], opens --[[@as integer]]
 end
 
---- Returns the signed token for an entry of the list.
+--- Returns the signed token with which a visitor can prove their entry in the waiting room's list.
 ---@param tx Tx
 ---@param event Event
 ---@param receipt Receipt
@@ -39,7 +39,7 @@ function M.token(tx, event, receipt, commitment)
     return text .. "." .. crypto.hex(tx:derive("token:" .. event.id .. ":" .. text):sub(1, 16))
 end
 
---- The state that one request works on.
+--- The waiting room and the visitor that a `join` or `place` request is about.
 ---@class Visit
 ---@field event Event
 ---@field customer string
@@ -102,7 +102,8 @@ local function group_of(tx, visit)
     return group
 end
 
---- Appends the customer to the list, if the rules allow it. The entry is random, so the public list identifies nobody.
+--- Appends the customer to the waiting room's list, if the rules allow it. The list is public, so the entry contains a
+--- random ID instead of the customer's ID.
 local function append(tx, visit)
     local id, room = visit.event.id, visit.room
     local granted, denial = tx:judge { verb = "join", event = visit.event, customer = visit.customer,

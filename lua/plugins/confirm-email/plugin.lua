@@ -7,7 +7,7 @@ local words = require "words"
 
 local MINUTE_MS = 60000
 local CODE_MS = 30 * MINUTE_MS -- How long a code is valid.
-local RESEND_MS = 2 * MINUTE_MS -- How long a mailbox gets no further code.
+local RESEND_MS = 2 * MINUTE_MS -- The minimum time between two codes for the same mailbox.
 local KEYS_PER_TICK = 1000
 
 ---Returns the value that is stored under `key`, unless it has expired.
@@ -19,7 +19,7 @@ local function current(tx, key)
     return value and value.expires_at > tx.now and value or nil
 end
 
----Returns the key of an address's mailbox. Letter case and a `+tag` do not make another mailbox.
+---Returns the storage key for an email address. Addresses that differ only in case or a `+tag` share a key.
 ---@param email string
 ---@return string
 local function mailbox_key(email) return "mailbox/" .. email:lower():gsub("%+[^@]*", "", 1) end
@@ -111,12 +111,12 @@ end
 ---Examines some of the stored values, and deletes those that have expired.
 ---@param tx Tx
 local function delete_expired(tx)
-    local cursor = tx:get "after" -- This key sorts before all others.
+    local cursor = tx:get "after" -- The cursor's key sorts before all other keys, so the scan skips it.
     local keys = tx:keys("", cursor or "after", KEYS_PER_TICK)
     for _, key in ipairs(keys) do
         if not current(tx, key) then tx:set(key, nil) end
     end
-    -- The cursor contains a customer ID or an address, so it exists only during a pass over many keys.
+    -- The cursor contains a customer ID or an address, so it is deleted as soon as a scan is complete.
     if keys[KEYS_PER_TICK] ~= cursor then tx:set("after", keys[KEYS_PER_TICK]) end
 end
 
