@@ -6,7 +6,8 @@ import { Problem, request } from "./api.js";
 /** @typedef {import("./map/house.js").Layout} Layout */
 /** @typedef {{ area: string, free: number }} AreaState */
 /** @typedef {{ taken: Record<string, string>, counts: { free: number }, areas?: AreaState[], index: number }} Seats */
-/** A whole seat map, which has `bits` or `runs`, or the changes since the previous message, which have `changed`.
+/** A message of the compact seat map. A message with `bits` or `runs` holds the status of all seats. A message with
+ * `changed` holds only the changes since the previous message.
  * @typedef {{ chart?: string, seats?: number, counts: { free: number }, bits?: string, runs?: string, changed?: string,
  *   areas?: AreaState[], index: number }} MapMessage */
 
@@ -47,7 +48,8 @@ export class SeatDecoder {
         this.#codes = new Uint8Array(this.#labels.length);
     }
 
-    /** Returns false if the message is for another chart, so that it cannot be decoded. @param {MapMessage} message */
+    /** Returns whether the message can be decoded, which is not the case if it is for another chart.
+     * @param {MapMessage} message */
     accepts({ chart, seats, changed }) {
         return changed !== undefined || (chart === this.#chart && seats === this.#labels.length);
     }

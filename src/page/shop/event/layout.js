@@ -2,12 +2,13 @@
 import { request } from "../../shared/api.js";
 
 /** @typedef {import("../../shared/map/house.js").LayoutSeat} LayoutSeat */
-/** `count` like seats, whose numbers increase by `step`.
+/** Describes `count` consecutive seats that differ only in position and number. The number increases by `step`.
  * @typedef {Omit<LayoutSeat, "x"|"y"> & { count?: number, step?: number }} Run */
 
 /** Returns the seats of a row.
  * @param {Run[]} runs
- * @param {number[]} [moves] For each seat, the distances in x and y from the previous seat, in hundredths of a seat. */
+ * @param {number[]} [moves] For each seat, the distances in x and y from the previous seat, in hundredths of the
+ * typical distance between seats. */
 function seatsOf(runs, moves = []) {
     /** @type {LayoutSeat[]} */
     const seats = [];

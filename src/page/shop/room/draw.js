@@ -1,11 +1,11 @@
-/* Recomputes a waiting room's draw in the browser. The method is the one of `usher verify-draw`, and
- * docs/guides/waiting-room.md specifies it. */
+/* Recomputes a waiting room's draw in the browser. It uses the same algorithm as `usher verify-draw`, which
+ * docs/reference/draw.md specifies. */
 import { request } from "../../shared/api.js";
 
 /** The published draw. `list` is the hash of the list of entries. `seed` is absent until the list is fixed.
  * @typedef {{ size: number, groups: { group: number, size: number }[], list: string, seed?: string }} Draw */
-/** A visitor's entry in the list. `slot` counts the entries of the same group, and `head` is the hash of the list up to
- * this entry.
+/** A visitor's entry in the list. `slot` is the entry's number within its group, and `head` is the hash of the list
+ * up to this entry.
  * @typedef {{ number: number, group: number, slot: number, head: string }} Entry */
 /** A check that failed. The message for it has the key `room-fault-NAME`.
  * @typedef {"commitment"|"seed"|"list"|"entry"|"position"} Fault */
@@ -27,7 +27,8 @@ export async function hexHash(...parts) {
     return Array.from(await hash(...parts), (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-/** Returns the position that the draw gives to an entry, or undefined if the draw has no room for that entry.
+/** Returns the position that the draw gives to an entry. Returns undefined if the entry's number within its group
+ * exceeds the size that the draw lists for that group.
  * @param {Draw} draw It must have a seed. @param {Entry} entry */
 export async function drawnPosition({ seed = "", size, list, groups }, { group, slot }) {
     const count = groups.find((one) => one.group === group)?.size ?? 0;
@@ -68,8 +69,8 @@ export async function downloadList(event, size, progress) {
     return list;
 }
 
-/** Checks that the entries lead from the commitment to the draw's hash and group sizes, and that the visitor's entry is
- * where the receipt puts it. Returns the checks that fail.
+/** Checks that hashing the entries, starting from the commitment, gives the draw's published hash, and that the group
+ * sizes match. Also checks that the list contains the visitor's `entry`. Returns the checks that fail.
  * @param {string[]} entries @param {string} commitment @param {Draw} draw @param {Entry} entry
  * @param {(done: number) => void} progress Called with the number of entries that have been checked.
  * @returns {Promise<Fault[]>} */

@@ -4,21 +4,22 @@ import { formatCount, formatMinutes } from "./format.js";
 
 /** @typedef {import("./visit.js").Room} Room */
 
-// The estimate is a range around the time that the wait would take at the measured speed.
+// The estimated wait is shown as a range: these factors times the wait at the queue's measured speed.
 const SHORTEST = 0.75, LONGEST = 1.5;
-const EXPLAIN_MS = 120000; // The reason for a longer estimate stays on the page for this long.
+const EXPLAIN_MS = 120000; // When the estimated wait grows, the page shows the reason for this long.
 
 /** Returns whether `ahead` buyers will probably take all available tickets. @param {Room} room @param {number} ahead */
 export const willRunOut = (room, ahead) => ahead > 0 && ahead * room.party >= room.left;
 
 export class Estimate {
-    /** The latest time of the turn, according to the estimate that the visitor last had reason to rely on. */
+    /** The time by which the visitor was told to expect the turn. If the estimate moves past it, the page says why. */
     #promised = Infinity;
     #explainUntil = 0;
     #wasStopped = false;
     #reason = "";
 
-    /** Returns the sentences about the wait of a visitor whose position is `distance` calls away.
+    /** Returns the sentences that describe the expected wait. `distance` is the number of positions that have yet to be
+     * called, including the visitor's own.
      * @param {Room} room @param {number} distance @returns {string[]} */
     describe(room, distance) {
         if (room.paused || room.status === "all_held") {

@@ -11,8 +11,8 @@ import { createProof } from "./proof.js";
 const WARN_MS = 60000;
 
 /** Shows an admitted visitor's pass on the event's page, and announces the turn. When the pass has expired, the
- * page reloads and so returns to the waiting room. It stays while the buyer has a hold to pay for, or waits on the
- * waiting list.
+ * page reloads and so returns to the waiting room. It does not reload while the buyer has a hold to pay for, or is on
+ * the waiting list of a sold-out event.
  * @param {import("./visit.js").Visit} visit
  * @param {{ notes: HTMLElement, element: HTMLElement, basket: import("../event/basket.js").Basket,
  *   availability: { free: number } }} page */

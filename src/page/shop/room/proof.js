@@ -1,5 +1,5 @@
 /* The section "How was my position decided?". It shows the values from which anyone can recompute the visitor's
- * position, and it can do so in the browser. */
+ * position, and has a button that checks the draw in the browser. */
 import { Problem } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { translate } from "../../shared/text.js";
@@ -10,13 +10,15 @@ import { formatCount } from "./format.js";
 /** Quotes an argument for a shell, if necessary. @param {string} text */
 const shellWord = (text) => /^[\w.:@/+=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
-/** Returns one term of the list of values. @param {string} key @param {string|undefined} value */
+/** Returns one row of a description list, labelled with the message `key`. A missing value shows as not published.
+ * @param {string} key @param {string|undefined} value */
 function term(key, value) {
     return h("div", null, h("dt", null, translate(key)),
         h("dd", null, value ? h("code", null, value) : h("span", { class: "soft" }, translate("room-not-published"))));
 }
 
-/** Creates the section, and above it the warning about failed checks. Call update() after the visit has changed.
+/** Creates the section "How was my position decided?", preceded by a warning if a check of the draw has failed. Call
+ * update() after the visit has changed.
  * @param {import("./visit.js").Visit} visit */
 export function createProof(visit) {
     const warning = h("div", { role: "alert", class: "room-warning" }), values = h("div", { class: "stack" });

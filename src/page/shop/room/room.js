@@ -1,7 +1,7 @@
 /* The waiting room, which a visitor without a pass sees instead of an event's seat map.
  *
- * A waiting page holds no connection and polls only the document that all visitors share. It contacts the leader
- * twice: to join, and to claim the turn. A failed request changes nothing, and the next poll tries again. */
+ * A waiting page holds no connection and polls only the room's status, which all visitors share. It contacts the
+ * leader twice: to join, and to claim the turn. A failed request changes nothing, and the next poll tries again. */
 import { Problem, request, serverTime, setUnreachable } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { publicPath } from "../../shared/paths.js";
@@ -20,11 +20,11 @@ import { Visit } from "./visit.js";
 
 /** @typedef {import("./visit.js").Room} Room */
 
-const POLL_MIN_MS = 2000; // Caches keep the document for this long.
+const POLL_MIN_MS = 2000; // HTTP caches keep the waiting room's status for this long.
 const POLL_TIMEOUT_MS = 10000;
 const POLLS_PER_MS = 5; // After the opening, the polls of all visitors are spread out to about this rate.
 
-/** Fetches the document that all visitors share.
+/** Fetches the waiting room's status, which is the same for all visitors.
  * @param {string} event @param {Parameters<typeof request>[3]} [options] @returns {Promise<Room>} */
 const fetchRoom = (event, options) =>
     request("GET", `/shop/usher:waiting-room?${new URLSearchParams({ event })}`, undefined, options);
@@ -38,7 +38,9 @@ function loadAssets() {
     })]);
 }
 
-/** Returns whether the room is calling visitors. After a sell-out it does so for the waiting list. @param {Room} room */
+/** Returns whether the room is admitting visitors. It continues when the event is sold out, so that they can join the
+ * waiting list.
+ * @param {Room} room */
 const isCalling = (room) => (room.status === "open" || room.status === "sold_out") && !room.paused;
 
 /** Returns the time until the next poll. It is random, so that the visitors do not poll together.
@@ -107,8 +109,9 @@ class Wait {
         }
     }
 
-    /** Sends the requests that the room's state calls for: it joins a room in which nobody waits, claims a turn that
-     * has been called, and asks for a position that the browser cannot compute or has reason to doubt. */
+    /** Sends the requests that are needed now. It joins automatically if nobody is waiting, and claims the turn once
+     * the visitor's position has been called. It asks the node for the position if the browser cannot compute it, or if
+     * a check of the draw has failed. */
     async #advance() {
         const visit = this.#visit, room = this.#room;
         if (visit.status() === "absent" && isCalling(room) && room.joined <= room.called && !this.#hasJoined) await this.#join();
@@ -140,12 +143,13 @@ class Wait {
         return this.view.render(this.#room);
     }
 
-    /** Makes one step's requests, and counts the steps that fail in a row. @param {boolean} fetches */
+    /** Polls the room's status if `fetches` is true, and then calls #advance(). It counts consecutive failures.
+     * @param {boolean} fetches */
     async #attempt(fetches) {
         try {
             if (fetches) {
                 const room = await fetchRoom(this.#visit.event, { retry: false, signal: AbortSignal.timeout(POLL_TIMEOUT_MS) });
-                if (room.now >= this.#room.now) this.#room = room; // A cache or another node may have an older document.
+                if (room.now >= this.#room.now) this.#room = room; // A cache or another node may return an older status.
             }
             await this.#advance();
             this.#failures = 0;
@@ -159,7 +163,7 @@ class Wait {
     }
 }
 
-/** Fetches what the room's page shows besides the shared document.
+/** Fetches the other data that the waiting room shows: the performance, the visitor's orders and the venue's forms.
  * @param {import("../what.js").ShopEvent} event @param {string|null} venue The venue's name.
  * @returns {Promise<import("./view.js").Context>} */
 async function fetchContext(event, venue) {
@@ -179,7 +183,8 @@ async function fetchContext(event, venue) {
 export async function waitForTurn(main, settings, event) {
     const id = event.event, visit = new Visit(id), addPass = showPass.bind(null, visit);
     const [hasAdopted] = await Promise.all([adoptGuestKey(), loadAssets()]);
-    // The stored record may be missing or another guest's, and a stored pass is useless without its cookie.
+    // Refresh the browser's record when it may be missing or may belong to another guest. Also refresh a record that
+    // has a pass, because the pass works only while the guest cookie still exists.
     if (hasAdopted || !browserStore.isPersistent || visit.status() === "admitted") await visit.place().catch(() => {});
     if (visit.status() === "admitted" || (availableCount(event) <= 0 && isOnWaitingList(id))) return addPass;
 

@@ -67,7 +67,8 @@ export class RoomView {
         let checked = Promise.resolve();
         const codeField = createCodeField(() => checked = forPresale ? checkPresaleCodes(event.event) : checked, forPresale);
         this.#button = h("button", { type: "button", class: "primary next", onclick: async () => {
-            // A code that was typed but not applied must count, because the group cannot change after joining.
+            // Apply a code that was typed but not submitted. The code can decide the visitor's group in the draw, and
+            // that group cannot change after joining.
             const input = codeField.querySelector("input"), wasTyped = Boolean(input?.value.trim());
             if (wasTyped) input?.form?.requestSubmit();
             await checked;
@@ -100,7 +101,8 @@ export class RoomView {
         return translate(room.status === "before" ? "room-joined" : "room-drawing");
     }
 
-    /** Returns the notes that every visitor must learn at once, so they are also announced. @param {Room} room */
+    /** Returns the urgent notices, such as a sell-out or a pause. Screen readers announce them when they change.
+     * @param {Room} room */
     #alerts(room) {
         const { status } = room, ahead = this.#ahead(room);
         if (status === "closed") return [this.#performance && saleText(this.#performance) || translate("sale-closed-text")];
@@ -111,7 +113,7 @@ export class RoomView {
             .flatMap((key) => key ? translate(key) : []);
     }
 
-    /** Returns how many visitors are called before this one. Before the draw, it counts all the others.
+    /** Returns how many visitors are ahead of this visitor. Before the draw, all other visitors count as ahead.
      * @param {Room} room */
     #ahead(room) {
         const position = this.#visit.isWaiting() ? this.#visit.position() ?? room.joined : room.joined + 1;
@@ -138,7 +140,8 @@ export class RoomView {
             ...this.#estimate.describe(room, ahead + 1), keepOpen];
     }
 
-    /** Returns the warning that a turn is of no use without a presale code, for as long as that is true. */
+    /** Returns a warning that buying needs a presale code. Returns null if there is no presale, or if the general sale
+     * has begun. */
     #presaleNote() {
         const { sale, time_zone: zone } = this.#performance ?? {};
         if (!hasPresale(sale) || (sale?.at ?? Infinity) <= serverTime()) return null;
@@ -169,7 +172,8 @@ export class RoomView {
         this.#announced = news;
     }
 
-    /** Updates the parts that are the same for all visitors. @param {Room} room */
+    /** Updates the number of remaining tickets, the prices and the explanation of how the queue works.
+     * @param {Room} room */
     #renderSale(room) {
         fill(this.#stock, h("div", { class: "apart" }, h("h2", { id: "room-stock" }, translate("tickets")),
             h("strong", null, translate("room-left", { count: room.left, number: formatCount(room.left) }))),

@@ -15,13 +15,14 @@ import { canHash, drawnPosition, hexHash, isSameList } from "./draw.js";
 /** The response of `join` and `place`.
  * @typedef {import("./draw.js").Entry & { status: "absent"|"joined"|"waiting"|"admitted"|"over", token: string,
  *   position?: number, until_ms?: number, missed?: boolean }} Receipt */
-/** What the browser remembers. `commitment` and `draw` are the first ones that it saw, and `computed` is the position
- * that it computed from them. `inDraw` is true if the visitor joined before the opening.
+/** The record that the browser stores about a visit. `commitment` and `draw` are the first values that the room
+ * published to this browser, and `computed` is the position calculated from them. `inDraw` is true if the visitor
+ * joined before the opening.
  * @typedef {{ receipt: Receipt, inDraw: boolean, commitment?: string, draw?: Draw, computed?: number,
  *   faults: Fault[] }} VisitRecord */
 
-// The browser knows the node's clock only roughly, so it claims a place in the draw only for a join this long before
-// the opening.
+// The browser knows the node's clock only roughly. It therefore expects to be in the draw only if the visitor joined at
+// least this long before the opening.
 const MARGIN_MS = 5000;
 
 export class Visit {
@@ -56,8 +57,8 @@ export class Visit {
     /** Returns whether the visitor has joined and has not had a turn yet. */
     isWaiting() { return ["joined", "waiting"].includes(this.status()); }
 
-    /** Returns the visitor's position, or undefined before the draw. The node's value comes first, because the node
-     * calls that position even if the browser computed another one. */
+    /** Returns the visitor's position, or undefined before the draw. The position that the node reported takes
+     * precedence over the one that the browser computed, because the node decides whose turn it is. */
     position() {
         const record = this.record();
         return record?.receipt.position ?? record?.computed;
@@ -76,6 +77,7 @@ export class Visit {
         return this.#comparePositions();
     }
 
+    /** Records a failed check if the node reported a different position than the browser computed. */
     #comparePositions() {
         this.#update(({ receipt: { position }, computed, faults }) => {
             if (position && computed && position !== computed) faults.push("position");
@@ -101,7 +103,7 @@ export class Visit {
     /** Remembers checks that failed. @param {Fault[]} faults */
     addFaults(faults) { this.#update((record) => { record.faults.push(...faults); }); }
 
-    /** Compares the room's document with what the browser saw earlier, and computes the position once the seed is
+    /** Compares the room's published draw with what the browser saw earlier, and computes the position once the seed is
      * published.
      * @param {Room} room */
     async observe({ commitment, draw }) {

@@ -15,7 +15,7 @@ const t = useWords("room");
 
 const POLL_MS = 2000;
 
-/** Returns the terms of the list of figures. @param {Room} room */
+/** Returns the rows of the waiting room's statistics, for a description list. @param {Room} room */
 function figures(room) {
     const active = formatNumber(room.active);
     return [[t("joined"), formatNumber(room.joined)], [t("waiting"), formatNumber(Math.max(0, room.joined - room.called))],

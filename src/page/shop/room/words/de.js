@@ -1,4 +1,4 @@
-/* Messages of the waiting room. "trouble" replaces the shop's own message. */
+/* Messages of the waiting room. The message "trouble" overrides the shop's message with the same key. */
 export default {
     "trouble": "Die Kasse ist gerade nicht erreichbar. Ihre Position und reservierte Plätze bleiben erhalten, wir versuchen es weiter.",
     "room": "Warteraum",

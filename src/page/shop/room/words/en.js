@@ -1,4 +1,4 @@
-/* Messages of the waiting room. "trouble" replaces the shop's own message. */
+/* Messages of the waiting room. The message "trouble" overrides the shop's message with the same key. */
 export default {
     "trouble": "We can’t reach the box office. You keep your position and any reserved seats while we keep trying.",
     "room": "Waiting room",

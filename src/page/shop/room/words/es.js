@@ -1,4 +1,4 @@
-/* Messages of the waiting room. "trouble" replaces the shop's own message. */
+/* Messages of the waiting room. The message "trouble" overrides the shop's message with the same key. */
 export default {
     "trouble": "La taquilla no responde. Conserva su posición y sus asientos reservados mientras volvemos a intentarlo.",
     "room": "Sala de espera",

@@ -1,4 +1,4 @@
-/* Messages of the waiting room. "trouble" replaces the shop's own message. */
+/* Messages of the waiting room. The message "trouble" overrides the shop's message with the same key. */
 export default {
     "trouble": "La billetterie ne répond pas. Vous gardez votre position et vos places réservées pendant que nous réessayons.",
     "room": "Salle d’attente",
