@@ -229,7 +229,8 @@
 /* The maximum number of concurrent HTTP requests to a plugin's routes. It is below
  * PLUGIN_TASKS_MAX, so that the plugin's jobs and timers can still start. */
 #define PLUGIN_REQUESTS_MAX       512
-/* This many further requests are served for buyers, staff and priority routes. */
+/* The number of requests beyond PLUGIN_REQUESTS_MAX that are allowed for buyers, staff and routes
+ * with `priority`. */
 #define PLUGIN_REQUESTS_RESERVE   256
 #define PLUGIN_OUTGOING_CALLS_MAX 64
 /* The largest response that a plugin's HTTP route can return at once. A larger one must be
@@ -394,14 +395,14 @@
 #define HTTP_STREAMS_TURN      64
 #define HTTP_STREAMS_BYTES     ((size_t)2 * 1024 * 1024)
 #define HTTP_STREAMS_MS        1
-/* The defaults of `web.capacity.requests` and `web.capacity.lag_ms`. Twice this many requests still
- * leave buyers half of INDEX_WAITS_MAX and a third of CONNECTIONS_MAX. */
+/* The defaults of `web.capacity.requests` and `web.capacity.lag_ms`. Even twice HTTP_PENDING_MAX
+ * pending requests leave half of INDEX_WAITS_MAX and a third of CONNECTIONS_MAX for buyers. */
 #define HTTP_PENDING_MAX       4000
 #define HTTP_LAG_MS            250
 /* The waiting page of a full node reloads itself after a random number of seconds in this range. */
 #define WAITING_PAGE_S_MIN     5
 #define WAITING_PAGE_S_MAX     15
-/* For this long after a booking, a full node still serves the buyer, who needs the tickets. */
+/* For this long after a booking, an overloaded node still lets the buyer fetch the tickets. */
 #define BUYER_AFTER_BOOKING_MS ((uint64_t)15 * 60000)
 /* The largest file in `web.files`. Photographs of the venue are the largest in practice. */
 #define PAGE_FILE_BYTES_MAX    (4 * 1024 * 1024)

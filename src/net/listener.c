@@ -13,7 +13,7 @@
  * Failure handling:
  * - When file descriptors run low, idle HTTP connections, guests' streams and pending connections
  *   are closed, oldest first. If there are none, new clients get an error. Peers are still
- * accepted. The remaining descriptors are reserved for the log and snapshots.
+ *   accepted. The remaining descriptors are reserved for the log and snapshots.
  * - When no descriptor is left, the listener closes its spare descriptor, then accepts and closes
  *   the connection. Otherwise the listening socket would report that connection forever.
  * - When there are too many connections, or a remote client connects to a loopback-only node, the
@@ -154,8 +154,8 @@ static struct http_peer peer_of(const struct sockaddr_storage *a)
 
 /* Closes the oldest connection whose protocol is still unknown, if there are too many such
  * connections or file descriptors are running low. Returns false if a connection had to be closed
- * but there was none. A connection that has only just arrived may be a buyer's, so an idle HTTP
- * connection or a guest's stream is closed in its place. */
+ * but there was none. If descriptors are low and even the oldest such connection has only just
+ * arrived, it may be a buyer's, so http_evict() first tries to close an HTTP connection instead. */
 static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
 {
     const struct pending_conn *oldest = l->pending.first;

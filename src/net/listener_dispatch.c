@@ -93,7 +93,8 @@ void listener_warn_low_fds(struct listener *l)
     }
 }
 
-/* Rejects an HTTP client for which there is no connection left. A browser tries again by itself. */
+/* Rejects an HTTP client because the node cannot accept more connections. A browser retries
+ * automatically. */
 static void reject_http_full(const struct new_client *client)
 {
     send_http_error(client, "503 Service Unavailable\r\nRetry-After: 5\r\nRefresh: 5",
@@ -130,13 +131,14 @@ static size_t get_fd_limit(size_t *reserved)
     return fd_limit;
 }
 
-/* Returns the most HTTP connections that the file descriptors allow. Besides the reserve, it leaves
- * the same number again for the node's open files and outgoing requests. */
+/* Returns how many HTTP connections the limit on file descriptors allows. It subtracts the RESP
+ * connections and twice the reserved descriptors. The second reserve is for the node's open files
+ * and outgoing requests. */
 static size_t count_http_fds(const struct listener *l)
 {
     size_t reserved, fd_limit = get_fd_limit(&reserved);
     size_t others = 2 * reserved + resp_connections(l->resp);
-    /* Many RESP connections must not stop the server from accepting while descriptors are free. */
+    /* The result is at least `reserved`, so that RESP connections cannot lock out HTTP clients. */
     return fd_limit > others + reserved ? fd_limit - others : reserved;
 }
 

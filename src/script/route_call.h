@@ -18,7 +18,7 @@ struct route_terms {
     int access;     /* An enum access_level. It is ACCESS_PUBLIC for a route for guests. */
     int staff_role; /* The lowest enum staff_role that may call the route. */
     bool guest;
-    bool priority; /* True if a full node serves the route to everyone. */
+    bool priority; /* True if even an overloaded node serves the route to everyone. */
     size_t body_bytes_max;
     unsigned rate; /* The requests per minute from one address, or 0 for no limit. */
     uint64_t key;  /* A hash that identifies the route in all versions of its plugin. */

@@ -9,7 +9,7 @@
 #include "base/text.h"
 
 #define SAMPLES_MAX       4096
-#define NUMBER_DIGITS_MAX 9 /* A longer number in a label does not start a run. */
+#define NUMBER_DIGITS_MAX 9 /* Seats whose numbers have more digits are not combined into runs. */
 
 static int compare_floats(const void *a, const void *b)
 {
@@ -110,8 +110,8 @@ static int64_t step_between(struct chart_seat a, struct chart_seat b)
     return alike ? to - from : 0;
 }
 
-/* Appends the JSON member "runs" for a row. A run is a seat with a `count` and a `step`. It stands
- * for `count` like seats, whose numbers increase by `step`. */
+/* Appends the JSON member "runs" for a row. A run describes `count` consecutive seats that differ
+ * only in position and in the number at the end of the label, which increases by `step`. */
 static void put_runs(struct buf *out, const struct chart *c, struct chart_row row)
 {
     struct chart_seat seat, next;

@@ -7,8 +7,8 @@
 
 /* Appends the chart's layout as JSON (see docs/guides/http.md). `levels` is the JSON array that
  * says which sections are drawn side by side, as stored by the command `arrange-chart`. It may be
- * empty. In the `compact` form, a row has runs of like seats instead of a list of seats. 20,000
- * seats take about 10 ms. */
+ * empty. In the `compact` form, consecutive seats that differ only in number and position are
+ * combined into one element. 20,000 seats take about 10 ms. */
 void layout_json_put(struct buf *out, const struct chart *c, struct span levels, bool compact);
 
 #endif

@@ -211,7 +211,7 @@ void exchange_update_size(struct http_exchange *x);
 void exchanges_free_spare(struct http *h);
 void exchange_queue(struct http_exchange *x);
 /* Returns true if the request has a valid login or API key, or comes from a local administrator.
- * The result is meaningless once the shop has made the guest the request's user. */
+ * The result is meaningless after a shop route has replaced x->user with the guest. */
 static inline bool exchange_is_authenticated(const struct http_exchange *x)
 {
     return x->user.name.len > 0 || x->user.access > ACCESS_PUBLIC;
@@ -397,7 +397,7 @@ void shop_serve(struct http_exchange *x);
 void shop_update_limits(struct http *h);
 /* Frees the shop state of an exchange that is being freed. */
 void shop_free(struct http_exchange *x);
-/* Frees the responses that are kept for all guests. */
+/* Frees the cached responses of the read commands that are the same for every guest. */
 void shop_free_shared(struct http *h);
 /* Adds a Set-Cookie header with a new guest cookie to the shop page's response, if the browser has
  * no guest cookie. */

@@ -1,5 +1,5 @@
-/* Implements GET /v1/events/ID/map and its twin in the shop, which return the status of an event's
- * seats in the compact format.
+/* Implements GET /v1/events/ID/map and the same route under /shop, which return the status of an
+ * event's seats in the compact format.
  *
  * The response normally comes straight from the shared seat map, and no command runs. If this node
  * is behind or does not have the event, the command `event` runs first. The route thus has the same
@@ -65,8 +65,8 @@ static void send_map(struct http_exchange *x, const struct event_update *map)
     buf_free(&body);
 }
 
-/* Responds with the event's seat map as of `min_index` or later. If the result is MAP_BEHIND or
- * MAP_MISSING, the request has not received a response. */
+/* Responds with the event's seat map as of the log index `min_index` or later. If it returns
+ * MAP_BEHIND or MAP_MISSING, it has sent nothing, and the caller must respond. */
 static enum map_result try_to_send(struct http_exchange *x, struct span event, uint64_t min_index)
 {
     struct event_update map;
@@ -93,8 +93,8 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     struct span event = x->request.argv[EVENT_ARGUMENT];
     enum map_result result = try_to_send(x, event, a->index);
     if (result == MAP_BEHIND) {
-        /* The result came from the leader. The connection has now seen its log index, so the same
-         * read waits until this node has caught up. */
+        /* The leader has found the event, but this node is behind. The connection has recorded the
+         * leader's log index, so the resubmitted read waits until this node catches up. */
         exchange_submit(x, on_event_result);
     } else if (result == MAP_MISSING) {
         respond_error(x, 0, ERR_NOTFOUND, "", "there is no event '%.*s'", SPAN_ARG(event));

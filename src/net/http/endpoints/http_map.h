@@ -9,13 +9,14 @@
 void http_map_serve(struct http_exchange *x, struct span event);
 /* Returns true if x->user may run `seats`. Otherwise responds with an error and returns false. */
 bool http_map_check_access(struct http_exchange *x);
-/* Submits the command `event`, which waits until this node has reached `min_index`, and asks the
- * leader if this node does not have the event. `event` must not point into x->args. */
+/* Checks that an event exists by submitting the command `event`. That command waits until this node
+ * has reached `min_index`, and asks the leader if this node does not have the event. The parameter
+ * `event` must not point into x->args. */
 void http_map_look_up(struct http_exchange *x, struct span event, uint64_t min_index,
                       exchange_result_fn on_result);
 
 /* http_stream.c */
-/* Responds with a stream of the event's seat map and its combined changes. */
+/* Responds with a stream that sends the event's whole seat map, and then its changes in batches. */
 void http_map_stream_open(struct http_exchange *x, struct span event);
 
 #endif

@@ -220,8 +220,8 @@ static void send_bundled_shop(struct http_exchange *x, struct span name)
 }
 
 /* Sends the bundle that the query "v=LANGUAGE.HASH" selects. Returns false without responding if
- * there is no such bundle, or if the client accepts no compression. The plain file then works too.
- */
+ * there is no such bundle, or if the client accepts no compression. The caller can then send the
+ * unbundled file instead. */
 static bool send_bundle(struct http_exchange *x, struct span name)
 {
     struct span q = x->in.query;
@@ -234,7 +234,8 @@ static bool send_bundle(struct http_exchange *x, struct span name)
         return false;
     }
     put_headers(x, name);
-    /* If a node of another version wrote the link, this response must not be kept under its URL. */
+    /* Allow caching only if the URL has this bundle's hash. A link from a node of another version
+     * may have a different hash. */
     if (span_is(span_make(dot + 1, q.len - n - 1), b->hash)) {
         x->cache = CACHE_CUSTOM;
         response_add_header(x, "Cache-Control", "public, max-age=31536000, immutable");
@@ -257,8 +258,9 @@ static void read_file(struct http_work *w)
     }
 }
 
-/* Like read_file(), for the shop's HTML. If the folder overrides a part of the bundles, it reads
- * the built-in HTML, which loads the plain files. */
+/* Like read_file(), for the shop's HTML. If the `web.files` folder lacks that HTML but overrides a
+ * bundled file, it returns the built-in HTML unchanged, so that the browser loads individual files
+ * instead of bundles. */
 static void read_shop(struct http_work *w)
 {
     read_file(w);

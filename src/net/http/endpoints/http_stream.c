@@ -43,8 +43,9 @@
 #define HEARTBEAT_MS  5000
 /* The minimum time between two messages of a map stream. */
 #define MAP_PERIOD_MS 200
-/* On a busy node, rounds are further apart than HTTP_STREAMS_MS. A round then serves proportionally
- * more map streams, up to this factor, so that their delay does not grow with the load. */
+/* On a busy node, the calls of serve_ready_streams() are more than HTTP_STREAMS_MS apart. Each call
+ * then serves proportionally more map streams, up to this factor, so that their delay does not grow
+ * with the load. */
 #define CATCH_UP_MAX  4
 
 struct http_stream {
@@ -53,8 +54,9 @@ struct http_stream {
     /* A stream has exactly one of these readers. */
     struct event_reader *reader;
     struct map_reader *map;
-    /* A map stream waits for the log index `min_index`, but only until `min_index_ms`, because the
-     * index may be from another cluster. */
+    /* A map stream delays its first message until this node has reached the log index `min_index`.
+     * It stops waiting at the time `min_index_ms`, because the index may be from another
+     * cluster. */
     uint64_t min_index, min_index_ms;
     uint64_t rest_end_ms;
     uint64_t last_write_ms; /* Time of the last write. */
@@ -64,7 +66,7 @@ struct http_stream {
     bool full; /* True if serving stopped because the output buffer was full. */
     bool ready, resting, headers_sent;
     bool map_sent;  /* The stream has sent a seat map. */
-    bool confirmed; /* The command `event` has found the event. */
+    bool confirmed; /* True once a lookup has confirmed that the event exists. */
     uint32_t event_len;
     char event[ID_BYTES_MAX];
 };
@@ -92,7 +94,7 @@ static void schedule(struct http_streams *streams, uint64_t after_ms)
     }
 }
 
-/* Queues a stream to be served, unless it is already queued or is resting. */
+/* Queues a stream to be served, unless it is already queued or is pausing between two messages. */
 static void make_ready(struct http_stream *s)
 {
     struct http_streams *streams = s->exchange->conn->server->streams;
@@ -128,7 +130,7 @@ static void start_rest(struct http_stream *s)
     DEQUE_APPEND(&h->streams->resting, s);
 }
 
-/* Queues the streams whose rest has ended. */
+/* Queues the map streams whose pause between two messages has ended. */
 static void end_rests(void *arg)
 {
     struct http_streams *streams = arg;
@@ -288,7 +290,8 @@ static void end_removed(struct http_stream *s, uint64_t index)
     end_stream(s->exchange);
 }
 
-/* Continues a map stream whose event was missing on this node, once the leader has been asked. */
+/* Handles the result of looking up a map stream's event, which was missing on this node. The stream
+ * continues if the event exists, and ends otherwise. */
 static void on_event_result(struct http_exchange *x, const struct answer *a)
 {
     struct http_stream *s = x->stream;
@@ -322,7 +325,7 @@ static bool serve_map_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
     struct event_update item;
-    /* While any output is unsent, nothing is added, so a slow client skips to the newest state. */
+    /* Add no message while earlier output is unsent, so a slow client skips to the newest state. */
     s->full = x->conn->closing || x->conn->queued + x->response.len > 0;
     if (s->full || x->submitted) {
         return false;

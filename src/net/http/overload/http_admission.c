@@ -16,18 +16,19 @@
 #include "net/http/shop/http_shop.h"
 #include "store/order_fields.h"
 
-/* The waiting room stores the time until which a guest's pass is valid under this prefix and the
- * customer ID. */
+/* The prefix of the keys that hold the expiry times of waiting room passes. The customer ID follows
+ * it. */
 #define PASS_PREFIX "\1room-pass:"
 #define NEVER       (LOAD_DOUBLE + 1)
 
 /* ---- Requests -------------------------------------------------------------------------------- */
 
-/* The first matching row applies. A path without a row, such as a file of the pages, a health check
- * or the staff page, is never rejected. */
+/* For each path, the load level at which the node starts to reject visitors who are not buyers. The
+ * first matching row applies. A path without a row, such as a static file, a health check or the
+ * staff page, is never rejected. */
 static const struct gate {
     const char *path;
-    int level;        /* The enum load_level from which newcomers are rejected, or NEVER. */
+    int level;        /* The lowest enum load_level that rejects the request, or NEVER. */
     bool page;        /* True for a page of the shop. */
     bool names_order; /* True if the first wildcard is an order's ID. */
 } gates[] = {
@@ -40,11 +41,13 @@ static const struct gate {
     /* These two are served from memory, which costs no more than rejecting them. */
     { "/shop/waiting-room", .level = NEVER },
     { "/shop/settings", .level = NEVER },
-    /* Turns an embedded shop's guest, who has no cookie on this site yet, into a known buyer. */
+    /* A buyer who comes from an embedded shop has no cookie on this site yet, and needs this
+     * request to get one. */
     { "/shop/key", .level = NEVER },
     { "/shop/orders/*", .level = LOAD_FULL, .names_order = true },
     { "/shop/orders/*/ticket.svg", .level = LOAD_FULL, .names_order = true },
-    /* A visitor who cannot claim a turn in the waiting room loses it. */
+    /* A waiting room visitor claims a turn with this request, and loses the turn if it keeps
+     * failing. */
     { "/shop/place", .level = LOAD_DOUBLE },
     /* Ticket holders need these to see their tickets. */
     { "/shop/events/*", .level = LOAD_DOUBLE },
@@ -97,7 +100,8 @@ struct order_search {
     bool found;
 };
 
-/* Ends the search at an order that is held or was booked within BUYER_AFTER_BOOKING_MS. */
+/* A callback for store_orders(). It sets `found` and ends the search if the order is held, or was
+ * booked within the last BUYER_AFTER_BOOKING_MS. */
 static bool check_order(void *arg, const struct order *o)
 {
     struct order_search *search = arg;
@@ -117,6 +121,7 @@ static bool has_pass(const struct store *store, const struct guest *g, uint64_t 
            until_ms > (int64_t)now_ms;
 }
 
+/* Returns true if the guest has a hold, a recent booking or a valid waiting room pass. */
 static bool is_buying(const struct store *store, const struct guest *g, uint64_t now_ms)
 {
     struct order_search search = { .store = store, .now_ms = now_ms };
@@ -132,7 +137,8 @@ static const struct store *store_of(const struct http_exchange *x)
     return c != NULL ? cluster_store(c) : NULL;
 }
 
-/* Returns true if the request's cookies contain the current or an earlier token of a buyer. */
+/* Returns true if the request's cookies identify a guest who has a hold, a recent booking or a
+ * waiting room pass. The guest identities that the browser used earlier count too. */
 static bool is_from_buyer(const struct http_exchange *x)
 {
     const struct store *store = store_of(x);
@@ -149,8 +155,9 @@ static bool is_from_buyer(const struct http_exchange *x)
     return false;
 }
 
-/* Returns true if `id` is a held or booked order. An order's ID cannot be guessed, so its URL is a
- * ticket, and the link with which a buyer continues a purchase in another browser. */
+/* Returns true if `id` is the ID of a held or booked order. IDs cannot be guessed, so a request
+ * with such an ID comes from a buyer, who may be showing a ticket or continuing a purchase in
+ * another browser. */
 static bool is_live_order(const struct http_exchange *x, struct span id)
 {
     const struct store *store = store_of(x);
@@ -160,8 +167,8 @@ static bool is_live_order(const struct http_exchange *x, struct span id)
 
 /* ---- The decision ---------------------------------------------------------------------------- */
 
-/* Responds with the waiting page if a browser is loading a page, and otherwise with BUSY. The delay
- * is random, so that the rejected visitors do not all return at once. */
+/* Responds with the waiting page if a browser is loading a page, and otherwise with BUSY. The retry
+ * delay is random, so that the rejected visitors do not all return at once. */
 static void reject_newcomer(struct http_exchange *x, bool page)
 {
     static const struct error full = { .code = ERR_BUSY,

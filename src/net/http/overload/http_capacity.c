@@ -19,12 +19,12 @@
 #include "base/log.h"
 
 #define PROBE_MS       20
-/* The loop counts as lagging once LAG_PROBES probes in a row, over at least LAG_ONSET_MS, were
- * late. */
+/* A probe is a timer that measures the event loop's delay. The loop counts as lagging once
+ * LAG_PROBES consecutive probes were late, over a period of at least LAG_ONSET_MS. */
 #define LAG_PROBES     4
 #define LAG_ONSET_MS   2000
-/* A measured lag applies for this long. Rejecting newcomers removes the lag at once, so they would
- * otherwise all be admitted again in the next iteration. */
+/* After a lag was measured, the node counts as overloaded for this long. Rejecting new visitors
+ * removes the lag at once, so without this delay they would all be admitted again immediately. */
 #define LAG_HOLD_MS    1000
 /* For this long after a lag has ended, a single late probe is enough to make the node full again.
  */
@@ -41,7 +41,7 @@ struct capacity {
     size_t counts[CONN_USES];
     struct env_timer *probe;
     uint64_t probe_due_ms;  /* 0 while the timer is not running. */
-    uint64_t late_since_ms; /* When the first of `late_probes` was due. */
+    uint64_t late_since_ms; /* When the first of the consecutive late probes was due. */
     unsigned late_probes;   /* The number of consecutive late probes. */
     uint64_t lag_ms, lag_until_ms;
     uint64_t rejected[CAPACITY_LIMITS], evicted;
@@ -52,6 +52,7 @@ static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->
 
 /* ---- Connections ----------------------------------------------------------------------------- */
 
+/* Classifies a connection by what it is doing now, which decides whether it may be evicted. */
 static enum conn_use use_of(const struct http_conn *c)
 {
     const struct http_exchange *x = c->pipeline.first;
@@ -156,6 +157,8 @@ static void on_probe(void *arg)
 
 /* ---- The level ------------------------------------------------------------------------------- */
 
+/* Returns LOAD_FULL if `value` has reached `limit`, or LOAD_DOUBLE if it has reached twice the
+ * limit. Otherwise returns LOAD_NORMAL. */
 static enum load_level level_of(uint64_t value, uint64_t limit)
 {
     if (value < limit) {
@@ -164,15 +167,16 @@ static enum load_level level_of(uint64_t value, uint64_t limit)
     return value < 2 * limit ? LOAD_FULL : LOAD_DOUBLE;
 }
 
-/* Computes the level that each limit causes. */
+/* Fills `levels` with the current load level for each limit: connections, requests and lag. */
 static void measure(struct http *h, uint64_t now, enum load_level levels[CAPACITY_LIMITS])
 {
     const struct capacity *cap = h->capacity;
     struct service_counters counters;
     service_counters(h->o.service, &counters);
     size_t max = connections_max(cap), waiting = cap->counts[CONN_WAITING];
-    /* A connection that waits for a response cannot be evicted. Even at LOAD_DOUBLE, such
-     * connections must leave a third of all connections to buyers. */
+    /* A connection that waits for a response cannot be evicted. The limit on such connections is
+     * therefore at most a third of all connections, so that even at twice the limit (LOAD_DOUBLE),
+     * a third remains for buyers. */
     uint64_t waiting_max = max / 3 < cap->max.requests ? max / 3 + 1 : cap->max.requests;
     enum load_level commands = level_of(counters.queue, cap->max.requests);
     enum load_level responses = level_of(waiting, waiting_max);

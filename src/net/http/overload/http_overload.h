@@ -16,7 +16,7 @@ enum load_level {
     LOAD_NORMAL,
     LOAD_CROWDED, /* Most connections are in use, but short requests can still be served. */
     LOAD_FULL,    /* The pending requests or the event loop's lag have reached their limit. */
-    LOAD_DOUBLE   /* They have reached twice their limit. */
+    LOAD_DOUBLE   /* The pending requests or the lag have reached twice their limit. */
 };
 
 /* http_capacity.c */
@@ -27,8 +27,8 @@ void capacity_free(struct http *h);
 /* Records what the connection is used for now. Call it when the connection has opened, has read or
  * written, or is closing. */
 void capacity_track(struct http_conn *c);
-/* Returns the current level. Unless that is LOAD_NORMAL, sets *limit to the limit that causes it.
- */
+/* Returns the node's current load level. Unless that is LOAD_NORMAL, it sets *limit to the limit
+ * that has been reached. */
 enum load_level capacity_level(struct http *h, enum capacity_limit *limit);
 /* Counts and logs a request that was rejected because of `limit`. */
 void capacity_count_rejection(struct http *h, enum capacity_limit limit);
@@ -36,11 +36,11 @@ void capacity_count_rejection(struct http *h, enum capacity_limit limit);
 void capacity_put_metrics(struct http *h, struct buf *b);
 
 /* http_admission.c */
-/* Returns true if the node serves this complete request. Otherwise responds with the waiting page
- * or with BUSY, which may free `x`. */
+/* Returns true if the node's load allows it to serve this fully received request. Otherwise it
+ * responds with the waiting page or with BUSY, which may free `x`, and returns false. */
 bool admission_allows(struct http_exchange *x);
-/* Returns how many requests beyond PLUGIN_REQUESTS_MAX the plugin may be serving when this request
- * for one of its routes starts. */
+/* For a request to a plugin's route, returns by how much the limit on concurrent requests
+ * (PLUGIN_REQUESTS_MAX) is raised. Buyers, staff and routes with `priority` get a higher limit. */
 unsigned admission_plugin_reserve(const struct http_exchange *x);
 
 /* http_waiting_page.c */

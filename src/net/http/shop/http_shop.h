@@ -61,7 +61,8 @@ struct span shop_key_secret(const struct http_exchange *x);
 /* Reads the guest from the request's cookies into `out`. Returns false if there is no valid guest
  * cookie. */
 bool shop_read_guest(const struct http_exchange *x, struct guest *out);
-/* Reads the guests that the browser was before its current one, and returns their number. */
+/* Reads the guest identities that this browser used before its current one from a cookie into
+ * `out`, and returns their number. */
 size_t shop_read_earlier_guests(const struct http_exchange *x,
                                 struct guest out[EARLIER_GUESTS_MAX]);
 /* Sets or renews the guest cookies. */
@@ -103,14 +104,15 @@ void shop_attach_share(struct http_exchange *x);
 void shop_add_limit_headers(struct http_exchange *x, int from, int to);
 
 /* http_shop_shared.c */
-/* Serves a read whose definition has `guest.shared`, from a recent response if there is one. */
+/* Serves a read command whose response is the same for every guest (`guest.shared`). It reuses a
+ * recent response if there is one. */
 void shop_read_shared(struct http_exchange *x);
 
 /* http_shop_page.c */
 /* Appends the shop's HTML, which is made from the built-in shop.html in `html`. `root` is the URL
  * of the node's root, without the final slash. */
 void shop_put_page(struct http_exchange *x, struct span html, struct span root, struct buf *out);
-/* Appends the Content-Security-Policy source that allows the inline script of that HTML. */
+/* Appends the Content-Security-Policy source that allows the inline script in the shop's HTML. */
 void shop_put_script_hash(struct buf *out);
 /* Returns the code of the language in which the visitor probably reads the shop. */
 struct span shop_likely_language(const struct http_exchange *x);

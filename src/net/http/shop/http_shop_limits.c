@@ -206,7 +206,8 @@ void shop_settle_quota(struct http_exchange *x, const struct shown_order *order,
     }
 }
 
-/* Sets the user's `guest_share` for a command that can change which seats the guest has. */
+/* If the command can change which seats the guest has, sets the user's `guest_share`, from which
+ * the leader learns the guest's network and its seat limit. */
 void shop_attach_share(struct http_exchange *x)
 {
     const struct config_guest_limits *limits = &x->conn->server->guest_limits;

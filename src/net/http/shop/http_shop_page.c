@@ -35,7 +35,8 @@ struct span shop_likely_language(const struct http_exchange *x)
     return span_of(offered[0]);
 }
 
-/* Appends text, and escapes the characters in `special` for JSON or else for HTML. */
+/* Appends `text`, and escapes the characters that are in `special`. It uses JSON escapes if `json`
+ * is true, and HTML character references otherwise. */
 static void put_escaped(struct buf *out, struct span text, const char *special, bool json)
 {
     for (size_t i = 0; i < text.len; i++) {
@@ -81,7 +82,8 @@ void shop_put_page(struct http_exchange *x, struct span html, struct span root, 
             buf_put(out, line, n);
             continue;
         }
-        /* An inline script that follows a style sheet would wait until that has loaded. */
+        /* Insert the inline script before the first link, because a script that follows a style
+         * sheet does not run until the style sheet has loaded. */
         if (!started) {
             put_head_start(x, root, out);
             started = true;

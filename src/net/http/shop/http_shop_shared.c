@@ -7,7 +7,7 @@
 
 #define REUSE_MS   1000
 #define SLOTS      64    /* A response replaces any other whose URL hashes to the same slot. */
-#define BYTES_MAX  65536 /* The largest URL and response that are kept. */
+#define BYTES_MAX  65536 /* The maximum size of a cached response plus its key. */
 #define CACHE_RULE "public, max-age=2"
 
 struct shared_response {
@@ -17,7 +17,7 @@ struct shared_response {
 
 static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->o.env); }
 
-/* Writes the key of a request to x->shop->body, and returns the slot for that key. */
+/* Writes the request's cache key to x->shop->body, and returns the cache slot for that key. */
 static struct shared_response *find_slot(struct http_exchange *x)
 {
     struct buf *target = &x->shop->body;
@@ -28,6 +28,7 @@ static struct shared_response *find_slot(struct http_exchange *x)
     return &x->conn->server->shared_responses[hash64(target->data, target->len) % SLOTS];
 }
 
+/* Sends a JSON response that browsers and proxies may cache briefly. */
 static void respond_shared(struct http_exchange *x, struct span json)
 {
     x->cache = CACHE_CUSTOM;
