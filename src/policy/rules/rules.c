@@ -234,7 +234,8 @@ static bool needs_runner(lua_State *L, int ask, int rule)
     int top = lua_gettop(L);
     bool needs = lua_getfield(L, rule, "seat") != LUA_TNIL;
     if (!needs && lua_getfield(L, rule, "exempts") != LUA_TNIL) {
-        /* Once a script has seen the user's table, or has set one, it may have added roles. */
+        /* The user may have an exempting role. This includes the case that a script has read or set
+         * `ask.user`, because the script may have added roles. */
         lua_pushliteral(L, "user");
         needs = lua_rawget(L, ask) != LUA_TNIL || p->user_table.epoch == p->epoch ||
                 (p->user != NULL && p->user->roles != NULL && p->user->roles[0] != NULL);
@@ -277,9 +278,10 @@ static bool plugins_have_rules(const struct policy *p)
     return memchr(p->plugins.rules.verbs, true, VERBS) != NULL;
 }
 
-/* Runs the rules after the first `*passed` for as long as they need only a call of `check`, which
- * is much cheaper from C than from engine/rule_runner.lua. If that decides the request, pushes the
- * rejection or nil and returns true. Otherwise updates `*passed` and pushes nothing. */
+/* Skips the first `*passed` rules and runs the following ones, until it reaches a rule that needs
+ * more than a call of its `check` function. Calling `check` from C is much cheaper than using
+ * engine/rule_runner.lua. If the request is now decided, pushes the rejection or nil and returns
+ * true. Otherwise updates `*passed`, pushes nothing and returns false. */
 static bool run_plain_rules(lua_State *L, int ask, int *passed)
 {
     int top = lua_gettop(L), list = top + 5;
@@ -306,7 +308,7 @@ static bool run_plain_rules(lua_State *L, int ask, int *passed)
     return decided;
 }
 
-/* Implements rules_try() for the rules after the first `passed`. */
+/* Like rules_try(), but skips the first `passed` rules. */
 static void try_after(lua_State *L, int ask, bool traced, int passed)
 {
     struct policy *p = vm_of(L);

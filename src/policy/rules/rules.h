@@ -77,8 +77,8 @@ void rules_enforce_after(lua_State *L, int ask, int passed);
  * and, if it is not, the name of the rule that rejects it. [-0, +2] */
 void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat);
 
-/* Returns whether a price function of these places can read its argument `ask`. If not,
- * rules_price() accepts nil in its place. */
+/* Returns whether any price function that applies to `seats` may read its argument `ask`. If none
+ * does, the caller may pass nil to rules_price() instead of that table. */
 bool rules_price_reads_ask(lua_State *L, const struct places *seats);
 /* Sets the price of each place and returns the total. A price function may raise a rejection. */
 int64_t rules_price(lua_State *L, int ask, struct places *seats);
@@ -129,7 +129,8 @@ static inline bool shortcuts_allowed(const struct policy *p)
 void shortcuts_open(lua_State *L);
 /* Sets `bounds` and `zones` in `set` from the ruleset's table at index `table`. [-0, +0] */
 void shortcuts_read(lua_State *L, int table, struct ruleset *set);
-/* Returns how many of the first rules certainly allow the request, or ALL_RULES. [-0, +0] */
+/* Returns how many rules at the start of the ruleset certainly allow the request, and so need not
+ * run. Returns ALL_RULES if no rule needs to run. [-0, +0] */
 int shortcuts_passed_rules(lua_State *L, const struct ask *ask);
 /* Returns the price of one ticket from the ruleset's price list. Returns a negative number if the
  * price function must run instead. [-0, +0] */

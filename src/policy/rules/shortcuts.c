@@ -100,7 +100,8 @@ static void lower_to_field(lua_State *L, const char *name, lua_Integer *max)
     *max = value < *max ? value : *max;
 }
 
-/* Narrows `b` to the bounds of one more rule, which are in the table on top of the stack. */
+/* Tightens the limits in `b` so that they also satisfy one more rule. That rule's limits are in the
+ * table on top of the stack. */
 static void add_bounds(lua_State *L, struct take_bounds *b)
 {
     lua_Integer size_min = integer_or(L, "size_min", 0);
@@ -215,16 +216,17 @@ int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct pl
 
 /* ---- Charges ---- */
 
-/* The limits in lua/engine/charges.lua, and the rate that means 1%. */
+/* The first two values repeat the limits in lua/engine/charges.lua. PERCENT is the value of a
+ * charge's `rate` that means 1%. */
 #define CHARGES_MAX      8
 #define CHARGE_PRICE_MAX 1000000000000
 #define PERCENT          1000
 
-/* The members of a charge that the validation must know to be present. */
+/* Flags that record whether a charge's table has the field `price` or `percent`. */
 enum { HAS_PRICE = 1, HAS_PERCENT = 2 };
 
-/* Reads the number on top of the stack as the member `key` of a charge. Returns HAS_PRICE or
- * HAS_PERCENT, or -1 if it is not clearly valid. */
+/* Stores the number on top of the stack in `c`, as the charge's field `key`. Returns HAS_PRICE or
+ * HAS_PERCENT. Returns -1 if the field may be invalid, and Lua must then validate it. */
 static int read_amount(lua_State *L, struct span key, struct charge *c)
 {
     if (span_is(key, "price") && lua_isinteger(L, -1)) {
@@ -271,8 +273,8 @@ static bool read_flag(lua_State *L, struct span key, struct charge *c)
     return true;
 }
 
-/* Reads the charge on top of the stack, and returns whether it is clearly valid. If not, it may
- * leave values on the stack. */
+/* Reads the charge on top of the stack into `c`. Returns false if the charge may be invalid, so
+ * that Lua must validate it. In that case, extra values may remain on the stack. */
 static bool read_charge(lua_State *L, struct charge *c)
 {
     int table = lua_gettop(L), amounts = 0;

@@ -25,8 +25,9 @@ struct outcome {
 struct order_totals {
     uint64_t order; /* A hash of the order's ID. */
     int64_t seats, price;
-    /* True if the request's outcome includes the order's whole price and all of its seats, and not
-     * only the amounts by which the request increased them. */
+    /* True if `seats` and `price` have already been added to the request's outcome in full, because
+     * the transaction created or confirmed the order. If false, only their changes have been
+     * added. */
     bool counted;
 };
 

@@ -75,8 +75,8 @@ struct diagnostics {
  * engine/rule_runner.lua, and the current nesting depths of rules and hooks. */
 struct rule_state {
     int judge, complete, filter, alternative, charges;
-    /* False if files in lua_dir may have replaced the Lua code that the shortcuts stand in for. The
-     * references on the next line are then not set. */
+    /* True if C may skip built-in Lua code (see shortcuts.c). It is false if files in lua_dir may
+     * have replaced that code, and the three references below are then not set. */
     bool has_shortcuts;
     int ask_metatable, denial_of, read_charges;
     int depth, hook_depth;
