@@ -343,8 +343,8 @@ static bool read_response(struct reader *r, struct leader_response *a)
     return !r->failed;
 }
 
-/* Returns true if the error means that the leader could not evaluate the request for the moment. It
- * then has not looked up the result of an earlier attempt either. */
+/* Returns true if the error means that the leader was temporarily unable to evaluate the request.
+ * In that case, the leader has not checked whether an earlier attempt succeeded. */
 static bool is_temporary_failure(int code, uint64_t reason)
 {
     return code == ERR_BUSY || code == ERR_NOSPACE || code == ERR_NOTREADY ||

@@ -78,8 +78,8 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
  * of the user's staff role. An older leader ignores that entry, and sees a user with public
  * access. */
 #define FORWARD_STAFF_MARK '\2'
-/* An entry that starts with this byte may follow that of a guest. It holds the user's
- * `guest_share`. */
+/* In the role list of a forwarded request, an entry that starts with this byte holds the user's
+ * `guest_share`. It may follow the entry that starts with FORWARD_GUEST_MARK. */
 #define FORWARD_SHARE_MARK '\3'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */

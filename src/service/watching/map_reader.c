@@ -137,7 +137,8 @@ static struct shared_map *new_map(struct service *s, struct span event)
     return m;
 }
 
-/* Returns the event's map with one more reader, or NULL if memory runs out. */
+/* Finds or creates the event's shared map, and increments its count of readers. Returns NULL if
+ * memory runs out. */
 static struct shared_map *acquire_map(struct service *s, struct span event)
 {
     struct shared_maps **all = watch_maps(s);
@@ -201,7 +202,8 @@ static bool update_map(struct shared_map *m, uint64_t index)
 {
     struct store *store = cluster_store(m->service->cluster);
     bool ok = true;
-    /* If even the uncommitted entries have not changed the event, the rewind is unnecessary. */
+    /* Rewinding the store to the committed state is needed only if the event has changed, in a
+     * committed or an uncommitted entry. */
     if (!matches(m, store_event(store, id_of(m)))) {
         store_rewind(store);
         const struct event *ev = store_event(store, id_of(m));

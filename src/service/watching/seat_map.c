@@ -16,10 +16,11 @@
 #include "base/mem.h"
 
 #define BLOCK_SEATS 64
-/* Streams are served in the order of their previous message, so consecutive streams need the same
- * text, and a few cached texts are enough. */
+/* The number of cached JSON messages with changes. A few are enough: streams are served in the
+ * order in which they were last served, so consecutive streams need the same message. */
 #define TEXTS_KEPT  4
-/* A run is the varint `length * RUN_CODES + code`. The code is an enum seat_status or RUN_SAME. */
+/* A run of consecutive seats with the same code is encoded as the varint `length * RUN_CODES +
+ * code`. The code is an enum seat_status, or RUN_SAME for unchanged seats. */
 #define RUN_CODES   8
 #define RUN_SAME    4
 
@@ -83,6 +84,8 @@ static uint64_t chart_hash_of(const struct event *ev)
     return hash64(ev->chart_id.data, ev->chart_id.len);
 }
 
+/* Returns true if the map must be rebuilt, because it is new, its change stamps would overflow, or
+ * the event's chart has changed. */
 static bool needs_restart(const struct seat_map *m, const struct event *ev)
 {
     return m->version == SEAT_MAP_NO_VERSION || m->version - m->first == UINT32_MAX ||
@@ -127,7 +130,8 @@ static bool restart(struct seat_map *m, const struct event *ev)
     return true;
 }
 
-/* Copies m->fresh to m->statuses, and stamps the seats that differ. Returns true if any do. */
+/* Copies m->fresh to m->statuses, and records `stamp` as the version of each seat whose status has
+ * changed. Returns true if any status has changed. */
 static bool update_seats(struct seat_map *m, uint32_t stamp)
 {
     bool changed = false;
@@ -191,7 +195,8 @@ struct status_run {
     uint8_t code;
 };
 
-/* Adds seats to the current run. If their code differs, it first writes that run to `out`. */
+/* Adds `length` seats with the status code `code` to the run-length encoding. If the current run
+ * has another code, it writes that run to `out` and starts a new run. */
 static inline void extend_run(struct buf *out, struct status_run *run, uint8_t code,
                               uint32_t length)
 {
@@ -203,8 +208,9 @@ static inline void extend_run(struct buf *out, struct status_run *run, uint8_t c
     run->length += length;
 }
 
-/* Fills m->packed with runs that cover all seats. A seat whose stamp is below `oldest` has the code
- * RUN_SAME. Returns false if the runs are larger than two bits per seat. */
+/* Fills m->packed with the run-length encoding of all seats. A seat that last changed before the
+ * stamp `oldest` gets the code RUN_SAME. Returns false if the result needs more than two bits per
+ * seat. */
 static bool pack_runs(struct seat_map *m, uint64_t oldest)
 {
     struct status_run run = { 0 };
@@ -250,8 +256,9 @@ static void put_areas(struct buf *out, const struct seat_map *m, uint64_t oldest
     buf_put_str(out, any ? "]" : "");
 }
 
-/* Builds a text in which m->packed is the member `key`. `oldest` is the oldest stamp to include,
- * and is 0 for the whole state. Returns an empty span if memory runs out. */
+/* Builds a JSON message in text->json, with m->packed in base64 as the member `key`. It lists the
+ * areas that changed at the stamp `oldest` or later. An `oldest` of 0 means the whole state.
+ * Returns an empty span if memory runs out. */
 static struct span build_text(struct seat_map *m, struct cached_text *text, const char *key,
                               uint64_t oldest)
 {
@@ -276,6 +283,8 @@ static struct span build_text(struct seat_map *m, struct cached_text *text, cons
     return failed ? SPAN_EMPTY : buf_span(out);
 }
 
+/* Returns the JSON message with the whole state, in the smaller of the two encodings. The message
+ * is cached until the map changes. */
 static struct span whole_text(struct seat_map *m)
 {
     if (m->whole.version == m->version) {

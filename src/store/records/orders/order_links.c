@@ -251,8 +251,8 @@ void lists_move(struct store *s, uint32_t slot, const struct order *from, const 
 }
 
 /* Repairs the order list of an event whose removal has just been undone. An order that was
- * reinstated at another event in the meantime has come back without its links, so the search for
- * its successor continues in the list of all orders. */
+ * reinstated at another event in the meantime has lost its links in this list. The event's next
+ * order is then found by walking the list of all orders. */
 void lists_repair(struct store *s, struct event_object *ev)
 {
     for (uint32_t slot = ev->first; slot != ev->last;) {
