@@ -218,6 +218,13 @@ describe("a pass of the waiting room", function()
         assert.equal(1, #h:orders { customer = "c2" })
     end)
 
+    it("is not needed by cashiers and managers, or by an exempt role", function()
+        local h = house 'rate = 60, exempt = { "agency" }'
+        h:as { staff_role = "cashier" }:grants "hold 1 ann A1"
+        h:as { roles = { "agency" } }:grants "hold 1 bob A2"
+        h:as { access = "admin" }:refuses("hold 1 eve A3", { rule = "queue" })
+    end)
+
     it("is not needed where the policy has no waiting room", function()
         local h = test.house { now = OPENS, rows = { "A: ..." }, policy = [[return policy {
             waiting_room = { rate = 60, opens = function(event) return event.attributes.queue end },

@@ -57,6 +57,7 @@ local function check_pass(settings, tx, ask)
     if ask.verb == "reseat" and common.heads(ask.gains, event) <= 0 then return true end
     -- An offer from the waiting list needs no pass, because the customer needed one to get on that list.
     if ask.waiting and ask.verb ~= "wait" then return true end
+    if ask.user.staff_role == "cashier" or ask.user.staff_role == "manager" then return true end
     local room = data.find(tx, event.id)
     local visitor = room and tx:get(data.prefix(event.id, room, "v") .. customer)
     local until_ms = visitor and visitor.until_ms
