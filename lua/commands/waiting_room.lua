@@ -4,6 +4,7 @@
 -- Older Usher versions lack engine.room. If a policy's copy of this file runs on such a version, it defines no command.
 local is_supported, visit = pcall(require, "engine.room.visit")
 if not is_supported then return {} end
+local audit = require "engine.audit"
 local data = require "engine.room.data"
 local flow = require "engine.room.flow"
 local report = require "engine.room.report"
@@ -34,6 +35,8 @@ local function set_room(tx, req)
     room.rate = changed_limit("rate", req.rate, room.rate)
     room.active_max = changed_limit("active", req.active, room.active_max)
     room.paused = req.pause or not req.resume and room.paused or nil
+    audit.record(tx, "date", "changed", req.event.id, { room_rate = room.rate or settings.rate,
+        room_active = room.active_max or settings.active, room_paused = room.paused or false })
     room.marks = nil -- The speed that was measured so far no longer applies.
     flow.advance(tx, req.event, room, settings, opens)
     return status(tx, req)

@@ -345,7 +345,7 @@ function Tx:reissue(order) end
 ---@return string|nil key The key, or nil if the customer is not a guest or the cluster is below feature level 3.
 function Tx:guest_key(customer) end
 
---- Derives a value from the cluster's secret, for use as a signature or a secret seed. Every node derives the same
+--- Derives a value from the cluster's ticket key, for use as a signature or a secret seed. Every node derives the same
 --- value from the same text. The method needs feature level 3, and plugins cannot call it.
 ---@param text string Start it with a name for its purpose, so that two uses never share a value.
 ---@return string bytes 32 bytes.

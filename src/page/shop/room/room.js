@@ -11,6 +11,7 @@ import { isHeld } from "../event/basket.js";
 import { errorMessage } from "../event/notice.js";
 import { isOnWaitingList } from "../event/waiting.js";
 import { createForm, fetchForms } from "../forms.js";
+import { slot } from "../slots.js";
 import { adoptGuestKey, rememberGuest } from "../order/own_link.js";
 import { fetchPerformance } from "../sale.js";
 import { availableCount } from "../what.js";
@@ -171,7 +172,8 @@ async function fetchContext(event, venue) {
     /** @type {Promise<import("../what.js").Order[]>} */
     const own = request("GET", "/shop/orders").catch(() => []);
     const [performance, orders, forms] = await Promise.all([fetchPerformance(id), own, fetchForms(id)]);
-    return { event, performance, forms: forms.map((form) => createForm(form, { venue, currency: event.currency })),
+    return { event, performance,
+        forms: [...forms.map((form) => createForm(form, { venue, currency: event.currency })), ...slot("event", { event })],
         orders: orders.filter((order) => (isHeld(order) || order.status === "booked")
             && order.seats.some((place) => place.event === id)) };
 }

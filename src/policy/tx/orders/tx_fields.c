@@ -255,7 +255,7 @@ static int tx_guest_key(lua_State *L)
     return 1;
 }
 
-/* tx:derive(text) returns 32 bytes that only the holder of the cluster's secret can compute from
+/* tx:derive(text) returns 32 bytes that only the holder of the ticket key can compute from
  * `text`. */
 static int tx_derive(lua_State *L)
 {
