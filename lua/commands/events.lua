@@ -239,21 +239,26 @@ local function set_event(tx, req)
     elseif req.attributes and req.merge then
         deny { code = "BADARG", message = "--attributes and --merge cannot be combined" }
     end
-    local production, before = production_of(tx, req.event), audited_settings(req.event)
+    local production = production_of(tx, req.event)
+    local old_settings = audited_settings(req.event)
     if production and req.rules then
         deny { code = "CONFLICT", message = "a date of a production cannot have another ruleset" }
     end
-    local previous_start, changes = req.event.starts_at, change_chart(tx, req)
-    if req.attributes or req.merge or req.rules or not changes then
+    local previous_start = req.event.starts_at
+    -- If change_chart returns seat changes, it has already set the chart. Otherwise tx:event_set has to set it.
+    local seat_changes = change_chart(tx, req)
+    local chart_to_set = not seat_changes and req.chart or nil
+    if req.attributes or req.merge or req.rules or chart_to_set then
         local attributes = attributes_of(req.attributes, req.event) or merged(req.event, req.merge)
         if production and attributes then helpers.productions.check_attributes(req.event, json.decode(attributes)) end
-        tx:event_set(req.event, { attributes = attributes, ruleset = req.rules,
-            chart = not changes and req.chart or nil })
+        tx:event_set(req.event, { attributes = attributes, ruleset = req.rules, chart = chart_to_set })
     end
     if production then helpers.productions.save(tx, production) end
-    record_change(tx, req.event, before)
+    record_change(tx, req.event, old_settings)
     if req.event.starts_at ~= previous_start then plugins.run_reschedule_hooks(tx, req.event, previous_start) end
-    if changes and tx.dry_run then return { event = req.event.id, chart = req.chart, seats = summary_of(changes) } end
+    if seat_changes and tx.dry_run then
+        return { event = req.event.id, chart = req.chart, seats = summary_of(seat_changes) }
+    end
     return req.event
 end
 

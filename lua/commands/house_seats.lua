@@ -10,7 +10,7 @@ local LEVEL_WITH_HOUSE_SEATS = 3
 --- Returns the events that a request applies to: all performances of the event's production, or only the event itself
 --- if it has no production or `--one-date` is given. If it returns all performances, the production is the second
 --- result.
-local function run_of(tx, req)
+local function target_events(tx, req)
     local productions = require "engine.productions"
     local production = not req.one_date and productions.of_event(tx, req.event)
     return production and productions.events(tx, production.id) or { req.event }, production
@@ -39,8 +39,8 @@ local function keep(tx, req)
             hint = "add --release, such as --release 2h, or use block for seats that stay off sale" }
     end
     local labels, response = labels_of(req), { dates = 0, count = 0, skipped = json.list() }
-    local events, production = run_of(tx, req)
-    if production then house_seats().set_for_run(tx, production.id, labels, req.release) end
+    local events, production = target_events(tx, req)
+    if production then house_seats().set_for_production(tx, production.id, labels, req.release) end
     for _, event in ipairs(events) do
         if house_seats().can_keep(tx, event, req.release) then
             local skipped = house_seats().keep(tx, event, labels, req.release)
@@ -60,8 +60,8 @@ end
 local function release(tx, req)
     local labels, chosen, response = labels_of(req), {}, { dates = 0, count = 0, skipped = json.list() }
     for _, label in ipairs(labels) do chosen[label] = true end
-    local events, production = run_of(tx, req)
-    if production then house_seats().set_for_run(tx, production.id, labels, nil) end
+    local events, production = target_events(tx, req)
+    if production then house_seats().set_for_production(tx, production.id, labels, nil) end
     for _, event in ipairs(events) do
         local count = house_seats().release(tx, event, function(label) return #req.seats == 0 or chosen[label] end)
         response.dates, response.count = response.dates + math.min(count, 1), response.count + count

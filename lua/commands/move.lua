@@ -22,34 +22,36 @@ local function read_pairs(order, seats)
         end
         from[#from + 1], to[#to + 1] = a, b
     end
-    local rest, found = helpers.without(order, from)
-    local at, got = 0, {}
+    local places_after, given_up = helpers.without(order, from)
+    local index, replacements = 0, {}
     for _, place in ipairs(to) do
-        local left = place.count -- A standing area in FROM can match several entries of `found`, one per ticket type.
+        -- A standing area in FROM can match several entries of `given_up`, one per ticket type.
+        local left = place.count
         while left > 0 do
-            at = at + 1
-            got[at] = { seat = place.seat, area = place.area, event = place.event,
-                count = found[at].count, type = place.type or found[at].type, data = place.data or found[at].data }
-            rest[#rest + 1] = got[at]
-            left = left - found[at].count
+            index = index + 1
+            replacements[index] = { seat = place.seat, area = place.area, event = place.event,
+                count = given_up[index].count, type = place.type or given_up[index].type,
+                data = place.data or given_up[index].data }
+            places_after[#places_after + 1] = replacements[index]
+            left = left - given_up[index].count
         end
     end
-    return rest, found, got
+    return places_after, given_up, replacements
 end
 
 --- Implements `move`, which replaces some of an order's seats. Check-ins and answers move with their tickets.
 local function move(tx, req)
     local order = req.order
     helpers.need_live(order)
-    local seats, admitted = order.seats, admissions().read(tx, order)
-    local all, from, to = read_pairs(order, req.seats)
+    local places_before, admitted = order.seats, admissions().read(tx, order)
+    local places_after, from, to = read_pairs(order, req.seats)
     local answers = helpers.ticket_answers and helpers.ticket_answers.read(order) -- Older nodes store no answers.
-    local before = req.method and { balance = order.balance, refund_owed = order.refund_owed }
-    order = tx:reseat(order, all)
+    local account_before = req.method and { balance = order.balance, refund_owed = order.refund_owed }
+    order = tx:reseat(order, places_after)
     if answers then helpers.ticket_answers.follow(tx, order, answers, from, to) end
-    admissions().follow(tx, order, admitted, seats, from, to)
+    admissions().follow(tx, order, admitted, places_before, from, to)
     if req.price then require("engine.counter").check_quote(req.price, order.price, order) end
-    if req.method then require("engine.counter").settle_difference(tx, order, before, req) end
+    if req.method then require("engine.counter").settle_difference(tx, order, account_before, req) end
     return order
 end
 
@@ -66,18 +68,18 @@ end
 -- Returns the nearest block of free seats that the rules would allow in place of `gains`, or nil. `seats` lists all
 -- seats that the order should have, and `gains` lists those that the order does not have yet.
 local function nearest(tx, order, seats, gains)
-    local at = {} -- Maps a label to its position in `gains`.
+    local index_of = {} -- Maps a label to its position in `gains`.
     for i, place in ipairs(gains) do
         if not place.seat or place.event ~= gains[1].event then return nil end
-        at[place.label] = i
+        index_of[place.label] = i
     end
     for _, block in ipairs(require("engine.alternatives").near(tx, gains, { most = 6 })) do
-        local all = {}
+        local candidate = {}
         for i, place in ipairs(seats) do
-            local other = place.event == gains[1].event and block[at[place.label]]
-            all[i] = other and { seat = other, type = place.type } or place
+            local other = place.event == gains[1].event and block[index_of[place.label]]
+            candidate[i] = other and { seat = other, type = place.type } or place
         end
-        if tx:judge { verb = "reseat", order = order, customer = order.customer, seats = all, price = true } then
+        if tx:judge { verb = "reseat", order = order, customer = order.customer, seats = candidate, price = true } then
             return block
         end
     end
@@ -100,20 +102,20 @@ end
 -- Returns the order's current places followed by the places in the list `added`. Standing places with the same area and
 -- ticket type are merged into one entry.
 local function with_added(order, added)
-    local all, at = {}, {}
+    local places, index_of = {}, {}
     for _, list in ipairs { order.seats, added } do
         for _, place in ipairs(list) do
             local key = ("%s:%s=%s"):format(place.event.id, place.label, place.type or "")
-            local same = place.area and at[key]
+            local same = place.area and index_of[key]
             if same then
-                all[same] = { area = place.area, event = place.event, type = place.type,
-                    count = all[same].count + place.count }
+                places[same] = { area = place.area, event = place.event, type = place.type,
+                    count = places[same].count + place.count }
             else
-                all[#all + 1], at[key] = place, #all + 1
+                places[#places + 1], index_of[key] = place, #places + 1
             end
         end
     end
-    return all
+    return places
 end
 
 --- Implements `set-seats`, which replaces the seats of a hold. The hold keeps its ID and its expiry time.

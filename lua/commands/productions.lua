@@ -227,7 +227,7 @@ local function remove_production(tx, req)
         tx:event_remove(event)
     end
     if production.picture then pictures.delete(tx, production.picture) end
-    house_seats.set_for_run(tx, production.id, {})
+    house_seats.set_for_production(tx, production.id, {})
     productions.delete(tx, production)
     audit.record(tx, "production", "removed", production.id, { title = production.title })
     return { production = production.id, removed = true }

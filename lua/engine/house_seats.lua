@@ -70,7 +70,7 @@ end
 ---@param production_id string
 ---@param labels string[] The seats to change. An empty list removes all of them.
 ---@param before_ms? integer How long before the start the seats are released. Nil removes the seats.
-function M.set_for_run(tx, production_id, labels, before_ms)
+function M.set_for_production(tx, production_id, labels, before_ms)
     local seats = labels[1] and tx:get(RUN_PREFIX .. production_id) or {}
     for _, label in ipairs(labels) do seats[label] = before_ms end
     tx:set(RUN_PREFIX .. production_id, next(seats) and seats or nil)

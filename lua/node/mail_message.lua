@@ -18,10 +18,13 @@ end
 
 --- Encodes text as encoded words (RFC 2047), one on each line, without splitting a character.
 local function encoded_words(text)
-    local words, at = {}, 1
-    while at <= #text do
-        local after = at + ENCODED_WORD_BYTES > #text and #text + 1 or utf8.offset(text, 0, at + ENCODED_WORD_BYTES)
-        words[#words + 1], at = "=?UTF-8?B?" .. crypto.base64(text:sub(at, after - 1)) .. "?=", after
+    local words, start = {}, 1
+    while start <= #text do
+        local next_start = math.min(start + ENCODED_WORD_BYTES, #text + 1)
+        -- If that byte is in the middle of a UTF-8 character, move back to the character's first byte.
+        if next_start <= #text then next_start = utf8.offset(text, 0, next_start) end
+        words[#words + 1] = "=?UTF-8?B?" .. crypto.base64(text:sub(start, next_start - 1)) .. "?="
+        start = next_start
     end
     return table.concat(words, "\r\n ")
 end
@@ -64,7 +67,11 @@ local function format_mailboxes(mailboxes)
     local parts = {}
     for i, mailbox in ipairs(mailboxes) do
         local name = single_line(mailbox.name or "")
-        name = is_plain(name) and '"' .. name:gsub('["\\]', "\\%0") .. '"' or encoded_words(name) .. "\r\n"
+        if is_plain(name) then
+            name = '"' .. name:gsub('["\\]', "\\%0") .. '"' -- Quote it, and escape quotes and backslashes.
+        else
+            name = encoded_words(name) .. "\r\n"
+        end
         parts[i] = name == '""' and mailbox.address or ("%s <%s>"):format(name, mailbox.address)
     end
     return table.concat(parts, ",\r\n ")

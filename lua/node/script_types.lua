@@ -7,8 +7,8 @@ usher, log = {}, {}
 
 -- ---- Calling commands ----
 
---- Every command is a function in the table `usher`, with underscores in place of hyphens. Pass the arguments either
---- in order, or in one table by position or by name:
+--- Every command is a function in the table `usher`, with underscores in place of hyphens. You can pass a command's
+--- arguments as ordinary Lua arguments, or in a single table. The table can mix positional and named values:
 ---
 ---     usher.hold("1", "ann", "A1")
 ---     usher.add_event { "2", "main-hall", currency = "EUR" }

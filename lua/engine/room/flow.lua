@@ -52,13 +52,17 @@ local function reveal(tx, id, room)
     room.draw.seed, room.fixed_index = data.seed(tx, id, room.serial), nil
 end
 
-local function wave_key(event, room, position) return ("%s%010d"):format(data.prefix(event.id, room, "w"), position) end
+--- Returns the key prefix of a room's waves. A wave is a range of queue positions that were called together.
+local function wave_prefix(event, room) return data.prefix(event.id, room, "w") end
+
+--- Returns the key of the wave whose last position is `position`. These keys sort by position.
+local function wave_key(event, room, position) return ("%s%010d"):format(wave_prefix(event, room), position) end
 
 --- Skips the called visitors who have not claimed their turn in time. Returns the next deadline for claiming a turn, or
 --- nil if there is none.
 local function end_waves(tx, event, room)
     for _ = 1, EXPIRED_MAX do
-        local key = tx:key_at(data.prefix(event.id, room, "w"), 1)
+        local key = tx:key_at(wave_prefix(event, room), 1)
         local wave = key and tx:get(key)
         if not wave or wave.ends > tx.now then return wave and wave.ends end
         room.skipped, room.pending = wave.last, room.pending - wave.pending
@@ -69,7 +73,7 @@ end
 
 --- Stops counting the buyers whose passes have expired. Returns when the next pass expires, or nil.
 local function end_passes(tx, event, room)
-    local prefix = data.prefix(event.id, room, "p")
+    local prefix = data.prefix(event.id, room, "p") -- The keys of passes, which sort by expiry time.
     for _ = 1, EXPIRED_MAX do
         local key = tx:key_at(prefix, 1)
         local ends = key and math.tointeger(key:match("^%d+", #prefix + 1))
@@ -183,8 +187,11 @@ end
 ---@param position integer
 function M.claim(tx, visit, position)
     local event, room, visitor = visit.event, visit.room, visit.visitor --[[@as Visitor]]
-    local key = tx:keys(data.prefix(event.id, room, "w"), wave_key(event, room, position - 1), 1)[1]
+    -- Find the wave (the range of positions called together) that contains `position`. Waves are keyed by their last
+    -- position, so it is the first one after the key for `position - 1`.
+    local key = tx:keys(wave_prefix(event, room), wave_key(event, room, position - 1), 1)[1]
     local wave = tx:get(key)
+    -- The visitor stops being pending (called, but without a pass) and becomes an active buyer.
     wave.pending, room.pending, room.active = wave.pending - 1, room.pending - 1, room.active + 1
     visitor.position, visitor.until_ms = position, tx.now + visit.settings.window
     tx:set(key, wave)
@@ -200,7 +207,7 @@ end
 ---@param customer string
 function M.finish(tx, event, customer)
     local room = data.find(tx, event.id)
-    local visitor = room and tx:get(data.prefix(event.id, room, "v") .. customer)
+    local visitor = room and tx:get(data.prefix(event.id, room, "v") .. customer) -- "v" is for visitor records.
     if not (room and visitor and visitor.until_ms) then return end
     if not data.end_pass(tx, data.pass_key(event.id, room, visitor)) then return end
     room.active = room.active - 1

@@ -269,15 +269,16 @@ void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool o
     }
 }
 
-/* Counts the hold `order` toward the quotas of an address, with `seats` seats until `ends_ms`. It
- * updates the hold's slot, or else uses a free or expired one. With 0 seats, the hold stops
- * counting. */
+/* Records that a guest at `address` holds `seats` seats until `ends_ms`, so that they count toward
+ * the address's quotas. `order` is the ID of the hold. A second call for the same hold replaces its
+ * record. Pass 0 for `seats` to remove the hold from the quotas. */
 void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct span order,
                        unsigned seats, uint64_t ends_ms, uint64_t now_ms)
 {
     struct guest_network *entry = seats > 0 ? find_or_add(v, address) : find(v, address);
     struct counted_hold *slot = NULL;
     uint64_t id = hash64(order.data, order.len);
+    /* Find the slot that already records this hold, or else a free or expired slot. */
     for (size_t i = 0; entry != NULL && i < entry->holds_cap; i++) {
         struct counted_hold *h = &entry->holds[i];
         if (h->seats > 0 && h->order == id) {

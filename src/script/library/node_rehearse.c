@@ -418,11 +418,15 @@ static uint64_t read_number(lua_State *L, const char *name)
     return n > 0 ? (uint64_t)n : 0;
 }
 
-/* Continuation that returns the report, or nil, message, code, hint. */
-static int put_report(lua_State *L, int status, lua_KContext context)
+/* Runs when the Lua task that yielded in node_rehearse() resumes after the rehearsal. Gives the Lua
+ * caller the report, decoded from JSON. If the rehearsal failed, the caller instead gets four
+ * values: nil, the error message, the error code and a hint. */
+static int return_report(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
-    return await_json(L, await_end(L), "null");
+    struct await *finished = await_end(L);
+    const char *json_if_empty = "null";
+    return await_json(L, finished, json_if_empty);
 }
 
 /* Creates the state of a rehearsal for the current task. Raises an error if memory runs out. */
@@ -485,5 +489,5 @@ int node_rehearse(lua_State *L)
     } else {
         r->gathered = true;
     }
-    return await_yield(L, a, put_report);
+    return await_yield(L, a, return_report);
 }

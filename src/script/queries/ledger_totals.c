@@ -103,7 +103,7 @@ static bool reserve_buckets(struct row_table *t)
 
 /* Returns the stored row of the group that `row` belongs to, and creates it if necessary. Returns
  * NULL if memory runs out. */
-static struct stored_row *find_group(struct row_table *t, const struct report_row *row)
+static struct stored_row *find_or_add_group(struct row_table *t, const struct report_row *row)
 {
     size_t start = t->keys.len;
     buf_put_varint(&t->keys, row->interval);
@@ -139,7 +139,7 @@ static struct stored_row *find_group(struct row_table *t, const struct report_ro
 static int add_row(struct row_table *t, const struct report_row *row, uint32_t rows_max,
                    struct error *e)
 {
-    struct stored_row *group = find_group(t, row);
+    struct stored_row *group = find_or_add_group(t, row);
     if (group == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory for the report");
     }
@@ -350,16 +350,20 @@ static size_t production_id_length(const struct store *s, struct span event)
 static bool set_production(struct report_run *run, const struct store *s, struct report_row *row)
 {
     struct span event = row->fields[REPORT_EVENT];
-    uint32_t known = run->productions.count;
+    /* run->productions is a cache with one row per event. A production's ID is a prefix of the
+     * event's ID, so a row only stores the length of that prefix, in its first sum. */
+    uint32_t count_before = run->productions.count;
     struct stored_row *cached =
-        find_group(&run->productions, &(struct report_row){ .fields[REPORT_EVENT] = event });
+        find_or_add_group(&run->productions, &(struct report_row){ .fields[REPORT_EVENT] = event });
     if (cached == NULL) {
         return false;
     }
-    if (run->productions.count > known) {
-        cached->sums[0] = (int64_t)production_id_length(s, event);
+    int64_t *id_length = &cached->sums[0];
+    bool is_new_row = run->productions.count > count_before;
+    if (is_new_row) {
+        *id_length = (int64_t)production_id_length(s, event);
     }
-    row->fields[REPORT_PRODUCTION] = span_make(event.data, (size_t)cached->sums[0]);
+    row->fields[REPORT_PRODUCTION] = span_make(event.data, (size_t)*id_length);
     return true;
 }
 

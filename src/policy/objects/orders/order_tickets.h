@@ -1,10 +1,10 @@
 /* The tickets of an order. Each ticket's code is derived from its identity, which consists of the
  * ID of the order that issued it and a serial number.
  *
- * A booking stores no identities. A ticket without a stored identity gets the order's next unused
- * serial number, counted in the order of its places. rules/ticket_changes.c stores the identities
- * just before the places of a booked order change, and the store then keeps each identity with its
- * ticket. Serial numbers are never reused, so a code that is void stays void.
+ * A booking stores no identities. Tickets without a stored identity are numbered as they appear in
+ * the order's list of places, starting at the next unused serial number. Just before that list
+ * changes in a booked order, rules/ticket_changes.c stores the identities, so that each ticket
+ * keeps its own. Serial numbers are never reused, so a code that is void stays void.
  *
  * A ticket that is split off into another order keeps its identity. A key that starts with
  * TICKET_HOLDER_PREFIX leads from the issuing order to the order that now holds the ticket. */

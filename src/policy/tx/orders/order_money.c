@@ -188,27 +188,29 @@ struct payment_shares *money_shares(lua_State *L, uint32_t newest)
 {
     const struct store *s = vm_store(L);
     struct ledger_entry entry;
-    size_t most = 0;
+    size_t max_shares = 0; /* An upper bound, because entries can refer to the same payment. */
     for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
         ledger_read(s, serial, &entry);
-        most += entry.payment != 0;
+        max_shares += entry.payment != 0;
     }
     struct payment_shares *shares =
-        lua_newuserdatauv(L, sizeof *shares + most * sizeof shares->list[0], 0);
+        lua_newuserdatauv(L, sizeof *shares + max_shares * sizeof shares->list[0], 0);
     shares->count = 0;
     /* Each ledger entry stores the order's running totals. To find the amount that one entry paid
-     * or refunded, subtract the totals of the preceding entry from those of that entry. */
-    struct payment_share *later = NULL;
+     * or refunded, subtract the totals of the preceding entry from those of that entry. The loop
+     * runs from newest to oldest, so it adds an entry's totals to its payment's share, and does the
+     * subtraction in the next iteration, through `newer_share`. */
+    struct payment_share *newer_share = NULL;
     for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
         ledger_read(s, serial, &entry);
-        if (later != NULL) {
-            later->paid -= entry.account.paid;
-            later->owed -= entry.account.owed;
+        if (newer_share != NULL) {
+            newer_share->paid -= entry.account.paid;
+            newer_share->owed -= entry.account.owed;
         }
-        later = entry.payment != 0 ? share_of(shares, entry.payment) : NULL;
-        if (later != NULL) {
-            later->paid += entry.account.paid;
-            later->owed += entry.account.owed;
+        newer_share = entry.payment != 0 ? share_of(shares, entry.payment) : NULL;
+        if (newer_share != NULL) {
+            newer_share->paid += entry.account.paid;
+            newer_share->owed += entry.account.owed;
         }
     }
     qsort(shares->list, shares->count, sizeof shares->list[0], newest_payment_first);

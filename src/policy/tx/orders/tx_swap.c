@@ -92,8 +92,24 @@ static uint32_t find_seat(const struct places *list, const struct place *seat)
     return i;
 }
 
-/* Sets side->gains to the seats that this order receives from the other order, `from`. Sets
- * side->old_quote to what the order's seats from before the swap would cost today. [-0, +2] */
+/* Sets side->old_quote to what the order's places from before the swap would cost today. If the
+ * policy gives no current prices, the places keep the prices that were paid. [-0, +1] */
+static void quote_old_places(lua_State *L, struct side *side)
+{
+    struct places *old_places = places_of_order(L, object_order(L, side->order));
+    int top = lua_gettop(L);
+    party_quote(L, side->order, old_places, &side->old_quote);
+    /* Copy the quoted prices, because lua_settop() drops the quote's own list of places. */
+    if (side->old_quote.places != NULL) {
+        memcpy(old_places->place, side->old_quote.places->place,
+               old_places->count * sizeof(*old_places->place));
+    }
+    lua_settop(L, top);
+    side->old_quote.places = old_places;
+}
+
+/* Sets side->gains to the seats that this order receives from the other order, `from`. Also
+ * sets side->old_quote. [-0, +2] */
 static void read_gains(lua_State *L, struct side *side, const struct side *from)
 {
     const struct places *gives = side->seats;
@@ -102,15 +118,7 @@ static void read_gains(lua_State *L, struct side *side, const struct side *from)
     }
     side->gains = places_new(L, gives->count);
     side->gains->typed = true;
-    struct places *before = places_of_order(L, object_order(L, side->order));
-    int top = lua_gettop(L);
-    party_quote(L, side->order, before, &side->old_quote);
-    if (side->old_quote.places != NULL) {
-        memcpy(before->place, side->old_quote.places->place,
-               before->count * sizeof(*before->place));
-    } /* If the policy gives no current prices, `before` keeps the prices that were paid. */
-    lua_settop(L, top);
-    side->old_quote.places = before;
+    quote_old_places(L, side);
     /* Each of this order's tickets keeps its type and price, and gets the other order's seat. */
     for (uint32_t i = 0; i < gives->count; i++) {
         const struct place *seat = &from->seats->place[i];

@@ -17,10 +17,10 @@
 #include "raftio/journal/journal_impl.h"
 
 /* Adds the error `e` to the inspection's list of damage, unless that list is full. */
-void journal_inspection_damaged(struct journal_inspection *in, const struct error *e)
+void journal_inspection_damaged(struct journal_inspection *inspection, const struct error *e)
 {
-    if (in->damage_count < INSPECT_DAMAGE_MAX) {
-        in->damage[in->damage_count++] = *e;
+    if (inspection->damage_count < INSPECT_DAMAGE_MAX) {
+        inspection->damage[inspection->damage_count++] = *e;
     }
 }
 
@@ -28,13 +28,13 @@ bool journal_inspection_is_damage(int rc) { return rc == ERR_CORRUPT || rc == ER
 
 /* If `rc` means that a file is damaged, adds the error in `e` to the inspection's list of damage,
  * clears `e` and returns 0. Otherwise returns `rc`. */
-static int note_damage(struct journal_inspection *in, int rc, struct error *e)
+static int note_damage(struct journal_inspection *inspection, int rc, struct error *e)
 {
     if (journal_inspection_is_damage(rc)) {
         if (rc == ERR_IO) {
             journal_hint_disk(e);
         }
-        journal_inspection_damaged(in, e);
+        journal_inspection_damaged(inspection, e);
         error_clear(e);
         return 0;
     }
@@ -43,14 +43,14 @@ static int note_damage(struct journal_inspection *in, int rc, struct error *e)
 
 bool inspect_add_snapshot(struct opening *o, uint64_t index, uint64_t term)
 {
-    struct journal_inspection *in = o->inspection;
+    struct journal_inspection *inspection = o->inspection;
     struct inspected_snapshot *grown =
-        mem_realloc(in->snapshots, (in->snapshots_count + 1) * sizeof *grown);
+        mem_realloc(inspection->snapshots, (inspection->snapshots_count + 1) * sizeof *grown);
     if (grown == NULL) {
         return false;
     }
-    in->snapshots = grown;
-    in->snapshots[in->snapshots_count++] =
+    inspection->snapshots = grown;
+    inspection->snapshots[inspection->snapshots_count++] =
         (struct inspected_snapshot){ .index = index, .term = term };
     return true;
 }
@@ -80,14 +80,14 @@ static int compare_snapshots(const void *a, const void *b)
 }
 
 /* Reads a whole snapshot file in order to verify the checksum of every block. */
-static int read_snapshot(struct journal_inspection *in, struct inspected_snapshot *s,
+static int read_snapshot(struct journal_inspection *inspection, struct inspected_snapshot *s,
                          struct error *e)
 {
     struct journal_snapshot_reader *r = NULL;
     struct buf meta = BUF_INIT;
     uint8_t *piece = mem_alloc(SNAPSHOT_BLOCK_MAX);
     int rc = piece == NULL ? error_set(e, ERR_NOMEM, "out of memory while reading a snapshot")
-                           : journal_inspect_snapshot(in, s, &r, &meta, e);
+                           : journal_inspect_snapshot(inspection, s, &r, &meta, e);
     size_t got = rc == 0;
     while (rc == 0 && got > 0) {
         rc = journal_snapshot_read(r, piece, SNAPSHOT_BLOCK_MAX, &got, e);
@@ -97,44 +97,46 @@ static int read_snapshot(struct journal_inspection *in, struct inspected_snapsho
     journal_snapshot_close(r);
     buf_free(&meta);
     mem_free(piece);
-    return note_damage(in, rc, e);
+    return note_damage(inspection, rc, e);
 }
 
 /* Opens a snapshot that an inspection of a data directory has found, for reading. */
-int journal_inspect_snapshot(struct journal_inspection *in, const struct inspected_snapshot *s,
+int journal_inspect_snapshot(struct journal_inspection *inspection,
+                             const struct inspected_snapshot *s,
                              struct journal_snapshot_reader **out, struct buf *meta,
                              struct error *e)
 {
     uint64_t bytes;
-    return snapshot_open(in->env, in->j->dir, s->index, s->term, out, meta, &bytes, e);
+    return snapshot_open(inspection->env, inspection->j->dir, s->index, s->term, out, meta, &bytes,
+                         e);
 }
 
 /* Loads the log segments into the inspection, and records any damage there. */
-static int read_log(struct opening *o, struct journal_inspection *in)
+static int read_log(struct opening *o, struct journal_inspection *inspection)
 {
     bool restart = false;
     int rc = load_segments(o);
-    in->has_log = rc == 0;
+    inspection->has_log = rc == 0;
     if (rc == 0) {
         rc = opening_check_snapshot(o, &restart);
     }
-    in->segments = o->count - o->begin;
-    in->found.first_index = o->replay.first_index;
-    in->found.entries = o->replay.entries;
-    in->found.entries_count = restart ? 0 : o->replay.entries_count;
+    inspection->segments = o->count - o->begin;
+    inspection->found.first_index = o->replay.first_index;
+    inspection->found.entries = o->replay.entries;
+    inspection->found.entries_count = restart ? 0 : o->replay.entries_count;
     if (restart) {
-        in->found.first_index = in->found.snapshot_index + 1;
+        inspection->found.first_index = inspection->found.snapshot_index + 1;
     }
-    for (size_t i = 0; i < in->found.entries_count; i++) {
-        in->log_bytes += o->replay.sizes[i];
+    for (size_t i = 0; i < inspection->found.entries_count; i++) {
+        inspection->log_bytes += o->replay.sizes[i];
     }
     o->replay.entries = NULL;
-    return note_damage(in, rc, o->e);
+    return note_damage(inspection, rc, o->e);
 }
 
 /* Locks a data directory and checks its identity, votes, log and snapshots, without changing
  * them. */
-static int inspect_files(struct opening *o, struct journal_inspection *in)
+static int inspect_files(struct opening *o, struct journal_inspection *inspection)
 {
     struct journal *j = o->j;
     int rc = opening_lock(o, ENV_READ);
@@ -151,60 +153,62 @@ static int inspect_files(struct opening *o, struct journal_inspection *in)
     if (rc != 0) {
         return rc;
     }
-    if (!o->has_identity && o->count == 0 && in->snapshots_count == 0) {
+    if (!o->has_identity && o->count == 0 && inspection->snapshots_count == 0) {
         error_set(o->e, ERR_NOTFOUND, "%s is not the data directory of a node", j->dir);
         error_hint(o->e, "specify the directory that contains the file `identity`, by default "
                          "data/PROFILE/ADDRESS");
         return ERR_NOTFOUND;
     }
-    if (in->snapshots_count > 1) {
-        qsort(in->snapshots, in->snapshots_count, sizeof *in->snapshots, compare_snapshots);
+    if (inspection->snapshots_count > 1) {
+        qsort(inspection->snapshots, inspection->snapshots_count, sizeof *inspection->snapshots,
+              compare_snapshots);
     }
-    in->unfinished = o->parts_count;
+    inspection->unfinished = o->parts_count;
     rc = identity_read(j->env, j->dir, &j->identity, o->e);
     if (rc == ERR_NOTFOUND) {
         rc = journal_corrupt(o->e, j->dir, 0,
                              "the file \"identity\" is missing, but the directory contains data");
     }
-    in->has_identity = rc == 0;
-    in->found.identity = j->identity;
-    rc = note_damage(in, rc, o->e);
+    inspection->has_identity = rc == 0;
+    inspection->found.identity = j->identity;
+    rc = note_damage(inspection, rc, o->e);
     j->slots.node_id = j->identity.node_id;
-    if (rc == 0 && in->has_identity) {
+    if (rc == 0 && inspection->has_identity) {
         rc = slots_read(&j->slots, j->dir, o->e);
-        in->has_votes = rc == 0;
-        in->vote_bad = rc == 0 ? j->slots.vote_bad : -1;
-        in->found.term = j->slots.current_vote.a;
-        in->found.vote = j->slots.current_vote.b;
-        in->mark_segment = position_segment(j->slots.current_mark.a);
-        in->mark_offset = position_offset(j->slots.current_mark.a);
-        rc = note_damage(in, rc, o->e);
+        inspection->has_votes = rc == 0;
+        inspection->vote_bad = rc == 0 ? j->slots.vote_bad : -1;
+        inspection->found.term = j->slots.current_vote.a;
+        inspection->found.vote = j->slots.current_vote.b;
+        inspection->mark_segment = position_segment(j->slots.current_mark.a);
+        inspection->mark_offset = position_offset(j->slots.current_mark.a);
+        rc = note_damage(inspection, rc, o->e);
         if (rc == 0) {
-            rc = read_log(o, in);
+            rc = read_log(o, inspection);
         }
     }
-    for (size_t i = 0; i < in->snapshots_count && rc == 0; i++) {
-        rc = read_snapshot(in, &in->snapshots[i], o->e);
+    for (size_t i = 0; i < inspection->snapshots_count && rc == 0; i++) {
+        rc = read_snapshot(inspection, &inspection->snapshots[i], o->e);
     }
     return rc;
 }
 
-int journal_inspect(struct env *env, const char *dir, struct journal_inspection *in,
+/* Checks the data directory `dir` without changing it, and stores the findings in `out`. */
+int journal_inspect(struct env *env, const char *dir, struct journal_inspection *out,
                     struct error *e)
 {
-    *in = (struct journal_inspection){ .env = env, .vote_bad = -1 };
-    struct error local = { 0 };
-    e = e != NULL ? e : &local;
-    in->j = mem_zalloc(sizeof *in->j);
-    char *copy = mem_strndup(dir, strlen(dir));
-    if (in->j == NULL || copy == NULL) {
-        mem_free(copy);
+    *out = (struct journal_inspection){ .env = env, .vote_bad = -1 };
+    struct error ignored_error = { 0 };
+    e = e != NULL ? e : &ignored_error;
+    out->j = mem_zalloc(sizeof *out->j);
+    char *dir_copy = mem_strndup(dir, strlen(dir));
+    if (out->j == NULL || dir_copy == NULL) {
+        mem_free(dir_copy);
         return error_set(e, ERR_NOMEM, "out of memory while reading %s", dir);
     }
-    in->j->env = in->j->slots.env = in->j->log.env = env;
-    in->j->dir = copy;
-    struct opening o = { .j = in->j, .rec = &in->found, .e = e, .inspection = in };
-    int rc = inspect_files(&o, in);
+    out->j->env = out->j->slots.env = out->j->log.env = env;
+    out->j->dir = dir_copy;
+    struct opening o = { .j = out->j, .rec = &out->found, .e = e, .inspection = out };
+    int rc = inspect_files(&o, out);
     mem_free(o.numbers);
     mem_free(o.parts);
     mem_free(o.replay.entries);
@@ -212,18 +216,18 @@ int journal_inspect(struct env *env, const char *dir, struct journal_inspection 
     return rc;
 }
 
-/* Frees everything that journal_inspect() allocated, and zeroes `in`. */
-void journal_inspection_free(struct journal_inspection *in)
+/* Frees everything that journal_inspect() allocated, and zeroes `inspection`. */
+void journal_inspection_free(struct journal_inspection *inspection)
 {
-    if (in->j != NULL) {
-        if (in->j->dir != NULL) {
-            journal_destroy(in->j);
+    if (inspection->j != NULL) {
+        if (inspection->j->dir != NULL) {
+            journal_destroy(inspection->j);
         } else {
-            mem_free(in->j);
+            mem_free(inspection->j);
         }
     }
-    mem_free(in->found.entries);
-    mem_free(in->snapshots);
-    buf_free(&in->others);
-    *in = (struct journal_inspection){ 0 };
+    mem_free(inspection->found.entries);
+    mem_free(inspection->snapshots);
+    buf_free(&inspection->others);
+    *inspection = (struct journal_inspection){ 0 };
 }

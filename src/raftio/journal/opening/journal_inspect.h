@@ -43,14 +43,15 @@ struct journal_inspection {
  * journal_inspection_free() afterward. */
 int journal_inspect(struct env *env, const char *dir, struct journal_inspection *out,
                     struct error *e);
-void journal_inspection_free(struct journal_inspection *in);
+void journal_inspection_free(struct journal_inspection *inspection);
 /* Returns true if the read error `rc` means that a file is damaged. */
 bool journal_inspection_is_damage(int rc);
 /* Adds the error `e` to the inspection's list of damage. Callers use this for their own further
  * checks, such as loading the state. */
-void journal_inspection_damaged(struct journal_inspection *in, const struct error *e);
+void journal_inspection_damaged(struct journal_inspection *inspection, const struct error *e);
 /* Opens one of the inspected snapshots for reading, like journal_snapshot_open(). */
-int journal_inspect_snapshot(struct journal_inspection *in, const struct inspected_snapshot *s,
+int journal_inspect_snapshot(struct journal_inspection *inspection,
+                             const struct inspected_snapshot *s,
                              struct journal_snapshot_reader **out, struct buf *meta,
                              struct error *e);
 
