@@ -42,7 +42,8 @@ struct span text_utf8_beginning(struct span s)
     size_t i = 0;
     while (i < s.len) {
         uint32_t cp;
-        size_t n = utf8_decode(p + i, s.len - i, &cp);
+        /* Encoding JSON checks every string, and nearly all of their bytes are ASCII. */
+        size_t n = p[i] < 0x80 ? 1 : utf8_decode(p + i, s.len - i, &cp);
         if (n == 0) {
             break;
         }
