@@ -135,8 +135,8 @@ static void put_result(struct run *r)
 }
 
 /* Passes the rehearsal's result to the waiting task and frees the rehearsal. If a latency probe is
- * in flight, both steps are postponed until the probe has its response. No other callback may be
- * pending. */
+ * in flight, both steps are postponed until the probe has its response. The caller must make sure
+ * that the probe's is the only callback that can still refer to the rehearsal. */
 static void finish_run(struct run *r)
 {
     r->ended = true;

@@ -135,7 +135,7 @@ struct pending *pending_new(struct service *s, const struct pending_origin *orig
     return p;
 }
 
-/* Detaches a pending request from its client's request and returns it to the pool. */
+/* Returns `p` to the pool, after clearing the link to it in the client's request. */
 void pending_free(struct pending *p)
 {
     struct pending_pool *pool = p->service->pool;

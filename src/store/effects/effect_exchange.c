@@ -65,9 +65,9 @@ static int divide_first_order(struct exchange *x, const struct order *first,
     return 0;
 }
 
-/* Removes the seat `want` from the second order's places in x->second. `own` is the number of
- * places that the order had before the exchange. They come first in the array, and only they are
- * searched. Returns ERR_CONFLICT if the seat is not among them. */
+/* Removes the seat `want` from the second order's places in x->second. Only the first `own` entries
+ * of x->second are searched, which are the places that the order had before the exchange. Returns
+ * ERR_CONFLICT if the seat is not among them. */
 static int take_from_second(struct exchange *x, const struct order *second, uint32_t own,
                             const struct place *want, struct error *e)
 {
