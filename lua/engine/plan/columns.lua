@@ -90,7 +90,9 @@ local PREFIXES = { "seat", "platz", "sitz", "numerodela", "numerodu", "numerode"
     "nombredela", "nombrede", "node", "nde", "no", "n" }
 local SUFFIXES = { "deplace", "desiege", "deasiento", "debutaca" } -- Header endings, as in "type de place".
 local TAKES_ENDING = words.set "hall level section row seat category table"
-local AMBIGUOUS_RANK = 100
+local LEVEL_IF_SPARE = words.set "rang tier" -- Beside another row or category column, these name a level.
+local AMBIGUOUS_RANK = 100 -- This is added to the rank of an ambiguous header (see role_of).
+local OPTION_RANK = -1 -- the rank of a column that --columns names
 
 --- Returns the column role (such as "row") that a normalized header suggests, and whether the header is ambiguous. It
 --- also tries the header without a known prefix or suffix.
@@ -151,14 +153,23 @@ end
 --- and "end" beside a "seat" column probably hold times, not seat numbers.
 local function resolve_seat_roles(layout, ranks)
     local at = layout.at
-    local function rank(role) return at[role] and (ranks[role] or -1) or math.huge end
+    local function rank(role)
+        if not at[role] then return math.huge end
+        return ranks[role] or OPTION_RANK
+    end
+    local function is_uncertain(role) return rank(role) > AMBIGUOUS_RANK end
+    --- Returns whether the columns for the first seat, the last seat or the count are more certain than "seat".
+    local function range_beats_seat()
+        local range_rank = math.min(rank "first", rank "last", rank "count")
+        if is_uncertain "seat" then return range_rank < AMBIGUOUS_RANK end
+        return range_rank < rank "seat" and (rank "first" == OPTION_RANK or rank "last" == OPTION_RANK)
+    end
     layout.plural = at.seat and PLURAL[words.key(layout.names[at.seat] or "")]
-    if not at.last and not at.count and not layout.plural and rank "first" > AMBIGUOUS_RANK then at.first = nil end
-    if not at.first and rank "last" > AMBIGUOUS_RANK then at.last = nil end
+    if not at.last and not at.count and not layout.plural and is_uncertain "first" then at.first = nil end
+    if not at.first and is_uncertain "last" then at.last = nil end
     if at.seat and layout.plural and (at.first or at.last) then
         at.count, at.seat = at.count or at.seat, nil
-    elseif at.seat and math.min(rank "first", rank "last", rank "count") < math.min(rank "seat", AMBIGUOUS_RANK)
-        and (rank "seat" > AMBIGUOUS_RANK or rank "first" < 0 or rank "last" < 0) then
+    elseif at.seat and range_beats_seat() then
         at.seat = nil
     elseif at.seat then
         at.first, at.last = nil, nil
@@ -166,7 +177,8 @@ local function resolve_seat_roles(layout, ranks)
     if not (at.first_row and at.last_row) or at.row then at.first_row, at.last_row = nil, nil end
     for role, column in pairs(at) do
         local key = words.key(layout.names[column] or "")
-        if (ranks[role] or 0) > AMBIGUOUS_RANK and not key:find "^n[uor]" then layout.guessed[column] = role end
+        local is_number = key:find "^n[uor]" -- A header such as "number", "no" or "nr" needs no warning.
+        if (ranks[role] or 0) > AMBIGUOUS_RANK and not is_number then layout.guessed[column] = role end
     end
     layout.plural_rows = at.row and PLURAL_ROWS[words.key(layout.names[at.row] or "")]
 end
@@ -186,10 +198,10 @@ local function assign_by_name(layout, taken)
     end
     for column, name in ipairs(layout.names) do
         local role = found[column]
-        if role == "hall" and not chosen_halls or role == "section" and column ~= best.section then
+        local is_spare = role and column ~= best[role] -- Another column suits the role better.
+        if role == "hall" and not chosen_halls or role == "section" and is_spare then
             assign(layout, role, column)
-        elseif role and column ~= best[role] and not layout.at.level and (words.key(name) == "rang"
-            or words.key(name) == "tier") then -- A spare "Rang" or "Tier" column names the level, such as a balcony.
+        elseif is_spare and not layout.at.level and LEVEL_IF_SPARE[words.key(name)] then
             assign(layout, "level", column)
             layout.guessed[column] = "level"
         end
@@ -218,7 +230,8 @@ local function find_ruler(names)
             letters[column], sequence = number, sequence .. number
         end
     end
-    return number_count >= 2 and numbers or sequence:find "^AB" and letters or nil
+    if number_count >= 2 then return numbers end
+    return sequence:find "^AB" and letters or nil
 end
 
 -- ---- The --columns option ----
@@ -252,8 +265,11 @@ function M.parse_option(option)
             report.reject("--columns", nil, USAGE, "the role '%s' is given twice", role)
         end
         ---@type any
-        local column = right and words.trim(right) or #entries + 1
-        column = right and column:find "^[1-9]%d?%d?%d?$" and tonumber(column) or column
+        local column = #entries + 1
+        if right then
+            column = words.trim(right)
+            if column:find "^[1-9]%d?%d?%d?$" then column = tonumber(column) end
+        end
         entries[#entries + 1], seen[role] = { role = role, column = column }, true
     end
     return entries
@@ -265,7 +281,7 @@ local function find_column(names, wanted)
     local key, similar = words.key(wanted), nil
     for column, name in ipairs(names) do
         if name == wanted then return column end
-        similar = similar or key ~= "" and words.key(name) == key and column or nil
+        if not similar and key ~= "" and words.key(name) == key then similar = column end
     end
     return similar
 end
@@ -287,8 +303,9 @@ function M.of_header(names, mapping, index)
             -- `score` rates how much this line looks like a header. If --columns gives a column by number, that column
             -- exists in every line. It therefore raises the score only if its cell is a known column name.
             if column == entry.column and not role_of(names[column] or "") then layout.score = layout.score - 1 end
+        elseif not missing then
+            missing = entry.column --[[@as string]] -- A column that is given by number is always found.
         end
-        missing = missing or not column and entry.column or nil
     end
     layout.ruler = not layout.at.seat and find_ruler(names) or nil
     for column in pairs(layout.ruler or {}) do taken[column] = true end
@@ -304,9 +321,11 @@ end
 --- Returns a true value if the layout has enough columns to describe seats or standing areas.
 local function has_seats(layout)
     local at = layout.at
-    return at.row or at.seat or at.label or at.first or at.last or at.first_row
-        or at.table and (at.count or layout.ruler)
-        or at.capacity and (at.section or at.table) or at.alias and (at.section or layout.halls[1])
+    if at.row or at.seat or at.label or at.first or at.last or at.first_row then return true end
+    local has_tables = at.table and (at.count or layout.ruler)
+    local has_areas = at.capacity and (at.section or at.table)
+    local has_seat_ids = at.alias and (at.section or layout.halls[1])
+    return has_tables or has_areas or has_seat_ids
 end
 
 --- Finds the table's header, which is the line with the most known column names. It must have at least two. In a tie,
@@ -318,7 +337,8 @@ function M.find_header(lines, mapping)
     local best
     for index = 1, math.min(#lines, M.HEADER_LINES) do
         local layout, missing = M.of_header(lines[index], mapping, index)
-        if not missing and has_seats(layout) and layout.score > (best and best.score or 1) then best = layout end
+        local score_to_beat = best and best.score or 1
+        if not missing and has_seats(layout) and layout.score > score_to_beat then best = layout end
     end
     return best
 end
