@@ -70,8 +70,12 @@ local function choose_separator(text, mapping)
         local ok, lines = pcall(csv.read, head, separator, report.new(), columns.HEADER_LINES)
         if not ok then lines = csv.read(head:gsub('"', ""), separator, report.new(), columns.HEADER_LINES) end
         local layout = head:find(separator, 1, true) and columns.find_header(lines, mapping)
-        local score = layout and layout.score * HEAD_BYTES or 0
-        for _, line in ipairs(layout and {} or lines) do score = score + #line - 1 end
+        local score = 0
+        if layout then
+            score = layout.score * HEAD_BYTES -- A header outweighs any number of cells.
+        else
+            for _, line in ipairs(lines) do score = score + #line - 1 end
+        end
         if score > best_score then best, best_score = separator, score end
     end
     return best
@@ -220,7 +224,8 @@ function M.is_list(source, options)
     local at = columns.of_header(names, {}, 0).at
     if not at.row then return at.seat ~= nil and type(first[names[at.seat]]) == "string" and first.labels == nil end
     if at.last or at.count then return true end
-    for _, object in ipairs(at.seat and source or {}) do
+    if not at.seat then return false end
+    for _, object in ipairs(source) do
         local name = type(object) == "table" and object[names[at.row]]
         if name and seen[name] then return true end
         if name then seen[name] = true end
@@ -257,7 +262,7 @@ function M.read_list(source, options, notes)
                 report.reject(line, nil, "write text or a number", "the member %s is a list or an object",
                     report.quote(name))
             end
-            value = math.type(value) == "float" and math.tointeger(value) or value
+            if math.type(value) == "float" then value = math.tointeger(value) or value end -- 12.0 becomes 12.
             line[column] = (value == nil or type(value) == "table") and "" or words.trim(tostring(value))
         end
         lines[i] = line
