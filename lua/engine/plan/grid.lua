@@ -18,19 +18,26 @@ local SAMPLE_LINES = 200
 local CELL_HINT = "fill all cells of a grid in one way: with seat numbers, with labels such as A1, or with x; "
     .. "an aisle is an empty cell; if this is a table, give it a header or use --columns"
 
+--- Classifies a grid cell. `folded` is its text after words.fold, and `run` is the first seat or range that it names.
+local function kind_of(text, folded, run)
+    if text == "" or GAPS[folded] then return "gap" end
+    if MARKS[folded] then return "mark" end
+    if not run then return "text" end
+    if run.first then return "range" end
+    if run.letters then return "letter" end
+    if run.unusual or text:find "^%a%a%a+%s" then return "text" end -- "L-2.1" or "Box 1"
+    if run.row or run.number:find "%a$" then return "label" end -- "A1" or "1A"
+    return "number"
+end
+
 --- Returns a cache that maps the text of a grid cell to its description. The field `kind` is a class such as "gap",
 --- "mark" or "number", and `runs` has any seats that the text names.
 local function cell_kinds()
     return setmetatable({}, { __index = function(kinds, text)
         local folded = words.fold(text)
         local runs = not GAPS[folded] and seat_numbers.read(text) or nil
-        ---@type any
-        local run = runs and runs[1]
         kinds[text] = { runs = runs, wheelchair = WHEELCHAIR_MARKS[folded], mark = MARKS[folded] and folded,
-            kind = (text == "" or GAPS[folded]) and "gap" or MARKS[folded] and "mark"
-                or not run and "text" or run.first and "range" or run.letters and "letter"
-                or (run.unusual or text:find "^%a%a%a+%s") and "text"
-                or (run.row or run.number:find "%a$") and "label" or "number" }
+            kind = kind_of(text, folded, runs and runs[1]) }
         return kinds[text]
     end })
 end
@@ -55,7 +62,8 @@ function M.detect(lines, layout)
     local cells = {}
     for column = at.seat or row + 1, width_of(lines) do
         local name = names[column] or ""
-        if column == at.seat or name == "" or name == names[at.seat] or layout.ruler and layout.ruler[column] then
+        local is_numbered = layout.ruler and layout.ruler[column]
+        if column == at.seat or name == "" or name == names[at.seat] or is_numbered then
             if not layout.ignored[column] then cells[#cells + 1] = column end
         elseif at.seat then
             break
@@ -64,16 +72,23 @@ function M.detect(lines, layout)
     local kinds, previous, repeats, filled = cell_kinds(), nil, 0, false
     local last = math.min(#lines, layout.header + SAMPLE_LINES)
     for i = layout.header + 1, #cells > 1 and last or 0 do
-        local line, extra = lines[i], 0
+        local line, extra = lines[i], 0 -- `extra` counts the seats outside the seat column.
         for _, column in ipairs(cells) do
             local kind = column ~= at.seat and kinds[line[column] or ""].kind
-            extra = extra + (kind == "range" and 2 or (IS_SEAT[kind] or kind == "letter") and 1 or 0)
+            if kind == "range" then
+                extra = extra + 2
+            elseif IS_SEAT[kind] or kind == "letter" then
+                extra = extra + 1
+            end
         end
+        if extra >= 2 then filled = true end
         local key = table.concat(line, "\0", 1, math.min(#line, row))
-        repeats, filled = repeats + (key == previous and 1 or 0), filled or extra >= 2
+        if key == previous then repeats = repeats + 1 end
         previous = key
     end
-    if layout.ruler or filled and 2 * repeats < last - layout.header then layout.cells = cells end
+    -- If most lines repeat the row of the line above, the table has one line per seat and is not a grid.
+    local has_line_per_row = 2 * repeats < last - layout.header
+    if layout.ruler or filled and has_line_per_row then layout.cells = cells end
 end
 
 --- Returns whether the lines look like typed seat ranges, such as "A 1-24", rather than a grid with one cell per seat.
@@ -109,7 +124,8 @@ local function drawn_lines(lines, kinds)
             if kind ~= "gap" then filled, from = filled + 1, from or column end
             if IS_SEAT[kind] or kind == "letter" and column > from then seats = seats + 1 end
         end
-        if seats >= 2 or seats == 1 and filled == 1 and kinds[line[from]].kind == "label" then
+        local is_lone_label = seats == 1 and filled == 1 and kinds[line[from]].kind == "label"
+        if seats >= 2 or is_lone_label then
             drawn[#drawn + 1], first = line, math.min(first, from)
         end
     end
@@ -136,15 +152,15 @@ local function names_rows(drawn, column, kinds)
     for i, line in ipairs(drawn) do
         local text = line[column] or ""
         local cell, following = kinds[text], kinds[line[column + 1] or ""]
-        if cell.kind == "letter" and not cell.wheelchair or cell.kind == "text" and not cell.wheelchair then
-            return true
-        end
+        if (cell.kind == "letter" or cell.kind == "text") and not cell.wheelchair then return true end
         if cell.kind == "label" and (following.kind == "number" or following.kind == "mark") then return true end
         if cell.kind == "number" and (i > 1 or not is_ruler(drawn, kinds)) then
             local step = following.kind == "number"
                 and tonumber(following.runs[1].number) - tonumber(cell.runs[1].number)
-            repeated, numbers[text] = repeated or numbers[text] and line.number == numbers[text] + 1, line.number
-            apart = apart or not step or step ~= 1 and step ~= -1 and step ~= 2 and step ~= -2
+            if numbers[text] and line.number == numbers[text] + 1 then repeated = true end
+            numbers[text] = line.number
+            local continues = step == 1 or step == -1 or step == 2 or step == -2
+            if not continues then apart = true end
         end
     end
     return apart and not repeated
@@ -161,10 +177,10 @@ local function is_consecutive(drawn, from, kinds)
             local cell = kinds[line[column]]
             local number = cell.kind == "number" and tonumber(cell.runs[1].number)
             if number and previous then
-                local is_near = math.abs(number - previous) <= 2
-                near, far = near + (is_near and 1 or 0), far + (is_near and 0 or 1)
+                if math.abs(number - previous) <= 2 then near = near + 1 else far = far + 1 end
             end
-            previous, numbers = number, numbers + (number and 1 or 0)
+            if number then numbers = numbers + 1 end
+            previous = number
             if numbers >= 3 or not number and cell.kind ~= "gap" then has_evidence = true end
         end
     end
@@ -181,9 +197,13 @@ function M.infer(lines)
     local at = {}
     if names_rows(drawn, first, kinds) then
         at.row = first
-        local lead = kinds[drawn[#drawn][first] or ""].kind
-        if (lead == "text" or lead == "gap") and not words.ROW[words.key(drawn[#drawn][first]:match "^%S*")]
-            and names_rows(drawn, first + 1, kinds) and kinds[drawn[#drawn][first + 2] or ""].kind ~= "letter" then
+        -- The first column names sections if it has words other than "Row", and the second one has row names.
+        local last_line = drawn[#drawn]
+        local lead = kinds[last_line[first] or ""].kind
+        local like_section = (lead == "text" or lead == "gap")
+            and not words.ROW[words.key(last_line[first]:match "^%S*")]
+        if like_section and names_rows(drawn, first + 1, kinds)
+            and kinds[last_line[first + 2] or ""].kind ~= "letter" then
             at.section, at.row = first, first + 1
         end
     end
@@ -237,9 +257,12 @@ function M.reader(lines, layout, notes)
             elseif IS_SEAT[kind] then others = others + 1 end
         end
     end
+    -- The most common kind of cell decides how the grid is read. In a grid that has only ones, each "1" is a mark.
     local only_ones = marks + letters + others == 0
-    local marked, mark = only_ones or marks > ones + others + letters // 2, nil
-    local lettered = not marked and letters > ones + others and not (ruler and tonumber(select(2, next(ruler)) or ""))
+    local marked = only_ones or marks > ones + others + letters // 2
+    local has_numbered_header = ruler and tonumber(select(2, next(ruler)) or "")
+    local lettered = not marked and letters > ones + others and not has_numbered_header
+    local mark -- the first mark that was found
     if marked and not ruler and lines[1] then
         notes:note(lines[1], nil,
             "the grid has marks instead of seat numbers, so each row was numbered from 1, from left to right")
@@ -261,15 +284,17 @@ function M.reader(lines, layout, notes)
         return { { text = text, number = ruler and ruler[column] or tostring(position) } }
     end
 
+    --- Returns whether a cell that equals its row's name is still a seat, like the seat 3 in row 3.
+    local function could_be_seat(cell) return lettered or cell.kind == "number" or marked and cell.mark end
+
     return function(line, row, parsed)
         local entries, gap = {}, nil
         for _, column in ipairs(layout.cells) do
             local text = line[column]
             if not text then break end
             local cell = kinds[text]
-            if cell.kind == "gap"
-                or text == row and not lettered and cell.kind ~= "number" and not (marked and cell.mark)
-            then -- A repeated row name counts as a gap. Many grids have one in the aisle or on the right.
+            -- A repeated row name counts as a gap. Many grids have one in the aisle or on the right.
+            if cell.kind == "gap" or text == row and not could_be_seat(cell) then
                 gap = #entries > 0 or nil
             else
                 local runs
@@ -280,10 +305,11 @@ function M.reader(lines, layout, notes)
                 end
                 if not runs then report.reject(line, column, CELL_HINT, "%s is not a seat", report.quote(text)) end
                 for i, run in ipairs(runs) do
-                    local after_range = i == 1 and run.first and #entries > 0
+                    -- An aisle precedes a cell that follows a gap, and a range that follows other seats.
+                    local starts_block = i == 1 and (gap or run.first and #entries > 0)
                     entries[#entries + 1] = { run = run, column = column,
                         accessible = marked and cell.wheelchair or nil,
-                        aisle_before = i == 1 and gap or after_range or run.aisle_before or nil }
+                        aisle_before = starts_block or run.aisle_before or nil }
                 end
                 gap = nil
             end
