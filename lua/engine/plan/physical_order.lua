@@ -142,7 +142,8 @@ local function chain(seats, pieces)
     local out, last = {}, nil
     while #pieces > 0 do
         local best, reversed, least = 1, pieces[1][1] > pieces[1][#pieces[1]], math.huge
-        for i = 1, last and math.min(#pieces, 200) or 0 do
+        local candidates = last and math.min(#pieces, 200) or 0 -- The limit avoids quadratic time.
+        for i = 1, candidates do
             local piece = pieces[i]
             for _, back in ipairs { false, true } do
                 local d = distance(last, seats[back and piece[#piece] or piece[1]])
