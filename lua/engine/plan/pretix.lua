@@ -27,7 +27,9 @@ local function text_of(object, name, where)
     if type(value) == "table" or type(value) == "boolean" then
         report.reject(where, nil, HINT, "%s must be text or a number", name)
     end
-    return value == nil and "" or tostring(math.type(value) == "float" and math.tointeger(value) or value)
+    if value == nil then return "" end
+    if math.type(value) == "float" then value = math.tointeger(value) or value end -- 12.0 becomes 12.
+    return tostring(value)
 end
 
 --- Returns an object's absolute coordinates, given those of its parent. A missing coordinate counts as 0.
