@@ -46,9 +46,8 @@ local function starts_seats(tokens, i, runs, after)
     local first, before = runs[1], tokens[i - 1]
     if first.letters or first.unusual then return false end
     if first.row then return first.first ~= nil or #runs > 1 end
-    if not before or is_word(words.ROW, before) or tokens[after] == ":" and is_range(tokens[after + 1]) then
-        return false -- These numbers name rows.
-    end
+    if not before or is_word(words.ROW, before) then return false end -- These numbers name rows.
+    if tokens[after] == ":" and is_range(tokens[after + 1]) then return false end -- So does 3 in "Stalls 3: 1-24".
     if first.first then return true end
     local second, has_range = runs[2], false
     for _, run in ipairs(runs) do has_range = has_range or run.first ~= nil end
@@ -61,7 +60,9 @@ local function starts_seats(tokens, i, runs, after)
         local a, b = tonumber(runs[k - 1].number), tonumber(runs[k].number)
         if not a or not b or math.abs(a - b) <= 2 then near = near + 1 end
     end
-    return #runs > 2 and 2 * near >= #runs or second ~= nil and before == ":"
+    local mostly_near = #runs > 2 and 2 * near >= #runs
+    local is_list_after_colon = second ~= nil and before == ":"
+    return mostly_near or is_list_after_colon
 end
 
 --- Reads a row that is drawn with an "x" per seat, such as "xxx xxx", from the end of a line's tokens. Returns two
@@ -76,8 +77,8 @@ local function marked_runs(tokens)
     if not drawing:find "[xX][xX]" then drawing = drawing:gsub(" ", "") end
     for block in drawing:gmatch "[xX]+" do blocks[#blocks + 1] = #block end
     for k, size in ipairs(blocks) do
-        runs[k], count = { first = count + 1, last = count + size, step = 1, format = "%d", aisle_before = k > 1 },
-            count + size
+        runs[k] = { first = count + 1, last = count + size, step = 1, format = "%d", aisle_before = k > 1 }
+        count = count + size
     end
     return count > 2 and runs or nil, i + 1
 end
@@ -94,7 +95,8 @@ local function find_seats(tokens, line, notes)
     end
     for k = 1, #tokens do
         local run, before = seat_numbers.item(tokens[k]), tokens[k - 1] or ""
-        if run and run.letters and run.first and (run.row or before == ":" or before:find "^%d+$") then
+        local follows_row = before == ":" or before:find "^%d+$"
+        if run and run.letters and run.first and (run.row or follows_row) then -- "1A-1F" or "Row 1: A-F"
             return k, seat_numbers.scan(tokens, k)
         elseif k > 1 and tokens[k]:find "^[1-9]%d?%d?%d?$" and is_word(words.SEAT, tokens[k + 1]) then
             notes:note(line, nil, "the line gives a number of seats, so they were numbered from 1")
@@ -110,16 +112,27 @@ end
 
 -- ---- Names ----
 
+--- Returns the row names that a token such as "B" or "D-F" stands for, or nil.
+local function names_of(token)
+    if not token then return nil end
+    if words.is_row_name(token) then return { token } end
+    return seat_numbers.row_range(token)
+end
+
+--- Returns whether token `i` continues a list of rows, like "B" in "A, B". A list does not mix letters and numbers.
+local function continues_row_list(tokens, i)
+    local previous, separator, token = tokens[i - 2], tokens[i - 1], tokens[i]
+    if separator ~= "," and not words.AND[separator] then return false end
+    if not names_of(token) or not names_of(previous) then return false end
+    return (token:find "%d" ~= nil) == (previous:find "%d" ~= nil)
+end
+
 --- Reads a list of row names, such as "A, B and D-F", backward from its final token at index `last`. Returns the names
 --- and the index of their first token.
 local function row_names(tokens, last, line, notes)
     local first, listed = last, false
-    local function names_of(token)
-        return token and (seat_numbers.row_range(token) or words.is_row_name(token) and { token }) or nil
-    end
-    while first > 2 and (tokens[first - 1] == "," or words.AND[tokens[first - 1]]) and names_of(tokens[first])
-        and names_of(tokens[first - 2]) and (tokens[first]:find "%d" ~= nil) == (tokens[first - 2]:find "%d" ~= nil) do
-        listed = listed or tokens[first - 1] ~= "," or first < last
+    while first > 2 and continues_row_list(tokens, first) do
+        if tokens[first - 1] ~= "," or first < last then listed = true end -- One comma alone does not make a list.
         first = first - 2
     end
     if not listed and not is_word(words.ROW, tokens[first - 1]) then first = last end -- "Block A, B" names only row B.
@@ -135,13 +148,17 @@ local function row_names(tokens, last, line, notes)
     return names, first
 end
 
+--- Returns whether token `i` can be skipped between a row's name and its seats, like ":" and "seats" in "B: seats 1-9".
+local function is_filler(tokens, i)
+    local token = tokens[i]
+    if PUNCTUATION[token] then return token ~= ")" end
+    return is_word(words.SEAT, token) or i > 1 and is_word(words.ROW, token)
+end
+
 --- Splits the text before the seats, such as "Stalls Row B:", into a section (or nil) and a list of rows.
 local function read_name(text, tokens, start, run, line, notes)
     local last = start - 1
-    while last > 0 and (PUNCTUATION[tokens[last]] and tokens[last] ~= ")" or is_word(words.SEAT, tokens[last])
-        or is_word(words.ROW, tokens[last]) and last > 1) do
-        last = last - 1
-    end
+    while last > 0 and is_filler(tokens, last) do last = last - 1 end
     local names, first
     if run.row and words.fold(tokens[last] or "") ~= words.fold(run.row) then
         if words.is_row_name(tokens[last] or "") and (last == 1 or is_word(words.ROW, tokens[last - 1])) then
@@ -156,8 +173,11 @@ local function read_name(text, tokens, start, run, line, notes)
         local row = tokens[last]
         -- In "A Stalls", the row name comes before the section instead of after it.
         local is_swapped = first == 2 and #row > 3 and row:find "^%a+$" and tokens[1]:find "^%u%u?$"
-        if not row:find "^[%w\128-\255][^?#]*$" or #names == 1 and row:find "^%w%w?%-%w%w?$" and not row:find "%a%-%d"
-            or is_swapped and row:find "^%l" then
+        local is_malformed = not row:find "^[%w\128-\255][^?#]*$"
+        -- "A-1" can name a row, but "1-A" is a range that could not be expanded.
+        local is_bad_range = #names == 1 and row:find "^%w%w?%-%w%w?$" and not row:find "%a%-%d"
+        local like_category = is_swapped and row:find "^%l" -- "A gold 1-24"
+        if is_malformed or is_bad_range or like_category then
             reject(line, nil,
                 "write the section, the row, the seats and the category in this order, as in Stalls A 1-24 gold",
                 "%s is not the name of a row", quote(row))
@@ -173,8 +193,8 @@ local function read_name(text, tokens, start, run, line, notes)
     if parts[1] == "-" or parts[1] == "*" or parts[1] == "\u{2022}" then table.remove(parts, 1) end -- a bullet
     local section = table.concat(parts, " ")
     -- Text such as "1-12", "A?", "#REF" or a date is probably a malformed list of seats, not a section name.
-    if section:find "%d%s*%-%s*%d" or section:find "?" or section:find "#%u"
-        or section:find "^%d" and words.is_date(section) then
+    local like_date = section:find "^%d" and words.is_date(section)
+    if like_date or section:find "%d%s*%-%s*%d" or section:find "?" or section:find "#%u" then
         reject(line, nil, LINE_HINT, "%s is not the name of a section", quote(section))
     end
     return section ~= "" and section or nil, names
@@ -194,19 +214,22 @@ local function read_remark(list, is_aside, part, line, notes)
         priced = priced or seat_numbers.is_price(word)
         if not is_word(words.SEAT, word) then plain[#plain + 1] = word end
     end
-    local flag, count = FLAG_BY_KEY[words.key(table.concat(plain))], #list == 2 and #plain == 1 and tonumber(plain[1])
-    local named = #list == 2 and is_word(CATEGORY, list[1])
+    local flag = FLAG_BY_KEY[words.key(table.concat(plain))]
+    local count = #list == 2 and #plain == 1 and tonumber(plain[1]) -- "24 seats"
+    local has_keyword = #list == 2 and is_word(CATEGORY, list[1]) -- "category gold"
+    local is_informal = is_aside or priced -- Such a remark is neither a category nor a mistake.
+    local like_seats = not count and (text:find "^[%d?]" or words.is_error(text))
+    local like_category = #plain > 0 and (#list == 1 or has_keyword) and text:find("^" .. words.LETTER)
     if flag then
         part[flag] = true
         notes:note(line, nil, "%s made %d seats %s", quote(text), seat_numbers.count(part.runs), flag)
     elseif count and count == seat_numbers.count(part.runs) then
         return
-    elseif not is_aside and not priced and not count and (text:find "^[%d?]" or words.is_error(text)) then
+    elseif like_seats and not is_informal then
         reject(line, nil, "put commas between seats, as in 1-12, 14, and put a remark in parentheses",
             "%s after the seats was not understood", quote(text))
-    elseif not is_aside and not priced and not part.category and #plain > 0 and text:find("^" .. words.LETTER)
-        and (#list == 1 or named) then
-        part.category = named and #list[2] > 2 and list[2] or text
+    elseif like_category and not is_informal and not part.category then
+        part.category = has_keyword and #list[2] > 2 and list[2] or text -- A short name keeps its keyword: "PK 1".
         if notes:is_new("category " .. part.category) then
             notes:note(line, nil, "%s was read as a category", quote(part.category))
         end
@@ -215,43 +238,54 @@ local function read_remark(list, is_aside, part, line, notes)
     end
 end
 
+--- Returns whether a word starts a comment. A spreadsheet error such as "#REF!" does not.
+local function starts_comment(word) return word == "//" or word:find "^#" and not words.is_error(word) end
+
 --- Reads the remarks from token `i` up to the next seat range, and applies them to the seats in `part`. Returns the
 --- token index of that range, or nil. If the range starts another row, the second result is that row's name.
 local function read_remarks(tokens, i, part, line, notes)
-    local list, depth, row = {}, 0, nil
-    local function flush()
-        if #list > 0 then read_remark(list, depth > 0, part, line, notes) end
+    local list = {} -- the words of the current remark
+    local open_brackets = 0
+    local in_comment = false -- A comment runs to the end of the line.
+    local function is_aside() return in_comment or open_brackets > 0 end
+    local function end_remark()
+        if #list > 0 then read_remark(list, is_aside(), part, line, notes) end
         list = {}
     end
-    while tokens[i] and (depth > 0 or not is_range(tokens[i])) do
+    while tokens[i] and (is_aside() or not is_range(tokens[i])) do
         local token = tokens[i]
-        if token == "(" or token == "["
-            or depth == 0 and (token:find "^#" and not words.is_error(token) or token == "//")
-        then
-            flush()
-            depth = token:find "^[#/]" and math.huge or depth + 1
-            list[1] = token:match "^#(.+)"
-        elseif (token == ")" or token == "]") and depth > 0 then
-            flush()
-            depth = depth - 1
-        elseif depth == 0 and (token == "," or token == ";" or token == "|") then
-            flush()
+        if token == "(" or token == "[" then
+            end_remark()
+            open_brackets = open_brackets + 1
+        elseif is_aside() and (token == ")" or token == "]") then
+            end_remark()
+            open_brackets = open_brackets - 1
+        elseif not is_aside() and starts_comment(token) then
+            end_remark()
+            in_comment = true
+            list[1] = token:match "^#(.+)" -- the first word, if no space follows the "#"
+        elseif not is_aside() and (token == "," or token == ";" or token == "|") then
+            end_remark()
         elseif not PUNCTUATION[token] then
             list[#list + 1] = token
         end
         i = i + 1
     end
-    if tokens[i] and words.is_row_name(list[#list] or "") then
-        if #list > 2 or #list == 2 and not is_word(words.ROW, list[1]) then
+    local row
+    if tokens[i] and words.is_row_name(list[#list] or "") then -- "B" or "Row B" before a range starts another row.
+        local is_only_a_row = #list == 1 or #list == 2 and is_word(words.ROW, list[1])
+        if not is_only_a_row then
             reject(line, nil, "write one row per line", "%s was not understood", quote(table.concat(list, " ")))
         end
         row, list = list[#list], {}
     end
-    flush()
+    end_remark()
     return tokens[i] and i, row
 end
 
 -- ---- Rows ----
+
+local function has_flag(part) return part.accessible or part.companion or part.restricted end
 
 --- Builds a row from `parts`. Each part has `runs`, a list of seats and seat ranges, and the category and flags that
 --- apply to them.
@@ -259,10 +293,10 @@ local function build_row(name, section, parts, line, notes)
     local row, only = { name = name, section = section, where = line }, parts[1]
     for _, part in ipairs(parts) do notes:count(seat_numbers.count(part.runs)) end
     local run = only.runs[1]
-    if #parts == 1 and #only.runs == 1 and run.step == 1 and run.format == "%d"
-        and not (only.accessible or only.companion or only.restricted) then -- Store a simple range as a seat count.
-        row.seats, row.first, row.aisles, row.category = run.last - run.first + 1, run.first, {},
-            only.category or "default"
+    local is_simple_range = #parts == 1 and #only.runs == 1 and run.step == 1 and run.format == "%d"
+    if is_simple_range and not has_flag(only) then -- Store it as a seat count.
+        row.seats, row.first = run.last - run.first + 1, run.first
+        row.aisles, row.category = {}, only.category or "default"
         return row
     end
     local seats, seen = {}, {}
@@ -270,12 +304,15 @@ local function build_row(name, section, parts, line, notes)
         local category, first = part.category or "default", #seats + 1
         for k, each in ipairs(part.runs) do
             local previous = seats[#seats]
-            local step = previous
-                and math.abs((each.first or tonumber(each.number) or 0) - (tonumber(previous.number) or 0))
-            if previous and (each.aisle_before or k == 1 and step ~= 1) then
-                previous.aisle_after = true
-            elseif previous and step > 2 then
-                notes:note(line, nil, "the seat numbers jump from %s to %s", previous.number, each.number)
+            if previous then
+                local start = each.first or tonumber(each.number) or 0
+                local step = math.abs(start - (tonumber(previous.number) or 0))
+                local part_starts_after_gap = k == 1 and step ~= 1
+                if each.aisle_before or part_starts_after_gap then
+                    previous.aisle_after = true
+                elseif step > 2 then
+                    notes:note(line, nil, "the seat numbers jump from %s to %s", previous.number, each.number)
+                end
             end
             for _, number in ipairs(seat_numbers.numbers(each)) do
                 if seen[number] then
@@ -287,7 +324,9 @@ local function build_row(name, section, parts, line, notes)
             end
         end
         for _, flag in ipairs { "accessible", "companion", "restricted" } do
-            for i = first, part[flag] and #seats or 0 do seats[i][flag] = true end
+            if part[flag] then
+                for i = first, #seats do seats[i][flag] = true end
+            end
         end
     end
     row.seats, row.checked, row.joined = seats, true, run.row and run.letters
@@ -309,10 +348,10 @@ local function read_line(text, line, section, notes)
         if following then
             runs, after = seat_numbers.scan(tokens, following)
             local part = parts[#parts] -- After a category or a flag, only a "|" marks an aisle before the next seats.
-            local is_plain = not (part.category or part.accessible or part.companion or part.restricted)
+            local is_plain = not (part.category or has_flag(part))
             if runs[1] then runs[1].aisle_before = is_plain or tokens[following - 1] == "|" end
             if #runs == 0 then reject(line, nil, LINE_HINT, "%s has no seats", quote(tokens[following])) end
-            next_row = next_row or runs[1].row ~= label_row and runs[1].row
+            if not next_row and runs[1].row ~= label_row then next_row = runs[1].row end -- as in "A1-A6, B1-B6"
         end
         if next_row or not following then
             for _, name in ipairs(names) do rows[#rows + 1] = build_row(name, section, parts, line, notes) end
@@ -339,6 +378,22 @@ local function plain_line_reader(notes)
     end
 end
 
+--- Returns whether a line in which no seats were found was probably meant to have some. `kind` and `name` come from
+--- words.classify, and `after_rows` is true if an earlier line had seats.
+local function is_unreadable_row(kind, name, text, after_rows, is_comment)
+    if kind == "row" then return true end
+    if kind == "title" and after_rows and text:find "%d$" then return true end
+    if kind == "total" or kind == "rule" or is_comment then return false end
+    return name:find "[^%s,;][,;\t][^%s,;]" ~= nil -- Cells such as "a,b" belong to a table.
+end
+
+--- Returns whether a line without seats names the section below it. The arguments are those of is_unreadable_row.
+local function is_heading(kind, name, after_rows)
+    if kind ~= "title" then return kind == "section" end
+    local is_prose = after_rows and name:find "^%l%S*%s+%S+%s" -- three or more words that start in lower case
+    return not is_prose
+end
+
 --- Reads a plan that has one row of seats per line, such as "A 1-24", and appends the rows to `rows`.
 ---@param lines PlanLine[] the cells of a line are joined with tabs
 ---@param rows PlanRows
@@ -354,10 +409,10 @@ function M.read(lines, rows, section)
         local new_rows, has_section, kind, name, is_comment = read_plain_line(text, line, section), false, nil, nil, nil
         if not new_rows then
             kind, name = words.classify(text)
-            is_comment = text:find "^#" and not words.is_error(text:match "^%S+") or text:find "^//"
-            if not is_comment and (kind ~= "total" or text:find "%d%-%d" and words.total_of(text) ~= "") then
-                new_rows, has_section = read_line(text, line, section, notes)
-            end
+            is_comment = starts_comment(text:match "^%S*") or text:find "^//"
+            -- A line with a range and more than the word "total", as in "Total Arena A 1-24", is not a total.
+            local is_total = kind == "total" and not (text:find "%d%-%d" and words.total_of(text) ~= "")
+            if not is_comment and not is_total then new_rows, has_section = read_line(text, line, section, notes) end
         end
         for _, row in ipairs(new_rows or {}) do
             local key = row.section .. "\0" .. row.name
@@ -374,10 +429,9 @@ function M.read(lines, rows, section)
                 notes:note(heading.line, nil, "%s was read as the section of the lines below it", quote(section))
             end
             found, heading = true, nil
-        elseif kind == "row" or kind == "title" and found and text:find "%d$"
-            or kind ~= "total" and kind ~= "rule" and not is_comment and name:find "[^%s,;][,;\t][^%s,;]" then
+        elseif is_unreadable_row(kind, name, text, found, is_comment) then
             failed = failed or { line, text }
-        elseif kind == "section" or kind == "title" and not (found and name:find "^%l%S*%s+%S+%s") then
+        elseif is_heading(kind, name, found) then
             if heading then ignore(heading.line, section) end
             section, heading = name, { line = line, kind = kind }
         elseif kind ~= "rule" then
