@@ -23,10 +23,12 @@ Rows.__index = Rows
 --- Returns the class of a seat number, such as "plain" or "letter". A number whose class is rare in its plan is
 --- probably a mistake, such as 1O for 10, or a spreadsheet's serial number for a date.
 local function shape_of(number)
-    -- Examples of each class: plain "12", serial "45292", letter "C", suffix "12A", prefix "A12", unusual "L-2.1".
-    if number:find "^%d+$" then return number:find "^4%d%d%d%d$" and "serial" or "plain" end
-    return number:find "^%a$" and "letter" or number:find "^%d+%-?%a+$" and "suffix"
-        or number:find "^%a+%-?%d+$" and "prefix" or "unusual"
+    if number:find "^4%d%d%d%d$" then return "serial" end -- "45292"
+    if number:find "^%d+$" then return "plain" end -- "12"
+    if number:find "^%a$" then return "letter" end -- "C"
+    if number:find "^%d+%-?%a+$" then return "suffix" end -- "12A"
+    if number:find "^%a+%-?%d+$" then return "prefix" end -- "A12"
+    return "unusual" -- "L-2.1"
 end
 
 --- Returns an empty collection of rows and areas. It also counts the seat numbers of each class (see shape_of), so that
@@ -71,11 +73,13 @@ end
 ---@param column integer|nil
 function Rows:add(row, seat, line, column)
     local seats, label, number = row.seats, seat.label, seat.number
-    local seen, key = label and self.labels or row.lines, label or number
+    local seen = label and self.labels or row.lines -- A label is unique in the plan, a number only in its row.
+    local key = label or number
     if seen[key] then
-        report.reject(line, column, self.duplicate_hint(line, seen[key]), "%s %s%s appears twice, first at %s",
-            label and "the label" or "seat", report.quote(key),
-            not label and row.name ~= "" and " of row " .. report.quote(row.name) or "", report.where(seen[key]))
+        local what = (label and "the label " or "seat ") .. report.quote(key)
+        if not label and row.name ~= "" then what = what .. " of row " .. report.quote(row.name) end
+        report.reject(line, column, self.duplicate_hint(line, seen[key]), "%s appears twice, first at %s", what,
+            report.where(seen[key]))
     elseif seats[1] and (seats[1].label == nil) ~= (label == nil) then
         report.reject(line, column, "give a label to every seat of the row, or to none",
             "only some seats of row %s have a label", report.quote(row.name))
@@ -83,7 +87,7 @@ function Rows:add(row, seat, line, column)
     if number ~= "" and not label then
         local shape = self.shape_by_number[number]
         shape.count = shape.count + 1
-        if shape.count <= EXAMPLES_MAX then shape[shape.count] = { line, column, number } end
+        if shape.count <= EXAMPLES_MAX then shape[shape.count] = { line = line, column = column, number = number } end
     end
     if number ~= "" or label then seen[key] = line end
     seats[#seats + 1], self.seats = seat, self.seats + 1
@@ -152,28 +156,43 @@ local function arrange(row, notes)
     end
 end
 
+--- Adds a warning if a row has a single seat that may have been meant as a number of seats, such as 12 for 1-12.
+function Rows:note_single_seat(row)
+    if #row.seats ~= 1 or row.counted then return end
+    local seat = row.seats[1]
+    local other_rows_are_longer = self.seats >= 3 * #self.rows -- The average row has at least three seats.
+    local like_count = not seat.label and seat.number ~= "1"
+    if other_rows_are_longer or like_count then
+        self.notes:note(row.where, nil, "row %s has only one seat, %s; for several, write a range such as 1-12",
+            report.quote(row.name), report.quote(seat.label or seat.number))
+    end
+end
+
+--- Returns whether the seat numbers of a class (see shape_of) are rare enough in this plan to be probable mistakes.
+function Rows:is_suspect(class)
+    if class == "unusual" then return true end
+    local count, plain = self.shapes[class].count, self.shapes.plain
+    local under_a_third = 3 * count < self.seats
+    -- Plain numbers are suspect only in a plan that also has seats with letters.
+    if class == "plain" then return under_a_third and self.shapes.letter ~= nil end
+    return under_a_third or plain ~= nil and count <= plain.count
+end
+
 --- Sorts the seats of each row into physical order, and adds warnings about single-seat rows and unusual seat numbers.
 --- Call it once, after the last seat has been added.
 function Rows:finish()
     for _, row in ipairs(self.rows) do
-        if row.lines then
+        if row.lines then -- Only the rows of a table have `lines`. Typed rows are kept as they were written.
             arrange(row, self.notes)
-            local only = #row.seats == 1 and not row.counted and row.seats[1]
-            if only and (self.seats >= 3 * #self.rows or not only.label and only.number ~= "1") then
-                self.notes:note(row.where, nil, "row %s has only one seat, %s; for several, write a range such as 1-12",
-                    report.quote(row.name), report.quote(only.label or only.number))
-            end
+            self:note_single_seat(row)
         end
     end
-    for _, name in ipairs { "plain", "serial", "letter", "suffix", "prefix", "unusual" } do
-        local shape = self.shapes[name] or { count = 0 }
-        local plain = self.shapes.plain
-        if name == "unusual" or name ~= "plain" and plain and shape.count <= plain.count
-            or 3 * shape.count < self.seats and (name ~= "plain" or self.shapes.letter) then
-            for _, example in ipairs(shape) do
-                self.notes:note(example[1], example[2],
-                    "%s is an unusual seat number for this plan and was kept as it is",
-                    report.quote(example[3]))
+    for _, class in ipairs { "plain", "serial", "letter", "suffix", "prefix", "unusual" } do
+        local examples = self.shapes[class]
+        if examples and self:is_suspect(class) then
+            for _, example in ipairs(examples) do
+                self.notes:note(example.line, example.column,
+                    "%s is an unusual seat number for this plan and was kept as it is", report.quote(example.number))
             end
         end
     end
