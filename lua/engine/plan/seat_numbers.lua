@@ -47,8 +47,11 @@ end
 
 --- Classifies a word as one end of a range: "number" (12), "label" (A12), "lettered" (12A), "letters" (AB), or nil.
 local function end_kind(word)
-    return word:find "^%d+$" and "number" or word:find("^" .. LETTERS .. "%d+$") and "label"
-        or word:find "^%d+%a$" and "lettered" or word:find "^%u%u?$" and "letters" or nil
+    if word:find "^%d+$" then return "number" end
+    if word:find("^" .. LETTERS .. "%d+$") then return "label" end
+    if word:find "^%d+%a$" then return "lettered" end
+    if word:find "^%u%u?$" then return "letters" end
+    return nil
 end
 
 --- Appends a word and its position to `tokens`. A word that completes a range such as "1 to 12" is merged into "1-12".
@@ -195,11 +198,11 @@ function M.is_price(word) return CURRENCIES[words.fold((word:gsub("[%d%.]+", "")
 --- Returns whether the seat or range `run` belongs to the same list of seats as `previous`. `separated` is true if a
 --- separator such as a comma is between them, and `following` is the token after `run`.
 local function continues(previous, run, separated, following)
-    if not run.first and following and (M.is_price(following) or words.SEAT[words.fold(following)]) then
-        return false
-    end
-    return run.row == previous.row and run.letters == previous.letters and not run.unusual
-        and (separated or (run.first ~= nil) == (previous.first ~= nil))
+    local is_amount = not run.first and following and (M.is_price(following) or words.SEAT[words.fold(following)])
+    if is_amount then return false end -- "25 EUR" or "24 seats"
+    if run.unusual or run.row ~= previous.row or run.letters ~= previous.letters then return false end
+    -- Without a separator, a range can only follow a range, and a single seat a single seat.
+    return separated or (run.first ~= nil) == (previous.first ~= nil)
 end
 
 --- Parses consecutive seat numbers and ranges, starting at token `i`. It marks an aisle on both sides of each range and
@@ -215,10 +218,12 @@ function M.scan(tokens, i, mixed)
         local previous = runs[#runs]
         local separated = previous ~= nil and SEPARATORS[tokens[i]]
         local run, after = run_at(tokens, separated and i + 1 or i)
-        if not run or previous and not (mixed and separated or continues(previous, run, separated, tokens[after])) then
-            return runs, i
+        if not run then return runs, i end
+        if previous then
+            local accepts_any = mixed and separated
+            if not accepts_any and not continues(previous, run, separated, tokens[after]) then return runs, i end
+            if previous.first or run.first or tokens[i] == "|" then run.aisle_before = true end
         end
-        run.aisle_before = previous and (previous.first or run.first or tokens[i] == "|") and true or nil
         ---@cast after -nil
         runs[#runs + 1], i = run, after
     end
@@ -234,8 +239,10 @@ function M.read(text)
     local row, number = text:match("^(" .. LETTERS .. ")%s[%s%-]*(%d+)$")
     if row and not words.SEAT[words.fold(row)] then return { { text = row .. number, number = number, row = row } } end
     local tokens = M.tokenize(text)
-    local runs, after = M.scan(tokens, words.SEAT[words.fold(tokens[1] or "")] and 2 or 1, true)
-    return #runs > 0 and after > #tokens and runs or nil
+    local start = words.SEAT[words.fold(tokens[1] or "")] and 2 or 1 -- Skip the word in "Seats 1-12".
+    local runs, after = M.scan(tokens, start, true)
+    if #runs == 0 or after <= #tokens then return nil end
+    return runs
 end
 
 --- Returns the total number of seats in a list of single seats and seat ranges.
@@ -244,7 +251,8 @@ end
 function M.count(runs)
     local count = 0
     for _, run in ipairs(runs) do
-        count = math.min(count + (run.first and (run.last - run.first) // run.step + 1 or 1), 1 << 53)
+        local size = run.first and (run.last - run.first) // run.step + 1 or 1
+        count = math.min(count + size, 1 << 53) -- The limit prevents an overflow.
     end
     return count
 end
