@@ -14,8 +14,8 @@ local clean = words.clean
 
 --- Returns true if `value` looks like a bookable object in a seats.io report.
 local function is_object(value)
-    return type(value) == "table" and type(value.label) == "string"
-        and (value.objectType ~= nil or type(value.labels) == "table" or value.categoryLabel ~= nil)
+    if type(value) ~= "table" or type(value.label) ~= "string" then return false end
+    return value.objectType ~= nil or type(value.labels) == "table" or value.categoryLabel ~= nil
 end
 
 --- Returns whether decoded JSON is a seats.io chart report.
