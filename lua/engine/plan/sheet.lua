@@ -62,7 +62,8 @@ function Reader:section(line)
         local text = line[column] or ""
         if text ~= "" then
             if not self.checked[text] then table_lines.check_name(line, column, "section") end
-            self.checked[text], name = true, name and name .. " " .. text or text
+            self.checked[text] = true
+            name = name and name .. " " .. text or text
         elseif self.filled[column] then
             self.notes:note(line, column, "the section is empty, unlike in other lines")
         end
@@ -155,7 +156,9 @@ function Reader:set_attributes(line, seats)
     end
     for _, seat in ipairs(seats) do seat.x, seat.y, seat.table = x, y, table_name ~= "" and table_name or nil end
     for _, role in ipairs(FLAGS) do
-        for _, seat in ipairs(at[role] and self:flag(line, role) and seats or {}) do seat[role] = true end
+        if at[role] and self:flag(line, role) then
+            for _, seat in ipairs(seats) do seat[role] = true end
+        end
     end
     if at.aisle and self:flag(line, "aisle") then seats[#seats].aisle_after = true end
 end
@@ -185,10 +188,13 @@ function Reader:parse_seats(text)
         local row, letter = text:match "^(%d+)(%a)$"
         return { { text = text, row = row, number = letter, letters = true } }
     end
-    local runs = not self.label_form and seat_numbers.read(text)
-    if runs and (self.has_rows or #runs > 1 or not runs[1].unusual) then return runs end
-    local label = (self.label_form or not self.has_rows and not words.is_date(text) and not text:find "%d%-%a*%d+$")
-        and split_label(text)
+    if not self.label_form then
+        local runs = seat_numbers.read(text)
+        if runs and (self.has_rows or #runs > 1 or not runs[1].unusual) then return runs end
+        -- Only a table without rows can have whole labels here. A date or a malformed range is not a label.
+        if self.has_rows or words.is_date(text) or text:find "%d%-%a*%d+$" then return false end
+    end
+    local label = split_label(text)
     return label and { label } or false
 end
 
@@ -197,7 +203,8 @@ function Reader:count_in(line, column)
     local text = whole_number(line[column] or "")
     -- "20" or "20 seats"
     local digits, unit = text:match "^(%d+)%s*(%D*)$"
-    local count = digits and #digits < 10 and (unit == "" or words.SEAT[words.fold(unit)]) and tonumber(digits)
+    local is_count = digits and #digits < 10 and (unit == "" or words.SEAT[words.fold(unit)])
+    local count = is_count and tonumber(digits)
     if not count or count < 1 then
         table_lines.check_cell(line, column, "seat")
         reject(line, column, "write how many seats the row has, such as 12", "%s is not a number of seats", quote(text))
@@ -212,7 +219,8 @@ end
 function Reader:range_text(line)
     local at = self.at
     for _, role in ipairs { "first", "last" } do
-        if at[role] and (line[at[role]] or "") == "" and (role == "first" or not at.count) then
+        local is_required = role == "first" or not at.count -- A count can replace the last seat.
+        if at[role] and is_required and (line[at[role]] or "") == "" then
             reject(line, at[role], "write the first and the last seat, even if they are the same",
                 "the %s seat is missing", role)
         elseif at[role] then
@@ -232,7 +240,8 @@ end
 function Reader:numbering(line)
     local text = line[self.at.numbering] or ""
     local key = words.key(text)
-    return (key == "" or key == "all" or key == "both" or key == "consecutive") and "" or " " .. text
+    if key == "" or key == "all" or key == "both" or key == "consecutive" then return "" end
+    return " " .. text
 end
 
 --- Reads one line of a seat table (not of a seat grid). Returns two values: the list of the line's seats and seat
@@ -244,15 +253,20 @@ function Reader:runs(line)
     if label ~= "" and not self.ranged then
         table_lines.check_name(line, at.label, "seat")
         local runs = self.parsed[at.seat and text or label]
-        if runs and runs[1].first and (at.seat and text ~= label or label:find "%-%a") then
-            if not at.seat then return runs, column end
-            reject(line, at.label, "give each seat its own line, or leave the label empty",
-                "the seats %s cannot share one label", quote(text))
+        if runs and runs[1].first then
+            -- A label such as "A1-A6" is a range, but "3-12" is one seat.
+            local label_is_range = label:find "%-%a"
+            if not at.seat then
+                if label_is_range then return runs, column end
+            elseif label_is_range or text ~= label then
+                reject(line, at.label, "give each seat its own line, or leave the label empty",
+                    "the seats %s cannot share one label", quote(text))
+            end
         end
         local parts = not self.has_rows and not words.is_date(label) and split_label(label) or {}
-        local number = runs and at.seat and runs[1].number or parts.number or text ~= "" and at.seat and text
-        return { { text = label, label = label, number = number or "", row = parts.row, section = parts.section } },
-            at.label
+        local number = parts.number or ""
+        if at.seat then number = runs and runs[1].number or parts.number or text end
+        return { { text = label, label = label, number = number, row = parts.row, section = parts.section } }, at.label
     end
     if not column then return { { text = "", number = "" } }, nil end -- The seats have only coordinates.
     if self.counts then
@@ -396,7 +410,9 @@ function Reader:is_area(line)
     local at = self.at
     if (line[at.capacity] or "") == "" or self.layout.cells then return false end
     if (line[self.row_column] or "") == "" then return true end
-    return self.has_seat_column and not (line[at.seat or at.first or at.last or at.count or at.label] or ""):find "%d"
+    if not self.has_seat_column then return false end
+    local seats = line[at.seat or at.first or at.last or at.count or at.label] or ""
+    return not seats:find "%d"
 end
 
 --- Adds the standing area that a line describes to the plan.
@@ -468,26 +484,36 @@ function Reader:find_label_form(data, cells)
             end
         end
     end
-    return next(seen) and (lettered and "lettered" or dashed and repeated and "dashed") or nil
+    if not next(seen) then return nil end
+    if lettered then return "lettered" end
+    return dashed and repeated and "dashed" or nil -- Without a repeated prefix, "1-12" is more likely a range.
 end
 
 --- Decides whether the table gives its seats as counts, as first and last seats, or as labels, and stores the result in
 --- the reader's fields `counts`, `ranged` and `label_form`. Rejects the plan if the columns do not determine the seats.
 function Reader:choose_mode(data, header)
     local at, layout = self.at, self.layout
-    if not (self.has_seat_column or at.capacity or layout.cells or at.x and at.y) and at.alias then
+    local has_coordinates = at.x and at.y
+    local has_seats = self.has_seat_column or at.capacity or layout.cells or has_coordinates
+    if not has_seats and at.alias then
         at.seat, at.alias, self.has_seat_column = at.alias, nil, true
         self.notes:note(header, at.seat, "the column %s was read as 'seat'", quote(layout.names[at.seat]))
-    end
-    if not (self.has_seat_column or at.capacity or layout.cells or at.x and at.y) then
+    elseif not has_seats then
         reject(header, nil,
             "name a column 'seat', 'first seat' and 'last seat', or 'count', or use --columns seat=NAME",
             "no column holds the seats; the columns are %s", report.list(layout.names))
-    elseif at.first and not at.last and not at.count then
+    end
+    if at.first and not at.last and not at.count then
         reject(header, at.first, "add a column 'last seat' or 'count'", "the rows have a first seat but no last one")
     end
-    self.ranged = not at.seat and not layout.cells and (at.first or at.last or at.count) ~= nil
-    local column = layout.plural and at.seat or not self.has_seat_column and at.capacity
+    local has_range_column = (at.first or at.last or at.count) ~= nil
+    self.ranged = has_range_column and not at.seat and not layout.cells
+    local column -- a column that may hold the number of seats in each row
+    if layout.plural and at.seat then
+        column = at.seat
+    elseif not self.has_seat_column then
+        column = at.capacity
+    end
     self.counts = column and not layout.cells and not at.label and self:has_one_number_each(data, column, self.row_key)
     if self.counts or self.ranged and not at.first then
         if not self.has_rows then
@@ -541,7 +567,7 @@ function Reader:note_columns(data, header, unused)
             and (name == layout.names[self.at.row] or name == layout.names[self.at.seat]) then
             reject(header, column, "put the tables below each other", "there are two columns %s", quote(name))
         end
-        table.insert(name ~= "" and named or unnamed, name ~= "" and name or column)
+        if name ~= "" then named[#named + 1] = name else unnamed[#unnamed + 1] = column end
     end
     if #named > 0 then
         self.notes:note(header, nil, "ignored the column%s %s; --columns can give a column a role",
@@ -565,8 +591,10 @@ function Reader:duplicate_hint(data, unused, line, other)
     local best, fewest = nil, #data
     for i = 1, math.min(#unused, 50) do
         local column, count = unused[i], 0
-        for k = 2, line[column] ~= other[column] and #data or 0 do
-            if data[k][column] ~= data[k - 1][column] then count = count + 1 end
+        if line[column] ~= other[column] then
+            for k = 2, #data do
+                if data[k][column] ~= data[k - 1][column] then count = count + 1 end
+            end
         end
         if count > 0 and count < fewest then best, fewest = column, count end
     end
