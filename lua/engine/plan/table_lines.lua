@@ -99,9 +99,13 @@ local function read_heading(line, column, layout, is_last, notes)
     local kind, name = words.classify(text)
     -- Reject a row that has no seats. Text that starts with a word of four or more letters, as in "Stalls 1-12", does
     -- not count as a row.
-    if kind == "row" and not text:find "^%a%a%a%a+%s" or column == at.row and #text <= 2 and kind ~= "rule" then
+    local like_row = kind == "row" and not text:find "^%a%a%a%a+%s"
+    local is_row_name = column == at.row and #text <= 2 and kind ~= "rule"
+    local like_heading = kind == "section" or kind == "title"
+    local in_section_column = not at.section or column == at.section
+    if like_row or is_row_name then
         report.reject(line, column, "write the row's seats, or delete the line", "%s has no seats", quote(text))
-    elseif (kind == "section" or kind == "title") and not is_last and (not at.section or column == at.section) then
+    elseif like_heading and in_section_column and not is_last then
         return name, kind
     elseif kind ~= "rule" then
         notes:note(line, column, "%s has no seats and was ignored", quote(text))
@@ -118,16 +122,17 @@ local function only_cell_is_seat(line, column, layout)
             and words.classify(text) ~= "comment"
     end
     if #layout.names == 1 then return text:find "^[^#]*%d" ~= nil end
-    return (column == at.seat or column == at.label)
-        and (column > 1 or text:find "^[^#].*%d%a?$" ~= nil or text:find "^%d%a?$" ~= nil)
+    if column ~= at.seat and column ~= at.label then return false end
+    -- Headings are usually in the first column, so a seat there must end like a seat number, as in "A12" or "7b".
+    return column > 1 or text:find "^[^#].*%d%a?$" ~= nil or text:find "^%d%a?$" ~= nil
 end
 
 --- Returns whether a number that is alone in the table's last line is a total rather than a seat. It counts as a total
 --- if every line in `data` has a row name.
 local function is_bare_total(line, column, data, at)
-    if #data < 2 or not at.row or column ~= at.seat and column ~= at.count or not line[column]:find "^%d+$" then
-        return false
-    end
+    if #data < 2 or not at.row then return false end
+    if column ~= at.seat and column ~= at.count then return false end
+    if not line[column]:find "^%d+$" then return false end
     for _, other in ipairs(data) do
         if (other[at.row] or "") == "" then return false end
     end
@@ -147,6 +152,11 @@ local function report_headings(headings, data, notes)
             notes:note(line, nil, "%s was read as the section of the lines below it", quote(line.title))
         end
     end
+end
+
+--- Returns whether a line is a comment or a drawn line such as "---,---". `first` is its first column with text.
+local function is_comment_or_rule(line, first)
+    return line[first]:find "^# " ~= nil or not table.concat(line):find "[^%-:=]"
 end
 
 --- Returns the table's lines that describe seats, skipping headings, totals, comments and repeated headers. It sets
@@ -175,7 +185,7 @@ local function select_lines(lines, layout, notes)
                 drop_unused_heading()
                 heading, unused_heading, line.title = name, line, kind == "title" and name or nil
             end
-        elseif line[first]:find "^[%-:=#]" and (line[first]:find "^# " or not table.concat(line):find "[^%-:=]") then
+        elseif line[first]:find "^[%-:=#]" and is_comment_or_rule(line, first) then
             if line[first]:find "^#" then
                 notes:note(line, nil, "%s is a comment and was ignored", quote(text_of(line)))
             end
@@ -202,8 +212,9 @@ local function read_titles(lines, layout, data, notes)
     for i = 1, layout.header - 1 do
         local text = text_of(lines[i])
         local kind, name = words.classify(text)
-        if i == layout.header - 1 and data[1] and data[#data].heading and not data[1].heading
-            and (kind == "section" or kind == "title") then
+        local is_heading = kind == "section" or kind == "title"
+        local first_heading_is_missing = data[1] and not data[1].heading and data[#data].heading
+        if i == layout.header - 1 and is_heading and first_heading_is_missing then
             for _, line in ipairs(data) do line.heading = line.heading or name end
         elseif kind ~= "rule" then
             notes:note(lines[i], nil, "%s is above the header and was ignored", quote(text))
@@ -294,7 +305,7 @@ local function select_hall(data, layout, wanted, notes)
             names[#names + 1], first_lines[name] = name, line
         end
         local key = (line[at.section] or "") .. "\0" .. (line[at.row or at.table or at.seat or at.label] or "")
-        clash = clash or (owners[key] or name) ~= name and line or nil
+        if not clash and owners[key] and owners[key] ~= name then clash = line end
         line.hall, owners[key] = name, name
     end
     if first_lines[""] and #names > 1 and (wanted or clash) then
