@@ -78,7 +78,8 @@ local function note_row_names(rows, notes)
         end
         seen[key] = row.name
     end
-    for _, row in ipairs(3 * #unusual <= #rows and unusual or {}) do
+    if 3 * #unusual > #rows then return end -- If more than a third of the rows have such names, they are intended.
+    for _, row in ipairs(unusual) do
         notes:note(row.where, nil, "%s is an unusual name for a row of this plan and was kept as it is",
             quote(row.name))
     end
@@ -131,10 +132,16 @@ function M.drop_bad_aliases(plan, notes)
     for _, area in ipairs(plan.areas) do owners[area.name] = area end
     each_seat(function(seat, row)
         local alias = seat.alias
-        local reason = alias and ((#alias > ALIAS_BYTES_MAX or alias:find "[%s%c:%*=/,]" or alias:find "^%-"
-            or not utf8.len(alias)) and "an ID has at most 128 bytes, without spaces or : * = / ,"
-            or uses[alias] > 1 and "several seats have it"
-            or (owners[alias] or seat) ~= seat and "it is the label of another seat")
+        local reason
+        if not alias then
+            return
+        elseif #alias > ALIAS_BYTES_MAX or alias:find "[%s%c:%*=/,]" or alias:find "^%-" or not utf8.len(alias) then
+            reason = "an ID has at most 128 bytes, without spaces or : * = / ,"
+        elseif uses[alias] > 1 then
+            reason = "several seats have it"
+        elseif owners[alias] and owners[alias] ~= seat then
+            reason = "it is the label of another seat"
+        end
         if reason then
             seat.alias = nil
             notes:note(row.where, nil, "the ID %s of seat %s was left out, because %s",
