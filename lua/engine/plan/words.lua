@@ -133,23 +133,29 @@ function M.classify(text)
     if not plain:find "[%w?\128-\255]" then return "rule", text end
     if text:find "^[#(]" or text:find "^//" or #text > 120 then return "comment", text end
     local name = text:match "^[%-=%*_~%[%s]+(.-)[%-=%*_~%]:%s]*$" or text:match "^(.-)%s*:?$"
-    local count, known, first = 0, false, nil
+    local count, known, first = 0, false, nil -- `known` is true if a word such as "balcony" occurs.
     for word in each_word(name) do
-        count, known, first = count + 1, known or SECTION[word] == true, first or word
+        count = count + 1
+        first = first or word
+        if SECTION[word] then known = true end
     end
     local total = M.total_of(name)
     if total == "" or total and name:find "%d" then return "total", name end
     if text:find ":$" then return "section", name end
-    if COMMENT[first] or count > 6 or count > 2 and name:find "[%.!]$" then return "comment", name end
-    if count == 1 and not name:find "%d" and (STAGE[first] or M.ROW[first] and first ~= "rang") then
-        return "comment", name
-    end
+    local is_sentence = count > 6 or count > 2 and name:find "[%.!]$"
+    if COMMENT[first] or is_sentence then return "comment", name end
+    -- A single word such as "Stage" or "Row" labels the drawing. "Rang" is also German for a balcony.
+    local is_caption = STAGE[first] or M.ROW[first] and first ~= "rang"
+    if count == 1 and is_caption and not name:find "%d" then return "comment", name end
     -- The line is a row with unreadable seats if it has a range such as "1-12", a question mark, a spreadsheet error
     -- such as "#REF!", or a date.
     if name:find "%d%s*%-%s*%d" or name:find "?" or name:find "#%u" or M.is_date(name) then return "row", name end
     local starts_as_row = M.is_row_name(name:match "^([^%s:;,]+)[%s:;,]" or "") or M.ROW[first]
-    if known and (not (starts_as_row and name:find "%s.*%d") or first == "rang") then
-        return count <= 3 and not name:find "%s%w%w?%s" and "section" or "title", name
+    -- "Balcony A 12" and "A Balcony 12" both have a section's word, but the second is a row. "Rang" can mean either.
+    local is_numbered_row = starts_as_row and name:find "%s.*%d" and first ~= "rang"
+    if known and not is_numbered_row then
+        local is_short_name = count <= 3 and not name:find "%s%w%w?%s"
+        return is_short_name and "section" or "title", name
     end
     return starts_as_row and "row" or "title", name
 end
