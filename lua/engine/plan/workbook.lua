@@ -13,6 +13,7 @@ local M = {}
 M.CELLS_MAX = 2000000
 local COLUMNS_MAX, LINES_MAX = 16384, 1 << 24
 local SHEETS_MAX = 1000
+local TARGET_BYTES_LIMIT = 300 -- A link to an archive member is ignored unless its path is shorter than this.
 local NO_RESULT = "#FORMULA!" -- stands for a formula that was never calculated
 
 ---@class WorkbookSheet
@@ -81,7 +82,7 @@ function Book:set(sheet, number, column, text, hidden)
             zip.damaged("the lines of %s are out of order", report.quote(sheet.name))
         end
         sheet.by_number[number], sheet.lines[#sheet.lines + 1] = line, line
-        sheet.hidden_line = sheet.hidden_line or hidden and line or nil
+        if hidden and not sheet.hidden_line then sheet.hidden_line = line end
     end
     self:count(math.max(1, column - #line))
     for blank = #line + 1, column - 1 do line[blank] = "" end
@@ -110,9 +111,12 @@ local function relationships(unpack, part)
     local folder, file = part:match "^(.-)([^/]*)$"
     local name, found = folder .. "_rels/" .. file .. ".rels", {}
     for kind, element, attributes in events(unpack(name), name) do
-        if kind == "open" and element == "Relationship" and attributes.Id and #(attributes.Target or "") < 300 then
-            local target, path = attributes.Target or "", {}
-            for segment in (target:find "^/" and target or folder .. target):gmatch "[^/]+" do
+        local is_link = kind == "open" and element == "Relationship" and attributes.Id
+        local target = is_link and (attributes.Target or "")
+        if target and #target < TARGET_BYTES_LIMIT then
+            if not target:find "^/" then target = folder .. target end
+            local path = {}
+            for segment in target:gmatch "[^/]+" do
                 if segment == ".." then path[#path] = nil elseif segment ~= "." then path[#path + 1] = segment end
             end
             local relationship = { type = (attributes.Type or ""):match "^.*/(.*)", path = table.concat(path, "/") }
@@ -153,8 +157,9 @@ end
 --- Returns the list of shared strings of an .xlsx file, which is empty if `path` is nil. `unpack` reads an archive
 --- member.
 local function read_shared_strings(book, unpack, path)
-    local strings, next_event = {}, path and events(unpack(path), path)
-    for kind, element in next_event or next, {} do
+    if not path then return {} end
+    local strings, next_event = {}, events(unpack(path), path)
+    for kind, element in next_event do
         if kind == "open" and element == "si" then
             book:count(1)
             strings[#strings + 1] = read_string(next_event, "si")
@@ -163,12 +168,17 @@ local function read_shared_strings(book, unpack, path)
     return strings
 end
 
+--- The first and last ID of each range of built-in date formats, including those of Asian locales.
+local DATE_FORMAT_IDS = { { 14, 22 }, { 27, 36 }, { 45, 47 }, { 50, 58 }, { 71, 81 } }
+
 --- Classifies an .xlsx number format. Returns "date" for a date, the number of digits for a zero-padded format such as
 --- "000", and false for any other format.
 local function format_kind(id, code)
-    if not code then -- The built-in date formats, including those of Asian locales.
-        return (id >= 14 and id <= 22 or id >= 27 and id <= 36 or id >= 45 and id <= 47 or id >= 50 and id <= 58
-            or id >= 71 and id <= 81) and "date"
+    if not code then
+        for _, ids in ipairs(DATE_FORMAT_IDS) do
+            if id >= ids[1] and id <= ids[2] then return "date" end
+        end
+        return false
     end
     if #code > 255 then return false end
     -- A format such as "000" pads numbers with zeros.
@@ -181,15 +191,17 @@ end
 --- Reads the cell styles of an .xlsx file. Returns a map from each style index (a cell's `s` attribute) to "date" or to
 --- the number of digits to pad to. Other styles are omitted. `unpack` reads an archive member.
 local function read_formats(unpack, path)
+    if not path then return {} end
     local codes, kinds, count, inside = {}, {}, 0, nil
-    for kind, element, attributes in path and events(unpack(path), path) or next, {} do
+    for kind, element, attributes in events(unpack(path), path) do
         if element == "numFmts" or element == "cellXfs" then
             inside = kind == "open" and element
         elseif kind == "open" and element == "numFmt" and inside == "numFmts" then
             codes[attributes.numFmtId or ""] = attributes.formatCode
         elseif kind == "open" and element == "xf" and inside == "cellXfs" then
             local id = attributes.numFmtId or "0"
-            kinds[tostring(count)], count = format_kind(tonumber(id) or 0, codes[id]) or nil, count + 1
+            kinds[tostring(count)] = format_kind(tonumber(id) or 0, codes[id]) or nil
+            count = count + 1
         end
     end
     return kinds
@@ -236,7 +248,10 @@ local function read_xlsx_cell(next_event, attributes, context)
         end
     end
     local text, cell_type = table.concat(parts), attributes.t or "n"
-    if inline or text == "" then return inline or formula and cell_type ~= "str" and NO_RESULT or "" end
+    if inline then return inline end
+    if text == "" then -- Only a formula that returns a string can have an empty result.
+        return formula and cell_type ~= "str" and NO_RESULT or ""
+    end
     if cell_type == "s" then
         return context.strings[(tonumber(text) or -1) + 1] or zip.damaged("a shared string is missing")
     elseif cell_type == "b" then
@@ -247,7 +262,8 @@ local function read_xlsx_cell(next_event, attributes, context)
     local format, number = context.formats[attributes.s or "0"], tonumber(text)
     if format == "date" and number then return date_text(number, context.from_1904) end
     text = words.trim(number_text(text))
-    return format and format ~= "date" and text:find "^%d+$" and ("0"):rep(format - #text) .. text or text
+    if not format or format == "date" or not text:find "^%d+$" then return text end
+    return ("0"):rep(format - #text) .. text -- Any other format is the number of digits to pad to.
 end
 
 --- Reads a worksheet's cells and merged ranges from the XML iterator `next_event` into `sheet`.
@@ -326,11 +342,13 @@ local function read_ods_cell(next_event, attributes)
         -- Use the cell's displayed text, because it keeps leading zeros and prefixes (01, A1). If the displayed number
         -- differs from the stored value, use the stored value.
         local shown = value_type == "float" and text:match "^%a*(%d+)$"
-        return shown and tonumber(shown) == tonumber(attributes.value) and text
-            or words.trim(number_text(attributes.value))
+        if shown and tonumber(shown) == tonumber(attributes.value) then return text end
+        return words.trim(number_text(attributes.value))
     end
-    text = text ~= "" and text or words.trim(attributes["string-value"] or "")
-    return text == "" and attributes.formula and not value_type and #parts == 0 and NO_RESULT or text
+    if text == "" then text = words.trim(attributes["string-value"] or "") end
+    if text ~= "" then return text end
+    local is_uncalculated = attributes.formula and not value_type and #parts == 0
+    return is_uncalculated and NO_RESULT or ""
 end
 
 --- Reads an .ods row (a <table:table-row> element) into `sheet`, as `repeats` identical lines that start at line
@@ -355,7 +373,8 @@ local function read_ods_row(book, sheet, next_event, number, repeats, hidden)
         end
     end
     if #cells * repeats > M.CELLS_MAX then book:count(#cells * repeats) end
-    for line = number, #cells > 0 and number + repeats - 1 or 0 do
+    if #cells == 0 then return end
+    for line = number, number + repeats - 1 do
         for _, cell in ipairs(cells) do book:set(sheet, line, cell[1], cell[2], hidden) end
     end
 end
