@@ -42,8 +42,11 @@ local function shortened(value, depth)
     local copy, count = {}, 0
     for key, member in pairs(value) do
         count = count + 1
-        copy[key] = count <= ITEMS_MAX and shortened(member, depth + 1) or "…"
-        if count > ITEMS_MAX then break end
+        if count > ITEMS_MAX then
+            copy[key] = "…"
+            break
+        end
+        copy[key] = shortened(member, depth + 1)
     end
     return copy
 end
