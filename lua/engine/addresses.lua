@@ -61,7 +61,8 @@ function M.remove(value, is_erased, whole)
         for key, member in pairs(value) do
             local _, in_key, other_in_key = M.remove(key, is_erased)
             local kept, in_member, other_in_member = M.remove(member, is_erased, whole)
-            found, others = found or in_key or in_member, others or other_in_key or other_in_member
+            found = found or in_key or in_member
+            others = others or other_in_key or other_in_member
             if not in_key then rest[key] = kept end
         end
         if found and json.is_list(value) then rest = without_removed(rest, value) end

@@ -128,21 +128,21 @@ end
 -- ---- Areas ---------------------------------------------------------------------
 
 -- Returns the standing area that caused a rejection, and the number of tickets requested in it. `gains` lists what the
--- request adds to the order. The area is the one named by `label`, or else the first one with too few free places.
+-- request adds to the order. If the rejection names an area, `label` is that name, and other areas are ignored.
 local function rejected_area(gains, label)
-    local sums, areas, named = {}, {}, nil
+    local requested, areas = {}, {}
     for _, place in ipairs(gains) do
         local area = place.area
         if area and (not label or area.label == label) then
-            if not sums[area] then areas[#areas + 1], sums[area] = area, 0 end
-            sums[area] = sums[area] + place.count
+            if not requested[area] then areas[#areas + 1] = area end
+            requested[area] = (requested[area] or 0) + place.count
         end
     end
     for _, area in ipairs(areas) do
-        if area.free < sums[area] then return area, sums[area] end
-        named = named or label and area
+        if area.free < requested[area] then return area, requested[area] end
     end
-    return named, named and sums[named]
+    -- Every area has enough free places. If the rejection still names one, a rule has rejected that area.
+    if label and areas[1] then return areas[1], requested[areas[1]] end
 end
 
 -- Returns the order's seats and standing tickets as they would be if the request used the area `other` instead of
@@ -217,7 +217,9 @@ end
 function M.area(tx, request, label)
     local area, count = rejected_area(request.gains, label)
     if not area or tx:used() >= USED_MAX then return nil end
-    local used_areas, cost, other_price_area = areas_of(request), nil, nil
+    local used_areas = areas_of(request)
+    local cost -- The price of the original request. It is nil until it is needed, and false if there is none.
+    local other_price_area -- The first allowed area that has the same category but another price.
     for _, other in ipairs(tx:near(area, count, AREA_TRIES)) do
         local same = other.category == area.category
         if other_price_area and not same then break end
@@ -230,7 +232,7 @@ function M.area(tx, request, label)
             cost = priced and total or false
         end
         if granted and (not same or price == cost) then return arguments_with_area(request, area, other) end
-        other_price_area = other_price_area or granted and other
+        if granted and not other_price_area then other_price_area = other end
     end
     return other_price_area and arguments_with_area(request, area, other_price_area) or nil
 end

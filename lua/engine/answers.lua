@@ -175,7 +175,9 @@ end
 -- Returns the decoded answers that were sent with the booking request `ask`, or nil. The result is also nil if `asked`
 -- has no questions, or if the request neither creates an order nor books an expired hold.
 local function given_for(ask, asked)
-    local text = asked.any and (not ask.order or ask.order.status == "expired") and ask.given_answers
+    if not asked.any then return nil end
+    if ask.order and ask.order.status ~= "expired" then return nil end
+    local text = ask.given_answers
     return text and decode(text) or nil
 end
 

@@ -93,9 +93,12 @@ function M.parse(text)
     end
     local y, m, d = integer(year), integer(month), integer(day)
     local h, min = integer(hour), integer(minute)
-    if m < 1 or m > 12 or d < 1 or d > 28 and d > M.month_days(y, m) then return nil end
+    if m < 1 or m > 12 or d < 1 then return nil end
+    if d > 28 and d > M.month_days(y, m) then return nil end -- Every month has 28 days, so most dates skip the call.
     if h > 23 or min > 59 or second > 59 then return nil end
-    return M.days(y, m, d) * 86400 + h * 3600 + min * 60 + second - (offset or 0), offset ~= false, ms > 0 and ms or nil
+    local seconds = M.days(y, m, d) * 86400 + h * 3600 + min * 60 + second - (offset or 0)
+    local has_offset = offset ~= false
+    return seconds, has_offset, ms > 0 and ms or nil
 end
 
 return M

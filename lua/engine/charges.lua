@@ -43,6 +43,9 @@ local function charge_error(one)
     end
 end
 
+--- Returns whether `charge`, which is in the engine's form or nil, is a percentage that is added to the price.
+local function is_added_percentage(charge) return charge ~= nil and charge.rate ~= 0 and not charge.included end
+
 --- Validates a list of charges, and returns it in the normalized form that the engine reads. Returns nil and an error
 --- message if the list is invalid.
 ---@param list Charge[]|nil
@@ -59,7 +62,7 @@ function M.read(list)
     for i, one in ipairs(list) do
         local problem = type(one) ~= "table" and "a charge must be a table" or charge_error(one)
         if not problem and seen[one.text] then problem = "another charge has the same text" end
-        if not problem and one.same_base and (i == 1 or out[i - 1].rate == 0 or out[i - 1].included) then
+        if not problem and one.same_base and not is_added_percentage(out[i - 1]) then
             problem = "a charge with same_base must follow another percentage that is added to the price"
         end
         if problem then return nil, ("[%d]: %s"):format(i, problem) end
@@ -75,10 +78,14 @@ end
 ---@param one table An element of the list that M.read returns.
 ---@return Charge
 function M.describe(one)
-    return { text = one.text, per = one.per_ticket and "ticket" or "order",
-        price = one.rate == 0 and one.price or nil, percent = one.rate ~= 0 and one.rate / 1000 or nil,
-        included = one.included or nil, refundable = not one.kept, same_base = one.same_base or nil,
-        skip_free = one.skip_free or nil }
+    local charge = { text = one.text, per = one.per_ticket and "ticket" or "order", refundable = not one.kept,
+        included = one.included or nil, same_base = one.same_base or nil, skip_free = one.skip_free or nil }
+    if one.rate == 0 then
+        charge.price = one.price
+    else
+        charge.percent = one.rate / 1000 -- The rate is in thousandths of a percent.
+    end
+    return charge
 end
 
 --- Returns what an order costs, and the amount of each of its charges. Real orders are priced by the same function.

@@ -143,7 +143,7 @@ function M.read(name, spec)
     end
     if code.kind ~= "gift-card" then
         code.per = code.per or (code.kind == "pass" and "ticket" or "order")
-        code.uses = code.uses or not code.unlimited and 1 or nil
+        if not code.uses and not code.unlimited then code.uses = 1 end
     end
     problem = combination_error(code)
     if problem then return nil, problem end
@@ -187,7 +187,8 @@ end
 ---@param code CodeSpec
 ---@return string|nil
 function M.currency(tx, name, code)
-    return code.currency or code.kind == "gift-card" and tx:get(CURRENCY .. name) or nil
+    if code.currency then return code.currency end
+    return code.kind == "gift-card" and tx:get(CURRENCY .. name) or nil
 end
 
 --- Records the currency in which a gift card has paid, so that it cannot pay in another one.

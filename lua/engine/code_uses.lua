@@ -66,12 +66,17 @@ local function is_spent_by_request(tx, name, code)
         and code_data.describe(tx, name).left == 0
 end
 
+-- Returns the text of the discount line for a voucher or a pass that has no text of its own.
+local function default_discount_text(name, code)
+    if code.kind == "voucher" then return "Voucher " .. name end
+    local ending = code_data.last_characters(name)
+    return ending == "" and "Pass" or "Pass " .. ending
+end
+
 -- Returns the text of a code's discount line on the bill. A number is appended if another code of the order (in `uses`)
 -- has the same text.
 local function discount_text(uses, name, code)
-    local ending = code_data.last_characters(name)
-    local text = code.text or code.kind == "voucher" and "Voucher " .. name or ending == "" and "Pass"
-        or "Pass " .. ending
+    local text = code.text or default_discount_text(name, code)
     for _, use in ipairs(uses) do
         if use.text == text then return ("%s (%d)"):format(text, #uses + 1) end
     end
@@ -85,9 +90,11 @@ end
 ---@param code CodeSpec
 ---@return CodeUse
 function M.new_use(uses, name, code)
-    local discounts = code.kind == "voucher" or code.kind == "pass"
-    return { code = name, kind = code.kind, per = code.per, text = discounts and discount_text(uses, name, code) or nil,
-        amount = discounts and code.amount or nil, percent = code.kind == "pass" and 100 or code.percent }
+    local use = { code = name, kind = code.kind, per = code.per, percent = code.kind == "pass" and 100 or code.percent }
+    if code.kind == "voucher" or code.kind == "pass" then
+        use.text, use.amount = discount_text(uses, name, code), code.amount
+    end
+    return use
 end
 
 --- Returns the codes that an order will use, as a list of CodeUse: its current ones, followed by the request's new
@@ -141,8 +148,8 @@ local function event_problem(tx, name, code, places)
     for _, id in ipairs(code.events or {}) do allowed[id] = true end
     for _, place in ipairs(places) do
         local event = place.event
-        if code.events and not allowed[event.id]
-            or code.price_list and price_lists.id_of_event(tx, event) ~= code.price_list then
+        local is_other_event = code.events and not allowed[event.id]
+        if is_other_event or (code.price_list and price_lists.id_of_event(tx, event) ~= code.price_list) then
             return "the code is not valid for event " .. event.id
         end
         if currency and event.currency ~= currency then return "the code is valid only for prices in " .. currency end
@@ -165,6 +172,12 @@ local function count_problem(tx, use, code, more, tickets)
     end
 end
 
+--- Returns an error message if the current time is outside the code's period of validity, and nil otherwise.
+local function period_problem(tx, code)
+    if code.from and tx.now < code.from then return "the code is not valid yet" end
+    if code.to and tx.now >= code.to then return "the code is no longer valid" end
+end
+
 --- Returns the rejection if the request would exceed a limit of the code in `use`, and nil otherwise. `is_new` is true
 --- if the order does not use that code yet.
 ---@param request CodeRequest
@@ -175,19 +188,24 @@ local function check_use(tx, request, use, is_new)
     if use.kind == "gift-card" and not is_new then return nil end
     local tickets = tickets_by_event(request.places)
     local count = use.per == "ticket" and sum(tickets) or 1
-    local more = is_new and count or use.per == "ticket" and count - sum(use.tickets) or 0
+    local more = 0 -- The number of uses that the request adds.
+    if is_new then
+        more = count
+    elseif use.per == "ticket" then
+        more = count - sum(use.tickets)
+    end
     local code = code_data.find(tx, use.code)
     if not code or code.kind ~= use.kind or code.per ~= use.per then
         return more > 0 and { code = "DENIED", message = "the code is no longer valid for more tickets" } or nil
     end
-    local problem = more > 0 and (code.from and tx.now < code.from and "the code is not valid yet"
-        or code.to and tx.now >= code.to and "the code is no longer valid")
-        or not request.given and event_problem(tx, use.code, code, request.places)
+    local problem
+    if more > 0 then problem = period_problem(tx, code) end
+    if not problem and not request.given then problem = event_problem(tx, use.code, code, request.places) end
     if problem then return { code = "DENIED", message = problem } end
     problem = count_problem(tx, use, code, more, tickets)
     if problem then return { code = "CONFLICT", message = problem } end
-    if code.per_customer and (more > 0 or request.given) and customer_uses(tx, request, use) + count > code.per_customer
-    then
+    local customer_gains_uses = more > 0 or request.given
+    if code.per_customer and customer_gains_uses and customer_uses(tx, request, use) + count > code.per_customer then
         return { code = "LIMIT", message = ("the code's limit for each customer is %d"):format(code.per_customer) }
     end
 end
@@ -267,7 +285,8 @@ end
 -- code's limit while any of those orders is held or booked. `begins` is true when the use is first recorded.
 local function add_part(tx, use, change, begins)
     local key = PARTS .. use.code .. "\1" .. use.purchase
-    local parts = (tx:get(key) or begins and 0 or 1) + change
+    local default_parts = begins and 0 or 1 -- The number is stored only while it is above 1.
+    local parts = (tx:get(key) or default_parts) + change
     if parts > 1 or tx:get(key) then tx:set(key, parts > 1 and parts or nil) end
     if begins or parts == 0 then code_data.add_used(tx, use.code, change) end
 end
@@ -420,8 +439,14 @@ end
 function M.restore(tx, order, uses)
     local tickets = tickets_by_event(order.seats)
     for _, use in ipairs(uses) do
-        local code, shared = code_data.find(tx, use.code), use.purchase and is_shared(tx, order, use)
-        local more = use.tickets and sum(tickets) or use.purchase and not shared and 1 or 0
+        local code = code_data.find(tx, use.code)
+        local shared = use.purchase and is_shared(tx, order, use)
+        local more = 0 -- The number of uses that the restored booking adds.
+        if use.tickets then
+            more = sum(tickets)
+        elseif use.purchase and not shared then
+            more = 1
+        end
         use.tickets = nil
         local problem = code and count_problem(tx, use, code, more, tickets)
         if problem then policy.deny { code = "CONFLICT", message = problem, rule = RULE_NAME } end

@@ -72,7 +72,9 @@ end
 --- Returns the order's decoded metadata if it contains an "@" and so may hold an email address. Otherwise returns nil.
 local function metadata_of(order)
     local text = order.metadata
-    return text and (text:find("@", 1, true) or text:find("\\u0040", 1, true)) and json.decode(text) or nil
+    if not text then return nil end
+    local has_at_sign = text:find("@", 1, true) or text:find("\\u0040", 1, true)
+    return has_at_sign and json.decode(text) or nil
 end
 
 --- Returns the buyer's email address in lower case, or nil.
@@ -243,8 +245,9 @@ local function scan_jobs(scan, after)
     local after_list, after_id = (after or ""):match "^(.* )(%w+)$"
     for _, list in ipairs(lists) do
         local name, queue_name, state = table.unpack(list)
-        local jobs = name >= (after_list or "")
-            and scan.tx:job_list(queue_name, state, name == after_list and after_id or "", PAGE) or {}
+        local is_visited = after_list and name < after_list
+        local start_after = name == after_list and after_id or ""
+        local jobs = is_visited and {} or scan.tx:job_list(queue_name, state, start_after, PAGE)
         for i, job in ipairs(jobs) do
             visit_job(scan, scan.tx:job(queue_name, job.id, true))
             if i == #jobs or scan.tx:used() >= USED_MAX then return name .. job.id end
@@ -272,14 +275,17 @@ function M.step(tx, list, cursor)
     local pending = {}
     for _, erasure in ipairs(list) do
         if not erasures.is_applied(tx, erasure) then
-            pending[#pending + 1], scan.wanted[erasure.kind][erasure.hash] = erasure, erasure.time or math.huge
+            pending[#pending + 1] = erasure
+            scan.wanted[erasure.kind][erasure.hash] = erasure.time or math.huge
         end
     end
-    local phase, after = (cursor or ""):match "^([1-5]):(.*)$"
-    phase, after = tonumber(phase) or 1, after ~= "" and after or nil
+    -- The cursor is "PHASE:POSITION". A phase returns the position at which it continues, or nil when it is complete.
+    local phase_digit, after = (cursor or ""):match "^([1-5]):(.*)$"
+    local phase = tonumber(phase_digit) or 1
+    if after == "" then after = nil end
     while #pending > 0 and PHASES[phase] do
         after = PHASES[phase](scan, after)
-        phase = after and phase or phase + 1
+        if not after then phase = phase + 1 end
         if PHASES[phase] and tx:used() >= USED_MAX then
             scan.counts.after = phase .. ":" .. (after or "")
             return scan.counts

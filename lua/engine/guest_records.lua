@@ -57,17 +57,25 @@ end
 ---@return boolean
 function M.is_held(tx, order) return order.status == "held" and order.expires_at > tx.now end
 
+--- Returns whether `order` is an unpaid or free booking that still counts toward the limit at `event`. It counts until
+--- the event ends, or for UNDATED_MS if the event has no start time.
+local function is_counted_booking(tx, claim, order, event)
+    if order.status ~= "booked" then return false end
+    if not claim.free and order.balance <= 0 then return false end
+    local booked_at = order.booked_at or order.first_held_at
+    return tx.now < (productions.ends_at(event) or booked_at + UNDATED_MS)
+end
+
 --- Returns how many places of an order or a waiting list entry (`claim`) currently count toward its network's limit.
 ---@param tx Tx
 ---@param claim Claim
 ---@return integer
 function M.places_of(tx, claim)
     if claim.entry then return (tx:get(claim.entry) or {}).count or 0 end
-    local order, event, count = tx:order(claim.order), tx:event(claim.event), 0
+    local order, event = tx:order(claim.order), tx:event(claim.event)
     if not order or not event then return 0 end
-    local is_unpaid = order.status == "booked" and (claim.free or order.balance > 0)
-        and tx.now < (productions.ends_at(event) or (order.booked_at or order.first_held_at) + UNDATED_MS)
-    if not is_unpaid and not M.is_held(tx, order) then return 0 end
+    if not is_counted_booking(tx, claim, order, event) and not M.is_held(tx, order) then return 0 end
+    local count = 0
     for _, place in ipairs(order.seats) do
         if place.event == event then count = count + place.count end
     end

@@ -89,12 +89,13 @@ local function claim_order(tx, request, declaration, order)
         local claim = stored or { event = event.id, order = order.id }
         local has_grown = counts[event] > (before and before.places[event] or 0)
         local is_free = order.status == "booked" and order.price == 0
-        claim.free = claim.free or is_free and (has_grown or before and before.expires_at ~= nil) or nil
+        local was_held = before and before.expires_at ~= nil
+        if is_free and (has_grown or was_held) then claim.free = true end
         if records.places_of(tx, claim) > 0 then
             tx:set(key, claim)
             -- A free booking counts toward the limit of the network that books it. That limit must therefore be checked
             -- even if the seats were held from another network.
-            if has_grown or claim.free and not stored then check_share(tx, scope, counts[event]) end
+            if has_grown or (claim.free and not stored) then check_share(tx, scope, counts[event]) end
             if order.status == "held" then
                 claim.clocks = clocks.update(tx, scope, order, claim.clocks or {}, declaration.reserves or false,
                     before and before.expires_at)

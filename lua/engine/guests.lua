@@ -100,7 +100,8 @@ local function choices_for(definition, event, order)
     if definition.type ~= "seat" or not order then return definition.choices end
     local seats = {}
     for i, place in ipairs(order.seats) do
-        seats[i] = (place.event ~= event and place.event.id .. ":" or "") .. place.label .. (place.area and "*1" or "")
+        local event_prefix = place.event ~= event and place.event.id .. ":" or ""
+        seats[i] = event_prefix .. place.label .. (place.area and "*1" or "")
     end
     return seats
 end
@@ -126,9 +127,9 @@ local function form_for(tx, declaration, definition, event, order)
     local form, allowed = declaration.form, {}
     local details = form.details and form.details(tx, event, order) or {}
     for _, name in ipairs(definition.guest.args) do allowed[name] = true end
-    local out = { route = definition.guest.route, title = form.title or definition.summary ~= "" and definition.summary
-        or definition.name, text = details.text or form.text, button = form.button, done = form.done,
-        contact = definition.guest.contact, values = {}, fields = json.list {} }
+    local default_title = definition.summary ~= "" and definition.summary or definition.name
+    local out = { route = definition.guest.route, title = form.title or default_title, text = details.text or form.text,
+        button = form.button, done = form.done, contact = definition.guest.contact, values = {}, fields = json.list {} }
     local has_event = false
     for _, one in ipairs(definition.args) do
         if one.name == declaration.order then

@@ -6,8 +6,9 @@ local DELAY_MS_MAX = 3650 * UNITS.d
 local function delay_ms(delay)
     local ms = math.type(delay) == "integer" and delay or nil
     local number, unit = tostring(delay):match "^(%d+)(%a+)$"
-    if UNITS[unit] then ms = tonumber(number) * (UNITS[unit] + 0.0) end
-    return ms and ms >= 0 and ms <= DELAY_MS_MAX and math.tointeger(ms) or nil
+    if UNITS[unit] then ms = tonumber(number) * (UNITS[unit] + 0.0) end -- A float cannot wrap around.
+    if not ms or ms < 0 or ms > DELAY_MS_MAX then return nil end
+    return math.tointeger(ms)
 end
 
 --- Returns the message of an error, which may be a string or a table with `message`, as valid UTF-8 of at most 1,000

@@ -247,9 +247,12 @@ end
 function M.areas_for(event, category, count, types)
     local free, beyond = {}, {}
     for _, area in ipairs(event:areas()) do
-        local list = area.free >= count and free or area.overbook and beyond
-        if list and (not category or area.category == category) then
-            list[#list + 1] = area_places(area, count, types)
+        if not category or area.category == category then
+            if area.free >= count then
+                free[#free + 1] = area_places(area, count, types)
+            elseif area.overbook then
+                beyond[#beyond + 1] = area_places(area, count, types)
+            end
         end
     end
     for _, seats in ipairs(beyond) do free[#free + 1] = seats end

@@ -69,8 +69,14 @@ end
 ---@param limit? integer
 ---@return Attempt[]
 function M.list(tx, filter, after, limit)
-    local prefix = filter.order and order_prefix(filter.order) or filter.open_at and open_prefix(filter.open_at)
-        or filter.unmatched and UNMATCHED_PREFIX or ATTEMPT_PREFIX
+    local prefix = ATTEMPT_PREFIX
+    if filter.order then
+        prefix = order_prefix(filter.order)
+    elseif filter.open_at then
+        prefix = open_prefix(filter.open_at)
+    elseif filter.unmatched then
+        prefix = UNMATCHED_PREFIX
+    end
     local attempts = {}
     for _, key in ipairs(tx:keys(prefix, after and prefix .. after, limit)) do
         attempts[#attempts + 1] = M.find(tx, key:sub(#prefix + 1))
@@ -120,10 +126,11 @@ function M.update_lock(tx, order, retry_ms)
     local is_held = order.status == "held" and order.expires_at > tx.now
     -- `own_expiry` is when the hold would expire without the payment lock. If the order expires together with the lock,
     -- that time was saved in the lock. Otherwise it is the order's current expiry time.
-    local own_expiry = is_held and (order.expires_at == lock.expires_at and lock.hold_expires_at or order.expires_at)
+    local own_expiry
+    if is_held then own_expiry = order.expires_at == lock.expires_at and lock.hold_expires_at or order.expires_at end
     local is_due = (is_held or order.status == "booked") and order.balance > 0
-    tx:set_order_field(order, "payment_lock",
-        locked_until and is_due and { expires_at = locked_until, hold_expires_at = own_expiry or nil } or nil)
+    local new_lock = locked_until and is_due and { expires_at = locked_until, hold_expires_at = own_expiry }
+    tx:set_order_field(order, "payment_lock", new_lock or nil)
     if own_expiry then
         local retry_until = math.min(order.expires_at, tx.now + (retry_ms or RETRY_MS))
         local expires_at = math.max(own_expiry, locked_until or retry_until)

@@ -45,16 +45,22 @@ local function file_route(files)
     return routes.read_routes({ route })[1]
 end
 
+local function is_menu_label(label)
+    return type(label) == "string" and label:find "^%C+$" and #label <= LABEL_BYTES_MAX and utf8.len(label)
+end
+
+local function is_menu_path(path) return path:find "^/[%w/._~%-]*$" and not path:find "/%.%." end
+
 --- Returns the menu's entries, each with the access level of its route.
 local function read_menu(menu, compiled_routes)
-    if type(menu) ~= "table" or next(menu) and not menu[1] or #menu > MENU_ENTRIES_MAX then
+    local is_list = type(menu) == "table" and (not next(menu) or menu[1])
+    if not is_list or #menu > MENU_ENTRIES_MAX then
         fail("page.menu must be a list of at most %d entries", MENU_ENTRIES_MAX)
     end
     local out = json.list {}
     for i, entry in ipairs(menu) do
         local label, path = type(entry) == "table" and entry[1], type(entry) == "table" and entry[2]
-        if type(label) ~= "string" or not label:find "^%C+$" or #label > LABEL_BYTES_MAX or not utf8.len(label)
-            or type(path) ~= "string" or not path:find "^/[%w/._~%-]*$" or path:find "/%.%." then
+        if not is_menu_label(label) or type(path) ~= "string" or not is_menu_path(path) then
             fail('page.menu[%d] must be a label of at most %d bytes and a path, such as { "Sales", "/" }', i,
                 LABEL_BYTES_MAX)
         end

@@ -36,7 +36,8 @@ end
 
 --- Returns the integer route[key], or `default` if it is absent. Raises an error at `where` if it is out of range.
 local function integer_field(where, route, key, default, low, high)
-    local value = route[key] == nil and default or math.type(route[key]) and math.tointeger(route[key])
+    local value = default
+    if route[key] ~= nil then value = math.type(route[key]) and math.tointeger(route[key]) end
     if not value or value < low or value > high then
         fail(where, "`%s` must be an integer from %d to %d", key, low, high)
     end
@@ -97,13 +98,15 @@ local function compile_route(where, route)
     if not timeout_ms or timeout_ms < 1 or timeout_ms > 600000 then
         fail(where, '`timeout` must be a duration of up to 10 minutes, such as "30s"')
     end
+    -- A route that needs no login has lower default limits, and cannot turn off its rate limit with the rate 0.
+    local default_body, default_rate, lowest_rate = BODY_BYTES_MAX, 0, 0
+    if anonymous then default_body, default_rate, lowest_rate = ANONYMOUS_BODY_BYTES, ANONYMOUS_RATE, 1 end
     return {
         method = route[1], path = route[2], pattern = pattern, names = names, access = access, run = route.run,
         staff_role = route.staff_role, lowest_role = staff.role_for { access = access, staff_role = route.staff_role },
         timeout_ms = timeout_ms, priority = route.priority == true,
-        max_body = integer_field(where, route, "max_body", anonymous and ANONYMOUS_BODY_BYTES or BODY_BYTES_MAX, 0,
-            BODY_BYTES_MAX),
-        rate = integer_field(where, route, "rate", anonymous and ANONYMOUS_RATE or 0, anonymous and 1 or 0, 1 << 30),
+        max_body = integer_field(where, route, "max_body", default_body, 0, BODY_BYTES_MAX),
+        rate = integer_field(where, route, "rate", default_rate, lowest_rate, 1 << 30),
     }
 end
 

@@ -283,7 +283,8 @@ function M.finish()
             table.insert(by_verb[verb], one)
         end
     end
-    records, prepared, M.rules = {}, {}, rules[1] and by_verb or nil
+    records, prepared = {}, {}
+    M.rules = rules[1] and by_verb or nil
     reschedule_hooks = hooks.reschedule or {}
     return hooks, rules, commands, chain_prices(prices)
 end

@@ -48,11 +48,17 @@ local function assigning_line(compile, lines, name)
     local changed = {}
     for i, line in ipairs(lines) do
         local names, rest = line:match "^(local%s[%w_,%s]*)(.*)$"
-        changed[i] = names and not names:find "^local%s+function" and not rest:find "^<"
-            and names:gsub("%f[%w_]" .. name .. "%f[^%w_]", "%0 <const>") .. rest or line
+        -- A local function cannot have an attribute, and a variable that is followed by "<" already has one.
+        if names and not names:find "^local%s+function" and not rest:find "^<" then
+            changed[i] = names:gsub("%f[%w_]" .. name .. "%f[^%w_]", "%0 <const>") .. rest
+        else
+            changed[i] = line
+        end
     end
     local ok, message = pcall(compile, table.concat(changed, "\n"), MAIN, {})
-    return not ok and math.tointeger(message:match("^[^:]*:(%d+):.*'" .. name .. "'") or "") or nil
+    if ok then return nil end
+    local line_number = message:match("^[^:]*:(%d+):.*'" .. name .. "'")
+    return line_number and math.tointeger(line_number)
 end
 
 --- Returns whether a line of code changes a field of the table `name`.

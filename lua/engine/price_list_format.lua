@@ -199,7 +199,9 @@ local function read_code(path, entry, currency)
     local valid, problem = code_data.read(name, spec)
     if not valid then
         ---@cast problem string
-        local field = problem:match "^(%l+) must be a time" or spec.from and spec.to and "to"
+        local field = problem:match "^(%l+) must be a time"
+        -- If both times are readable, assume that the problem is an end before the start.
+        if not field and spec.from and spec.to then field = "to" end
         reject(field and child_path(path, field) or path, "%s", problem)
     end
     return { code = name, spec = valid }

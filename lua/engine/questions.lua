@@ -78,7 +78,8 @@ function M.expected(question, value) return EXPECTED[question.type](question, va
 ---@param value any
 ---@return boolean
 function M.is_label(value)
-    if type(value) ~= "table" then return value == nil or type(value) == "string" and utf8.len(value) ~= nil end
+    if type(value) == "string" then return utf8.len(value) ~= nil end
+    if type(value) ~= "table" then return value == nil end
     for language, text in pairs(value) do
         if type(language) ~= "string" or type(text) ~= "string" or not utf8.len(text) then return false end
     end

@@ -14,6 +14,8 @@ M.WINDOW_MS = 7 * 86400000
 
 local RECORD, PART, ATTRIBUTES = "\1removed/", "\1removed-part/", "\1removed-attributes/"
 local PART_ITEMS = 100
+--- Expired records are deleted only until the transaction has used this percentage of its budget.
+local CLEANUP_USED_MAX = 10
 --- If a removed event's attributes are longer than this, they are stored under a separate key. Quoted as a JSON string,
 --- they might not fit into the event's record.
 local QUOTED_BYTES_MAX = 16000
@@ -99,10 +101,13 @@ local function add_part(tx, removal, part)
     tx:set(("%s%08d"):format(part_prefix(removal.event), removal.parts), part)
 end
 
---- Stores a removed event's list `items` in batches of PART_ITEMS. Each batch has its items in the field `name`.
-local function add_list(tx, removal, name, items)
+--- Splits a removed event's order IDs or blocked seats into batches of up to PART_ITEMS, and stores each as one part.
+---@param field "orders"|"blocked" The field of RemovalPart that holds the batch.
+local function add_list(tx, removal, field, items)
     for first = 1, #items, PART_ITEMS do
-        add_part(tx, removal, { [name] = table.move(items, first, math.min(first + PART_ITEMS - 1, #items), 1, {}) })
+        local last = math.min(first + PART_ITEMS - 1, #items)
+        local batch = table.move(items, first, last, 1, {})
+        add_part(tx, removal, { [field] = batch })
     end
 end
 
@@ -127,7 +132,7 @@ end
 function M.begin(tx, event)
     for _, key in ipairs(tx:keys(RECORD)) do
         local id = key:sub(#RECORD + 1)
-        if tx:used() < 10 and not M.get(tx, id) then M.delete(tx, id) end
+        if tx:used() < CLEANUP_USED_MAX and not M.get(tx, id) then M.delete(tx, id) end
     end
     local earlier = M.get(tx, event.id)
     if not (earlier and earlier.restoring) then M.delete(tx, event.id) end
@@ -147,7 +152,8 @@ function M.begin(tx, event)
 
     local cancelled, recorder = {}, {}
     function recorder.cancel(order, places)
-        local booked, partial, price = order.status == "booked", #places < #order.seats, order.price
+        local booked, price = order.status == "booked", order.price
+        local partial = #places < #order.seats -- The order keeps its places at other events.
         local codes = code_uses.of(tx, order)
         order = tx:finish(order, "cancelled", partial and places or nil)
         if not booked then return end

@@ -25,7 +25,8 @@ local function has_ended(event, cutoff) return (productions.ends_at(event) or ma
 local function is_past(order, cutoff)
     for _, place in ipairs(order.seats) do
         local exists, ended = pcall(function() return has_ended(place.event, cutoff) end)
-        if not (exists and ended or not exists and order.changed_at <= cutoff) then return false end
+        if not exists then ended = order.changed_at <= cutoff end
+        if not ended then return false end
     end
     return true
 end
@@ -76,7 +77,8 @@ function M.tick(tx, keep_ms)
     erasures.purge_if_due(tx)
     guest_records.sweep(tx, math.maxinteger)
     local sweep = tx:get(SWEEP) or {}
-    if keep_ms == 0 or sweep.keep_ms == keep_ms and (sweep.next_at or 0) > tx.now then return end
+    local is_due = sweep.keep_ms ~= keep_ms or (sweep.next_at or 0) <= tx.now
+    if keep_ms == 0 or not is_due then return end
     local after = sweep_orders(tx, sweep.after, tx.now - keep_ms)
     if not after then sweep_waiting_lists(tx, tx.now - keep_ms) end
     tx:set(SWEEP, { keep_ms = keep_ms, after = after, next_at = not after and tx.now + DAY_MS or nil })

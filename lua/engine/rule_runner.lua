@@ -145,7 +145,10 @@ end
 --- and adds the methods and the lazily computed fields.
 function M.complete(tx, ask)
     current_tx = tx
-    ask.after = ask.after or (ask.order and ask.order.status == "booked" and "booked") or "held"
+    if not ask.after then
+        local is_booked = ask.order and ask.order.status == "booked"
+        ask.after = is_booked and "booked" or "held"
+    end
     return setmetatable(ask, ask_meta)
 end
 

@@ -94,7 +94,10 @@ local STRICTNESS = { presale = 1, scheduled = 2, closed = 3 }
 --- it returns the one whose general sale starts later (`at`). Either may be nil.
 local function stricter(a, b)
     if not (a and b) then return a or b end
-    if a.state == b.state then return (b.at or math.maxinteger) > (a.at or math.maxinteger) and b or a end
+    if a.state == b.state then
+        local b_starts_later = (b.at or math.maxinteger) > (a.at or math.maxinteger)
+        return b_starts_later and b or a
+    end
     return STRICTNESS[b.state] > STRICTNESS[a.state] and b or a
 end
 
@@ -161,10 +164,9 @@ M.rule = policy.rule {
         if M.is_box_office(ask.user) then return true end
         local production = productions.shared_of_event(tx, ask.event)
         local sale = own_restriction(tx, ask.event, production)
-        if not sale or sale.state ~= "over" and common.adds_nothing(ask)
-            or sale.state == "presale" and production and code_data.has(ask, production.presale_code) then
-            return true
-        end
+        if not sale then return true end
+        if sale.state ~= "over" and common.adds_nothing(ask) then return true end
+        if sale.state == "presale" and production and code_data.has(ask, production.presale_code) then return true end
         return nil, denial_for(ask.event, sale)
     end,
 }

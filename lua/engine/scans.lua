@@ -73,10 +73,16 @@ end
 ---@param changes table<integer, Entry|false> The new entry of each ticket, by its position. False removes the scan.
 function M.write(tx, order, changes)
     if not next(changes) then return end
-    local rows, keeps_door = tx:order_field(order, "tickets") or {}, #M.places(order) <= TICKETS_WITH_DOOR_MAX
+    local rows = tx:order_field(order, "tickets") or {}
+    local keeps_door = #M.places(order) <= TICKETS_WITH_DOOR_MAX
     for position, entry in pairs(changes) do
         local row = rows[position] or {}
-        row.scanned_at, row.door = entry and entry.at or nil, keeps_door and entry and entry.door or nil
+        if entry then
+            row.scanned_at = entry.at
+            row.door = keeps_door and entry.door or nil
+        else
+            row.scanned_at, row.door = nil, nil
+        end
         rows[position] = row
     end
     tx:set_order_field(order, "tickets", rows)

@@ -98,22 +98,30 @@ local function reject_options(options, what, ...)
     end
 end
 
+--- Returns whether the decoded JSON `source` has the form {"seats": [{...}, ...]}, without any other member.
+local function wraps_seat_list(source)
+    if #source > 0 or type(source.seats) ~= "table" or type(source.seats[1]) ~= "table" then return false end
+    local first_key = next(source)
+    return next(source, first_key) == nil
+end
+
 --- Detects a plan's format and parses it. Returns three values: the rows, the areas, and whether the format is Usher's
 --- own JSON. The readers for other formats are loaded on first use, because most policy VMs never need them.
 local function read_source(source, options, notes)
     local is_text = type(source) == "string"
-    if not is_text and #source == 0 and type(source.seats) == "table" and type(source.seats[1]) == "table"
-        and next(source, next(source)) == nil then
-        source = source.seats -- {"seats": [...]}
-    end
+    if not is_text and wraps_seat_list(source) then source = source.seats end
     local forms = require "engine.plan.forms"
     local found
     if is_text and source:find "^data:[^,\n]*;base64," then
         found = forms.read_workbook(source, options, notes)
     else
         reject_options(options, "a file that is not a workbook", "sheet")
-        found = is_text and forms.read_text(source:gsub("^\u{feff}", ""), options, notes)
-            or source.zones == nil and forms.is_list(source, options) and forms.read_list(source, options, notes)
+        if is_text then
+            local without_byte_order_mark = source:gsub("^\u{feff}", "")
+            found = forms.read_text(without_byte_order_mark, options, notes)
+        elseif source.zones == nil and forms.is_list(source, options) then
+            found = forms.read_list(source, options, notes)
+        end
     end
     if found then return found.rows, found.areas end
     reject_options(options, "a plan that is not a table", "hall", "columns")

@@ -113,9 +113,11 @@ function M.settle(tx, attempt, received)
         attempt.reason = ("the provider received %s instead of %s"):format(received.currency, attempt.currency)
     else
         attempt.reason = rejection_of(pay_orders, tx, attempt, payment)
-        local unrecorded = attempt.reason and rejection_of(owe_refund, tx, attempt, payment)
-        attempt.status = unrecorded and "unmatched" or attempt.reason and "returned" or "paid"
-        attempt.reason = unrecorded or attempt.reason
+        if attempt.reason then
+            local refund_rejection = rejection_of(owe_refund, tx, attempt, payment)
+            attempt.status = refund_rejection and "unmatched" or "returned"
+            attempt.reason = refund_rejection or attempt.reason
+        end
     end
     attempts.save(tx, attempt)
     attempts.update_locks(tx, attempt)

@@ -17,6 +17,7 @@ local M = {}
 ---@field exempt? string[]
 ---@field group? fun(tx: Tx, event: Event, customer: string): integer|nil
 
+local DEFAULT_CLAIM_MS, DEFAULT_WINDOW_MS, DEFAULT_PARTY = 2 * 60000, 15 * 60000, 2
 local KINDS = { opens = "moment", rate = "count", active = "count", claim = "duration", window = "duration",
     party = "number", group = "function" }
 local KINDS_WITH_FUNCTION = {}
@@ -46,7 +47,9 @@ function M.read(spec)
     if not (out.opens and out.rate) then error("waiting_room: opens and rate are required", 0) end
     if out.rate > RATE_MAX then error(("waiting_room: rate must be at most %d"):format(RATE_MAX), 0) end
     if has_function then out.opens = opens_from(out.opens) end
-    out.claim, out.window, out.party = out.claim or 120000, out.window or 900000, out.party or 2
+    out.claim = out.claim or DEFAULT_CLAIM_MS
+    out.window = out.window or DEFAULT_WINDOW_MS
+    out.party = out.party or DEFAULT_PARTY
     return out
 end
 

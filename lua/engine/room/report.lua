@@ -15,7 +15,9 @@ local function status_of(tx, event, room, opens, joined)
     if not flow.is_drawn(room) and joined > 0 then return "drawing" end
     local free, held = flow.stock(event)
     if free + held == 0 then return "sold_out" end
-    return event.status ~= "open" and "closed" or room.paused and "paused" or free == 0 and "all_held" or "open"
+    if event.status ~= "open" then return "closed" end
+    if room.paused then return "paused" end
+    return free == 0 and "all_held" or "open"
 end
 
 --- Returns the room's draw, or nil if its list is not fixed yet.

@@ -55,13 +55,18 @@ local function check_entries(list, receipt, next_page)
         for _, entry in ipairs(entries) do
             local group = type(entry) == "string" and math.tointeger(entry:match(ENTRY)) or 0
             if group == 0 then mismatch("entry %d is malformed", number + 1) end
-            head, number, sizes[group] = draw.append(head, entry), number + 1, (sizes[group] or 0) + 1
-            if receipt and receipt.number == number
-                and (receipt.head ~= head or receipt.group ~= group or receipt.slot ~= sizes[group]) then
-                mismatch("the first %d entries are not the ones that the token confirms", number)
+            head = draw.append(head, entry)
+            number = number + 1
+            sizes[group] = (sizes[group] or 0) + 1
+            if receipt and receipt.number == number then
+                local matches = receipt.head == head and receipt.group == group and receipt.slot == sizes[group]
+                if not matches then
+                    mismatch("the first %d entries are not the ones that the token confirms", number)
+                end
             end
         end
-        entries = number < list.size and #entries > 0 and next_page(number) or nil
+        if number >= list.size or #entries == 0 then break end
+        entries = next_page(number)
     end
     if number ~= list.size then mismatch("the list has %d entries, but the draw counts %d", number, list.size) end
     if head ~= list.list then mismatch "the entries do not match the hash of the list" end

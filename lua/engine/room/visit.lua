@@ -66,7 +66,8 @@ local function advance(tx, visit) flow.advance(tx, visit.event, visit.room, visi
 --- claims a turn that has ended.
 local function catch_up(tx, visit)
     local room = visit.room
-    if not room.due or room.due <= tx.now or not room.draw and visit.opens <= tx.now then advance(tx, visit) end
+    local is_due = not room.due or room.due <= tx.now
+    if is_due or (not room.draw and visit.opens <= tx.now) then advance(tx, visit) end
 end
 
 --- Returns the response that describes a visitor. If `claims` is true and the visitor has been called, it first issues
@@ -74,9 +75,11 @@ end
 local function describe(tx, visit, claims)
     local room, visitor = visit.room, visit.visitor
     if not visitor then return { event = visit.event.id, customer = visit.customer, status = "absent" } end
-    local position = visitor.position or flow.is_drawn(room) and draw.position(room.draw, visitor) or nil
-    if claims and position and not visitor.until_ms and position > room.skipped and position <= room.called then
-        flow.claim(tx, visit, position)
+    local position = visitor.position
+    if not position and flow.is_drawn(room) then position = draw.position(room.draw, visitor) end
+    if claims and position and not visitor.until_ms then
+        local is_called = position > room.skipped and position <= room.called
+        if is_called then flow.claim(tx, visit, position) end
     end
     local out = { event = visit.event.id, customer = visit.customer, status = "waiting", number = visitor.number,
         group = visitor.group, slot = visitor.slot, head = visitor.head, position = position,
