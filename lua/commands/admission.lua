@@ -71,11 +71,12 @@ local function admission_status(tx, order, event)
     if order.status == "booked" and order.balance > 0 then out.balance, out.currency = order.balance, order.currency end
     for _, place in ipairs(order.seats) do
         if place.event == event then
-            local one = admitted[admissions().key(place)]
-            out.places, out.admitted = out.places + place.count, out.admitted + (one and one.count or 0)
+            local check_in = admitted[admissions().key(place)] or { count = 0 }
+            out.places = out.places + place.count
+            out.admitted = out.admitted + check_in.count
             out.seats[#out.seats + 1] = { seat = place.label, type = place.type, category = place.category,
-                count = place.area and place.count or nil, admitted = one and one.count or 0,
-                admitted_at = one and one.at, door = one and one.door }
+                count = place.area and place.count or nil, admitted = check_in.count,
+                admitted_at = check_in.at, door = check_in.door }
         end
     end
     return out
@@ -89,8 +90,8 @@ local function deny_used_ticket(order, event, admitted, place, one)
         local used = admitted[admissions().key(other)]
         local count = other.count - (used and used.count or 0)
         if other.event == event and count > 0 then
-            left[#left + 1] = other.seat and other.label
-                or ("%s*%d%s"):format(other.label, count, other.type and "=" .. other.type or "")
+            local type_suffix = other.type and "=" .. other.type or ""
+            left[#left + 1] = other.seat and other.label or ("%s*%d%s"):format(other.label, count, type_suffix)
         end
     end
     deny { code = "CONFLICT", seat = place.seat or place.area.label,

@@ -9,8 +9,9 @@ local function title_of(event) return tostring(event.attributes.title or event.a
 --- or, if neither has a production, have the same title.
 local function is_other_date(event, other)
     local production = other.attributes.production
-    return event ~= other and event.attributes.production == production
-        and (production ~= nil or title_of(other) ~= "" and title_of(event) == title_of(other))
+    if event == other or event.attributes.production ~= production then return false end
+    if production ~= nil then return true end
+    return title_of(other) ~= "" and title_of(event) == title_of(other)
 end
 
 --- Returns whether an event passes the request's filters.

@@ -11,6 +11,8 @@ local overrides = require "engine.overrides"
 local staff = require "engine.staff"
 local pcall = pcall -- A local is faster to look up than a global.
 
+local NEARBY_BLOCKS = 6 -- The maximum number of nearby seat blocks to evaluate as an alternative.
+
 -- Returns a table that maps "EVENT:SEAT" to the place's ticket type, or to "" if it has none.
 local function tickets_of(places)
     local out = {}
@@ -58,20 +60,25 @@ end
 --- Returns the nearest seats that the rules would allow, as command arguments, or nil. The search is not exhaustive: it
 --- tries a few blocks nearby and then scans the chart once.
 local function alternative_to(tx, req, hold)
-    local first, one = req.seats[1], true
-    local event = first.event
+    local event, is_one_event = req.seats[1].event, true
     for _, place in ipairs(req.seats) do
         if not place.seat then return nil end
-        one = one and place.event == event
+        if place.event ~= event then is_one_event = false end
     end
-    local settings, plain = tx:settings(event), one and event == req.event
-    local judged = not one or #settings.rules > 0 or settings.price ~= nil
-    local near = one and alternatives.near -- Nil if a copy of this file runs on an older Usher version.
-    for _, seats in ipairs(near and near(tx, req.seats, { most = judged and 6 or 1 }) or {}) do
-        if not judged or is_allowed(tx, req, hold, seats) then return seat_arguments(req, seats, plain) end
+    local settings = tx:settings(event)
+    local plain = is_one_event and event == req.event
+    -- Without rules or a price function, nothing can reject free seats, so the nearest block is enough.
+    local accepts_any = is_one_event and #settings.rules == 0 and settings.price == nil
+    -- `alternatives.near` is nil if a copy of this file runs on an older Usher version.
+    if is_one_event and alternatives.near then
+        for _, seats in ipairs(alternatives.near(tx, req.seats, { most = accepts_any and 1 or NEARBY_BLOCKS })) do
+            if accepts_any or is_allowed(tx, req, hold, seats) then return seat_arguments(req, seats, plain) end
+        end
     end
     local seats = alternatives.find(tx, req.seats, { customer = req.customer, hold = hold })
-    return seats and (not judged or is_allowed(tx, req, hold, seats)) and seat_arguments(req, seats, plain) or nil
+    if not seats then return nil end
+    if accepts_any or is_allowed(tx, req, hold, seats) then return seat_arguments(req, seats, plain) end
+    return nil
 end
 
 -- Adds available alternatives to `denial`, the error that reports a taken seat or a full area.
@@ -90,7 +97,9 @@ end
 
 --- Rejects payment details for an order that is already booked, unless they repeat a payment that is recorded.
 local function check_repeated_payment(tx, order, req)
-    if not req.method or (order.balance == 0 and (order.price == 0 or not req.reference)) then return end
+    if not req.method then return end
+    -- A fully paid order needs no check if it was free, or if there is no reference to compare.
+    if order.balance == 0 and (order.price == 0 or not req.reference) then return end
     for _, entry in ipairs(req.reference and tx:ledger(order) or {}) do
         if entry.method == req.method and entry.reference == req.reference then return end
     end
@@ -174,11 +183,14 @@ end
 -- rejected every block of seats, that rule's message is reported, because it is the most useful.
 local function deny_best(req, reason, why)
     local denial = why and why.denial or {}
-    deny { code = denial.code or why and "DENIED" or "TAKEN", message = denial.message or reason,
-        rule = why and why.rule, policy = denial.policy, seat = denial.seat,
-        hint = denial.hint or not denial.seat and denial.otherwise
-            or req.split and "try fewer seats or another category"
-            or "try fewer seats, another category, or --split" }
+    local default_code = why and "DENIED" or "TAKEN"
+    local default_hint = req.split and "try fewer seats or another category"
+        or "try fewer seats, another category, or --split"
+    local hint = denial.hint
+    -- A rule's fallback hint is useful only if it is not about one seat, because the customer did not choose any.
+    if not hint and not denial.seat then hint = denial.otherwise end
+    deny { code = denial.code or default_code, message = denial.message or reason,
+        rule = why and why.rule, policy = denial.policy, seat = denial.seat, hint = hint or default_hint }
 end
 
 --- Implements `best`, which holds or books the best available seats, or standing places if no seats fit.
@@ -192,15 +204,20 @@ local function best(tx, req)
     end
     local events = events_of(tx, req.events)
     local settings = tx:settings(events[1]).best or {}
-    local ttl = not req.book and (req.ttl or shortest_ttl(tx, events)) or nil
+    local ttl
+    if not req.book then ttl = req.ttl or shortest_ttl(tx, events) end
     local search = { event = #events > 1 and events or events[1],
         customer = req.customer, count = count, types = types, category = req.category, split = req.split,
         hold = ttl, score = settings.score, orphans = settings.orphans }
     local seats, reason, why = tx:best(search)
     search.avoid = seats and req.seats_to_avoid and req.seats_to_avoid(seats) -- See engine/guest_share.lua.
     if search.avoid then seats, reason, why = tx:best(search) end
-    local choices = seats and { types and helpers.with_types(seats, types) or seats }
-        or #events == 1 and helpers.areas_for(events[1], req.category, count, types) or {}
+    local choices
+    if seats then
+        choices = { types and helpers.with_types(seats, types) or seats }
+    else
+        choices = #events == 1 and helpers.areas_for(events[1], req.category, count, types) or {}
+    end
     if #choices == 0 then deny_best(req, reason, why) end
     if req.answers then answers().check(tx, choices[1], req.answers) end
     local order, denial = helpers.take_first(tx, choices,

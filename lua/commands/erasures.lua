@@ -3,6 +3,7 @@
 local helpers = require "engine.order_helpers"
 
 local LISTED_MAX, STEP_ERASURES_MAX = 10000, 1000
+local HASH_DIGITS = 32
 local KINDS = { customer = true, email = true, order = true, key = true }
 
 --- Implements `erasures`.
@@ -12,10 +13,12 @@ local function list(tx, req)
     return helpers.list(rows, more, more and ("erasures --after %s/%s"):format(rows[#rows].kind, rows[#rows].hash))
 end
 
---- Returns a true value if `value` is a well-formed entry of the list that the command `erasures` returns.
+--- Returns whether `value` is a well-formed entry of the list that the command `erasures` returns.
 local function is_erasure(value)
-    return type(value) == "table" and KINDS[value.kind] and type(value.hash) == "string" and #value.hash == 32
-        and not value.hash:find "[^0-9a-f]" and (value.time == nil or math.type(value.time) == "integer")
+    if type(value) ~= "table" or not KINDS[value.kind] then return false end
+    local hash = value.hash
+    if type(hash) ~= "string" or #hash ~= HASH_DIGITS or hash:find "[^0-9a-f]" then return false end
+    return value.time == nil or math.type(value.time) == "integer"
 end
 
 --- Decodes the JSON list of erasures that `erase-step` receives. Rejects the request if the list is malformed or the

@@ -102,7 +102,8 @@ local function attributes_of(text, event)
     text = helpers.object_text(text, "attributes")
     if not text then return nil end
     local attributes = json.decode(text)
-    return check_time(attributes, event and event.attributes or {}) and json.encode(attributes) or text
+    local has_changed = check_time(attributes, event and event.attributes or {})
+    return has_changed and json.encode(attributes) or text
 end
 
 --- Returns the event's attributes as JSON, with the fields of `merge` replaced. A null value removes a field.
@@ -328,9 +329,9 @@ local function remove_event(tx, req)
     else
         local live = #tx:orders { event = req.event, status = "live" }
         if live > 0 then
+            local at_least = live == helpers.LIST_MAX and "at least " or ""
             deny { code = "CONFLICT",
-                message = ("event '%s' has %s%d active order%s"):format(id,
-                    live == helpers.LIST_MAX and "at least " or "", live, live == 1 and "" or "s"),
+                message = ("event '%s' has %s%d active order%s"):format(id, at_least, live, live == 1 and "" or "s"),
                 hint = "use --cancel-orders to cancel them, or close-event to only stop the sale" }
         end
     end

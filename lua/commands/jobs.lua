@@ -168,7 +168,9 @@ local function check_outcome(outcome)
     if type(outcome) ~= "table" then deny { code = "BADARG", message = "an outcome must be a JSON object" } end
     for field, kind in pairs(OUTCOME_FIELDS) do
         local given = type(outcome[field])
-        if not (kind == given or kind == given .. "?" or given == "nil" and kind:sub(-1) == "?") then
+        local has_type = kind == given or kind == given .. "?"
+        local is_omitted_optional = given == "nil" and kind:sub(-1) == "?"
+        if not has_type and not is_omitted_optional then
             deny { code = "BADARG", message = ("an outcome's `%s` must be a %s"):format(field, kind:match "%a+") }
         end
     end

@@ -140,12 +140,13 @@ local function settle(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
     local before = attempt.received
+    local earlier_reference = before and before.reference
     local received = { amount = req.amount, currency = req.currency:upper(),
-        reference = req.reference or before and before.reference or attempt.reference or attempt.payment }
-    if before and before.reference == received.reference and before.amount == received.amount
-        and before.currency == received.currency then
-        return response_of(attempt, true)
-    elseif before then
+        reference = req.reference or earlier_reference or attempt.reference or attempt.payment }
+    if before then
+        local is_repeat = before.reference == received.reference and before.amount == received.amount
+            and before.currency == received.currency
+        if is_repeat then return response_of(attempt, true) end
         reject("CONFLICT", "record a second payment with pay --overpay", "the attempt was settled with another payment")
     elseif received.amount <= 0 or not received.currency:find "^%u%u%u$" then
         reject("BADARG", nil, "the amount must be positive, and the currency a code such as EUR")
@@ -185,18 +186,24 @@ end
 --- Implements `payments`, which lists all payment attempts. The request can limit the list to one order's attempts, to
 --- a provider's open attempts, or to the unmatched attempts.
 local function list_payments(tx, req)
-    if req.order and req.open or req.unmatched and (req.order or req.open) then
+    local names_order_or_provider = req.order or req.open
+    if (req.order and req.open) or (req.unmatched and names_order_or_provider) then
         reject("BADARG", nil, "give only one of an order, --open and --unmatched")
     end
     if req.open then check_provider(req.open) end
-    if not req.order and not req.open and tx.user.access == "client" then
+    if not names_order_or_provider and tx.user.access == "client" then
         reject("NOPERM", "name an order, or a provider with --open", "only an operator can list all payment attempts")
     end
     local page = attempts.list(tx, { order = req.order, open_at = req.open, unmatched = req.unmatched }, req.after,
         PAGE_ROWS)
     local is_full = #page == PAGE_ROWS
-    return helpers.list(page, is_full, is_full and ("payments%s --after %s")
-        :format(req.open and " --open " .. req.open or req.unmatched and " --unmatched" or "", page[#page].payment))
+    local filter = ""
+    if req.open then
+        filter = " --open " .. req.open
+    elseif req.unmatched then
+        filter = " --unmatched"
+    end
+    return helpers.list(page, is_full, is_full and ("payments%s --after %s"):format(filter, page[#page].payment))
 end
 
 --- Implements `latest-payment`. It returns the ID, provider and status of the order's newest open payment attempt, or

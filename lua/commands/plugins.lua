@@ -256,12 +256,12 @@ local function install(tx, req)
     check_expected(req, manifest.name, old)
     local base64, sha256 = tx:plugin_bundle(files)
     local adds = added_permissions(manifest, old)
+    local is_installed = old and old.sha256 == sha256
     local response
     if req.check then
         check_command_names(tx, manifest)
-        response = { name = manifest.name, version = manifest.version, sha256 = sha256,
-            already = old and old.sha256 == sha256 or nil }
-    elseif old and old.sha256 == sha256 then
+        response = { name = manifest.name, version = manifest.version, sha256 = sha256, already = is_installed or nil }
+    elseif is_installed then
         response = change_settings(tx, req, old)
     else
         if not old and #tx:keys(RECORD) >= PLUGINS_MAX then
@@ -269,13 +269,14 @@ local function install(tx, req)
         end
         response = change_response(add_revision(tx, req, old, manifest, base64, sha256))
         if not req.yes and not tx.dry_run then
-            local request = not adds[1] and "asks for no new permission, but installing it needs confirmation"
-                or (old and "now also asks to: " or "asks to: ") .. table.concat(adds, "; ")
+            local request = "asks for no new permission, but installing it needs confirmation"
+            if adds[1] then request = (old and "now also asks to: " or "asks to: ") .. table.concat(adds, "; ") end
             reject("DENIED", ("the plugin %s %s"):format(manifest.name, request),
                 "`plugin check` shows the full list; add --yes to install it")
         end
     end
-    response.before, response.permissions, response.adds = old and old.revision or 0, permissions_of(manifest), adds
+    response.before = old and old.revision or 0
+    response.permissions, response.adds = permissions_of(manifest), adds
     return response
 end
 
@@ -296,6 +297,12 @@ function changes.enable(tx, _, record) return switch(tx, record, true) end
 
 function changes.disable(tx, _, record) return switch(tx, record, false) end
 
+--- Returns whether the setting that `field` declares may have `value`, which is nil if the setting has no value.
+local function accepts_value(field, value)
+    if value == nil then return not field.required end
+    return not settings.fault(field, value)
+end
+
 --- Activates a stored revision of a plugin, by default the one that preceded the active revision.
 function changes.rollback(tx, req, record)
     local name = record.name
@@ -313,10 +320,7 @@ function changes.rollback(tx, req, record)
     for _, field in ipairs(record.manifest.settings) do current[field.name] = true end
     for _, field in ipairs(revision.manifest.settings) do
         local value = record.values[field.name]
-        if current[field.name] and (value == nil and not field.required or value ~= nil
-            and not settings.fault(field, value)) then
-            values[field.name] = value
-        end
+        if current[field.name] and accepts_value(field, value) then values[field.name] = value end
     end
     audit.record(tx, "plugin", "restored", name, { revision = { from = record.revision, to = to } })
     return change_response(activate(tx, req, record, revision, values),
@@ -359,7 +363,8 @@ local VERBS_OF = { revision = { rollback = true }, set = { set = true, rollback 
 local function change(tx, req)
     for key, verbs in pairs(VERBS_OF) do
         local value = req[key]
-        if value and (type(value) ~= "table" or value[1]) and not verbs[req.verb] then
+        local is_empty_list = type(value) == "table" and not value[1]
+        if value and not is_empty_list and not verbs[req.verb] then
             reject("BADARG", ("`plugin %s` does not take %s"):format(req.verb,
                 key == "revision" and "a revision" or "--" .. key))
         end

@@ -101,7 +101,9 @@ end
 -- Returns the policy version that a rollback request would restore, or nil if there is none. `version` is the newest
 -- version at the time of the request.
 local function restored(tx, req, version)
-    return req.version or version > 0 and tx:policy_record(version) and previous(tx, version) or nil
+    if req.version then return req.version end
+    if version > 0 and tx:policy_record(version) then return previous(tx, version) end
+    return nil
 end
 
 --- Returns the files of a policy version, or nil if it is not stored. Version 0 is the default policy.

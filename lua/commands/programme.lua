@@ -120,13 +120,20 @@ local function list_dates(tx, req)
     local own_dates = req.production and productions.events(tx, programme.need(tx, req.production).id)
     local function iterate(filter) return own_dates and each_date(own_dates, filter) or each_event(tx, filter) end
     local first, last = selected_days(req)
-    local ends_after, dates, previous = not req.past and tx.now or nil, json.list {}, nil
+    local ends_after = not req.past and tx.now or nil
+    local dates, previous = json.list {}, nil
     local response = { dates = dates }
     for event in iterate { from = first and (first - 1) * DAY_MS, after = req.after, ends_after = ends_after } do
-        local day = first and (local_day(event) or math.maxinteger)
-        if day and day > last + 2 then break end
-        local wanted = (not day or day >= first and day <= last) and is_listed(tx, event)
-        if wanted and #dates == req.limit or previous and tx:used() >= USED_MAX then
+        local is_selected = true
+        if first then
+            local day = local_day(event) or math.maxinteger
+            -- Events are sorted by UTC. In another time zone, a later event's local day can be up to two days earlier.
+            if day > last + 2 then break end
+            is_selected = day >= first and day <= last
+        end
+        local wanted = is_selected and is_listed(tx, event)
+        local overflows_page = wanted and #dates == req.limit
+        if overflows_page or (previous and tx:used() >= USED_MAX) then
             response.after = assert(previous).id
             break
         end
@@ -145,7 +152,7 @@ local function list_productions(tx, req)
     local list, last_listed = response.productions, nil
     for production, cursor in productions.each(tx, req.past, req.after) do
         if programme.may_see(tx, production) and (is_staff or productions.has_dates(production)) then
-            if #list == req.limit or last_listed and tx:used() >= USED_MAX then
+            if #list == req.limit or (last_listed and tx:used() >= USED_MAX) then
                 response.after = last_listed
                 break
             end

@@ -64,8 +64,11 @@ local function add_places(tx, event, order, part)
     local price = math.max(order.price + part.reduction, 0)
     local places = table.move(order.seats, 1, #order.seats, 1, {})
     for _, place in ipairs(part.places) do
-        places[#places + 1] = { event = event, type = place.type, seat = not place.area and place.label or nil,
-            area = place.area and place.label or nil, count = place.area and place.count or nil }
+        if place.area then
+            places[#places + 1] = { event = event, type = place.type, area = place.label, count = place.count }
+        else
+            places[#places + 1] = { event = event, type = place.type, seat = place.label }
+        end
     end
     tx:reseat(order, places, { rules = false })
     if order.price ~= price then tx:amend(order, { price = price }) end

@@ -34,7 +34,8 @@ local function set_room(tx, req)
     local room = data.load(tx, req.event.id)
     room.rate = changed_limit("rate", req.rate, room.rate)
     room.active_max = changed_limit("active", req.active, room.active_max)
-    room.paused = req.pause or not req.resume and room.paused or nil
+    if req.pause then room.paused = true end
+    if req.resume then room.paused = nil end
     audit.record(tx, "date", "changed", req.event.id, { room_rate = room.rate or settings.rate,
         room_active = room.active_max or settings.active, room_paused = room.paused or false })
     room.marks = nil -- The speed that was measured so far no longer applies.
