@@ -43,8 +43,8 @@ local PASS = "\1room-pass:"
 ---@field position? integer The position. It is stored with the pass.
 ---@field until_ms? integer When the pass expires.
 
---- Returns the secret seed of a room's draw. It is derived from the cluster's ticket key and stored only after the draw, so
---- neither the key-value data nor the log shows it early.
+--- Returns the secret seed of a room's draw. It is derived from the cluster's ticket key and stored only after
+--- the draw, so neither the key-value data nor the log shows it early.
 ---@param tx Tx
 ---@param id string The event's ID.
 ---@param serial integer
