@@ -101,6 +101,9 @@ enum read_result terminal_read_line(struct terminal *t, struct span *out)
     terminal_bracketed_paste(true);
     const char *line = el_gets(t->el, &count);
     terminal_bracketed_paste(false);
+    /* Ctrl-C can interrupt a write of the prompt. That must not count as lost output of the next
+     * command. */
+    clearerr(stdout);
     disable_echo();
     if (line == NULL && terminal_next_pasted(t, out)) {
         return READ_LINE;
