@@ -10,6 +10,10 @@ describe("a plan", function()
 
     local function add(name) return h:grants { "add-chart", name, read("spec/data/plans/" .. name .. ".json") } end
 
+    it("is rejected if a grid of seats such as 1A has a cell that is not a seat", function()
+        h:refuses({ "add-chart", "jet", "1A,1B,#,1C\n2A,2B,,2C\n" }, { code = "BADARG", message = "is not a seat" })
+    end)
+
     local function labels_of(seats)
         local labels = {}
         for i, seat in ipairs(seats) do labels[i] = seat.seat end

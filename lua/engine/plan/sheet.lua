@@ -186,6 +186,7 @@ end
 function Reader:parse_seats(text)
     if self.label_form == "lettered" then
         local row, letter = text:match "^(%d+)(%a)$"
+        if not row then return false end
         return { { text = text, row = row, number = letter, letters = true } }
     end
     if not self.label_form then
