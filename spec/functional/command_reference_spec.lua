@@ -260,6 +260,9 @@ describe("the examples of subcommands", function()
         cluster.write(dir .. "/mine/policy.lua", "return policy {}")
         cluster.write(dir .. "/mine/mine_spec.lua",
             'it("books", function() require("usher.test").house { rows = { "A: .." } }:grants "book 1 ann A1" end)')
+        local hash = ("0"):rep(64)
+        cluster.write(dir .. "/draw-final.json",
+            ('{"commitment":"%s","list":"%s","size":0,"groups":[],"entries":[]}'):format(hash, hash))
         local function line_of(name)
             ran[name] = true
             return (example_lines("usher " .. name)[1]:gsub("localhost:6000", address))
@@ -270,7 +273,7 @@ describe("the examples of subcommands", function()
 
         run("version", "config check", "config show", "config password", "tls ca", "plan check", "policy check",
             "policy test", "plugin new", "plugin test", "plugin check", "policy new", "policy types", "script new",
-            "script test", "demo")
+            "script test", "verify-draw", "demo")
         local node = start(line_of "node", dir, address)
         finally(function() node:kill() end)
         process.wait_for("the node serves", 30, function()

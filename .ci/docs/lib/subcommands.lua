@@ -234,6 +234,19 @@ return {
         example = "usher recover data/default/localhost:6000 --yes",
     },
     {
+        name = "verify-draw", since = "0.3.0",
+        usage = "verify-draw FILE.json [--token TOKEN] [--commitment HASH] [--position N]",
+        description = "Checks a saved list of a waiting room's [draw](draw.md) without a cluster. It exits with status "
+            .. "1 if a check fails.",
+        options = {
+            { "FILE.json", "The list, as the shop's waiting page saves it." },
+            { "--token TOKEN", "The token that a visitor received on joining." },
+            { "--commitment HASH", "The commitment that was published before the opening." },
+            { "--position N", "The position that the token's owner was given." },
+        },
+        example = "usher verify-draw draw-final.json",
+    },
+    {
         name = "check", since = "0.1.0", usage = "check DATADIR [-w FORMAT]",
         description = "Verifies the log, the snapshots and the state of a stopped node without changing anything. It "
             .. "exits with status 1 if it finds damage.",
