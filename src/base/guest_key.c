@@ -4,8 +4,9 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <string.h>
+
+#include "base/hash.h"
 
 #define PREFIX       "guest-"
 #define PREFIX_BYTES (sizeof PREFIX - 1)
@@ -30,7 +31,7 @@ static void translate(char *key, const char *from, const char *to)
  * under `secret`. Returns false if `secret` is empty or the customer is not a guest. */
 bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY_BYTES + 1])
 {
-    unsigned char raw[ID_BYTES + EVP_MAX_MD_SIZE] = { 0 };
+    unsigned char raw[ID_BYTES + SHA256_BYTES] = { 0 };
     if (secret.len == 0 || customer.len != GUEST_CUSTOMER_BYTES ||
         memcmp(customer.data, PREFIX, PREFIX_BYTES) != 0) {
         return false;
@@ -44,8 +45,7 @@ bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY
         }
         raw[i / 2] = (unsigned char)(raw[i / 2] * 16 + (digit - hex_digits));
     }
-    if (HMAC(EVP_sha256(), secret.data, (int)secret.len, (const unsigned char *)customer.data,
-             customer.len, raw + ID_BYTES, NULL) == NULL) {
+    if (!hash_hmac_sha256(secret.data, secret.len, customer.data, customer.len, raw + ID_BYTES)) {
         return false;
     }
     (void)EVP_EncodeBlock((unsigned char *)key, raw, RAW_BYTES);

@@ -2,8 +2,6 @@
  * list, and the least recently used one is evicted when the table is full. */
 #include "net/page/visitors.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -77,10 +75,9 @@ static void network_of(const uint8_t address[16], uint8_t out[16])
 bool visitors_hash_network(struct span secret, const uint8_t address[16], uint64_t *out)
 {
     /* The prefix keeps this hash apart from the other uses of the secret. */
-    uint8_t text[8 + 16] = "network", mac[EVP_MAX_MD_SIZE];
+    uint8_t text[8 + 16] = "network", mac[SHA256_BYTES];
     network_of(address, text + 8);
-    if (secret.len == 0 ||
-        HMAC(EVP_sha256(), secret.data, (int)secret.len, text, sizeof text, mac, NULL) == NULL) {
+    if (secret.len == 0 || !hash_hmac_sha256(secret.data, secret.len, text, sizeof text, mac)) {
         return false;
     }
     *out = 0;
