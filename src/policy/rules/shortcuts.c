@@ -61,7 +61,7 @@ static int shared_get(lua_State *L)
 static int shared_attributes(lua_State *L)
 {
     const struct object *o = object_test(L, 1, OBJECT_EVENT);
-    if (o == NULL) { /* A table can stand in for an event. */
+    if (o == NULL) { /* The argument is a plain table instead of an event object. */
         lua_getfield(L, 1, "attributes");
         return 1;
     }
