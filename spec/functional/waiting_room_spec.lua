@@ -99,15 +99,15 @@ describe("a waiting room", function()
     end)
 
     it("is verified in the cluster, and from a saved list without one", function()
-        local verified = must("verify-draw", "1", "--token", ann.token)
+        local verified = must("verify-draw", "1", "--token", ann.token:upper() .. " ")
         assert.same({ VISITORS, ann.position }, { verified.entries, verified.position })
         local forged = ann.token:sub(1, -33) .. ("0"):rep(32)
         assert.matches("did not sign", select(3, c:run("verify-draw", "1", "--token", forged)))
 
-        local list, path = must("draw", "1"), c.dir .. "/draw.json"
+        local list, path = must("draw", "1"), c.dir .. "/DRAW.JSON"
         local function verify_file()
             cluster.write(path, json.encode(list))
-            return process.run { cluster.usher, "verify-draw", path, "--token", ann.token, "-w", "json" }
+            return process.run { cluster.usher, "verify-draw", "--token", ann.token, path, "-w", "json" }
         end
         assert.matches("only one page", select(3, verify_file()))
         table.move(must("draw", "1", "--after", "1000").entries, 1, VISITORS - 1000, 1001, list.entries)

@@ -62,6 +62,11 @@ describe("the draw's verifier", function()
         assert.equal(mine.position, assert(verify(function() end)).position)
     end)
 
+    it("accepts a token that was pasted with white space or in upper case", function()
+        local result = verify(function(_, claims) claims.token = " " .. mine.token:upper() .. "\n" end)
+        assert.equal(mine.position, assert(result).position)
+    end)
+
     local OTHER_SEED, FRIEND = ("7"):rep(64), "2:" .. ("f"):rep(32)
     local MANIPULATIONS = {
         { "another seed", "seed does not match", function(list) list.seed = OTHER_SEED end },

@@ -73,12 +73,17 @@ end
 local HASH = ("%x"):rep(64)
 local TOKEN = ("^([1-9]%%d*)%%.([1-9]%%d*)%%.(%%d+)%%.(%s)%%.(%s)%%.%%x+$"):format(HASH, HASH)
 
+--- Returns a token as it was issued: in lower case, and without the white space that copying it may have added.
+---@param token string
+---@return string
+function M.normalize_token(token) return (token:lower():gsub("%s", "")) end
+
 --- Parses a token without checking its signature. Returns nil if the token is malformed.
 ---@param token string
 ---@return Receipt|nil receipt
 ---@return string? commitment
 function M.read_token(token)
-    local number, group, slot, head, commitment = token:match(TOKEN)
+    local number, group, slot, head, commitment = M.normalize_token(token):match(TOKEN)
     number, group, slot = math.tointeger(number), math.tointeger(group), math.tointeger(slot)
     if not (number and group and slot) then return nil end
     return { number = number, group = group, slot = slot, head = head }, commitment

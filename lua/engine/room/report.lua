@@ -48,7 +48,9 @@ end
 --- Returns whether the cluster has signed a token for this event.
 local function is_signed(tx, event, token)
     local receipt, commitment = draw.read_token(token)
-    return receipt ~= nil and require("usher.crypto").equal(token, visit.token(tx, event, receipt, commitment or ""))
+    if not receipt then return false end
+    local issued = visit.token(tx, event, receipt, commitment or "")
+    return require("usher.crypto").equal(draw.normalize_token(token), issued)
 end
 
 --- Returns the response of `draw`, which has one page of the list. Before the opening, it lists the entries so far.

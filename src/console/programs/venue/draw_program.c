@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <lauxlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/mem.h"
 #include "base/text_decode.h"
@@ -20,8 +21,13 @@ struct draw_check {
 
 bool draw_is_local(int argc, char **argv)
 {
-    size_t len = argc > 0 ? strlen(argv[0]) : 0;
-    return len > strlen(SUFFIX) && strcmp(argv[0] + len - strlen(SUFFIX), SUFFIX) == 0;
+    for (int i = 0; i < argc; i++) {
+        size_t len = strlen(argv[i]);
+        if (len > strlen(SUFFIX) && strcasecmp(argv[i] + len - strlen(SUFFIX), SUFFIX) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Calls the Lua verifier. Run this under lua_pcall(), with a struct draw_check as its argument. */
@@ -82,15 +88,16 @@ int draw_main(const char *format, int argc, char **argv)
                                        { NULL, NULL, NULL } };
     struct program_options o = { .word = "verify-draw" };
     int status = options_parse(&o, argc, argv, defs);
-    if (status == 0 && o.argc > 1) {
-        status = usage_error(o.word, "unexpected argument ", o.argv[1]);
+    if (status == 0 && o.argc != 1) {
+        status = usage_error(o.word, "verify-draw needs exactly one file", "");
     }
+    const char *path = o.argv[0];
     mem_free(o.argv);
     if (status != 0) {
         return status;
     }
     struct render *render;
-    verify_file(&check, argv[0]);
+    verify_file(&check, path);
     if (check.error.code == 0 && render_new(format, stdout, &render, &check.error) == 0) {
         render_print(render, buf_span(&check.result), SPAN_EMPTY);
         render_free(render);

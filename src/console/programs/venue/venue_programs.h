@@ -91,7 +91,7 @@ bool plan_is_local(int argc, char **argv);
  * named `plan`, the arguments are sent to that command instead. */
 int plan_main(const struct console_options *o, const char *format, int argc, char **argv);
 
-/* Returns true if the first argument of `usher verify-draw` names a file rather than an event. */
+/* Returns true if an argument of `usher verify-draw` is the name of a JSON file. */
 bool draw_is_local(int argc, char **argv);
 /* Runs `usher verify-draw FILE [OPTION...]`, which needs no cluster. Returns the exit status. */
 int draw_main(const char *format, int argc, char **argv);
