@@ -161,7 +161,8 @@ end
 local function ticket_types(items, line)
     local before = items.prefix:match "^[^=]+="
     local event = before and (before:match "^([^:]+):" or event_of(line))
-    for _, price in ipairs((event and usher.call("usher:prices", event) or {}).prices or {}) do
+    local response = event and usher.call("usher:prices", event) or {}
+    for _, price in ipairs(response.prices or {}) do
         if price.type then items:add(before .. price.type) end
     end
     return before ~= nil

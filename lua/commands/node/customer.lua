@@ -22,18 +22,23 @@ local function details_of(order)
     return details
 end
 
+--- Returns whether a search result belongs to the person. Without an email address, the search was for the phone
+--- number, so the name is compared here.
+local function is_order_of(person, row)
+    if person.email then return row.email and node.require("engine.addresses").is_same(person.email, row.email) end
+    return row.phone and row.name and row.name:lower() == person.name:lower()
+end
+
 --- Searches for orders with the person's email address. If the person has no email address, it searches for orders with
 --- the same phone number and name. A name alone is not enough, because different people can have the same name.
 local function matching_orders(person)
-    local text, found = person.email or person.name and person.phone, {}
+    local found = {}
+    local text = person.email or (person.name and person.phone)
     if not text then return found end
     local rows, message, code = usher.call("usher:search", { text = json.list { text }, limit = CANDIDATES_MAX })
     if not rows and code ~= "BADARG" then error({ code = code, message = message }, 0) end
     for _, row in ipairs(rows or {}) do
-        if person.email and row.email and node.require("engine.addresses").is_same(person.email, row.email)
-            or not person.email and row.phone and row.name and row.name:lower() == person.name:lower() then
-            found[#found + 1] = row
-        end
+        if is_order_of(person, row) then found[#found + 1] = row end
     end
     return found
 end

@@ -66,7 +66,9 @@ local function apply_erasures(_, req)
         return nil, "the erasures must be a JSON list", "BADARG", "save it with `usher erasures -w json`"
     end
     local last = list[#list]
-    local next_page = type(last) == "table" and last.more and table.remove(list).next or nil
+    local next_page
+    -- A truncated list ends with a row that holds the command for the next page. That row is not an erasure.
+    if type(last) == "table" and last.more then next_page = table.remove(list).next or nil end
     local totals = erase(list)
     totals.message = next_page and ("The list has more pages. Also apply the result of `%s`."):format(next_page)
     return totals
@@ -79,9 +81,14 @@ local function progress_of(index)
     for i, member in ipairs(node.members()) do
         local purged = member.vitals ~= nil and member.vitals.purged >= index
         local reachable = member.self or member.reachable
-        rows[i] = { node = member.address, status = purged and "purged" or reachable and "working" or "unreachable",
-            kept_files = purged and member.vitals.kept_files or nil }
-        waiting = waiting or reachable and not purged
+        if purged then
+            rows[i] = { node = member.address, status = "purged", kept_files = member.vitals.kept_files }
+        elseif reachable then
+            rows[i] = { node = member.address, status = "working" }
+            waiting = true
+        else
+            rows[i] = { node = member.address, status = "unreachable" }
+        end
     end
     return rows, waiting
 end

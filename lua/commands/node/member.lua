@@ -3,6 +3,8 @@
 local node = ...
 
 local POLL = 0.1
+local NEW_STAGE_POLLS = 3 -- The fewest polls between two lines of progress.
+local REPEAT_STAGE_POLLS = 50 -- An unchanged stage is printed again after this many polls.
 local COLUMNS = { columns = { "address", "old", "new", "change", "voters", "quorum", "message" } }
 
 --- Returns true if `text` has the form "host:port" or "[IPv6]:port". Otherwise returns nil and a message.
@@ -66,7 +68,8 @@ end
 --- Starts a membership change and polls until it is done. It prints each new stage, and repeats the current stage every
 --- few seconds. Returns the final state, or nil, message, code and hint.
 local function run_change(ctx, kind, address, other, timeout_ms, force)
-    local id, last_line, quiet, began = node.change_id(), nil, 0, now()
+    local id, began = node.change_id(), now()
+    local last_line, quiet_polls = nil, 0
     while true do
         local state = node.change(id, kind, address, other, timeout_ms, force)
         if state.done then
@@ -74,11 +77,12 @@ local function run_change(ctx, kind, address, other, timeout_ms, force)
             return nil, state.text, state.code, state.hint ~= "" and state.hint or nil
         end
         local line = describe(state, other ~= "" and other or address)
-        quiet = quiet + 1
-        if line and (line ~= last_line and quiet >= 3 or last_line == nil or quiet >= 50) then
+        quiet_polls = quiet_polls + 1
+        local polls_needed = line == last_line and REPEAT_STAGE_POLLS or NEW_STAGE_POLLS
+        if line and (last_line == nil or quiet_polls >= polls_needed) then
             local left = (timeout_ms - (now() - began)) // 1000
             ctx:progress(left > 0 and ("%s (%d s left, Ctrl-C cancels)"):format(line, left) or line)
-            last_line, quiet = line, 0
+            last_line, quiet_polls = line, 0
         end
         sleep(POLL)
     end

@@ -88,14 +88,19 @@ local OPTIONS = {
 
 --- Checks that the arguments and options fit the `plugin` subcommand, and then runs it.
 local function run(_, req)
-    req.words, req.set, req.unset = req.words or {}, req.set or {}, req.unset or {}
+    req.words = req.words or {}
+    req.set = req.set or {}
+    req.unset = req.unset or {}
     local form = FORMS[req.verb]
-    local fits = #req.words >= form[2] and #req.words <= form[3]
+    local usage, words_min, words_max = form[1], form[2], form[3]
+    local fits = #req.words >= words_min and #req.words <= words_max
     for _, option in ipairs(OPTIONS) do
-        local value = req[option[1]]
-        if value and (type(value) ~= "table" or value[1]) and not form[option[1]] then fits = false end
+        local name = option[1]
+        local value = req[name]
+        local is_empty_list = type(value) == "table" and not value[1]
+        if value and not is_empty_list and not form[name] then fits = false end
     end
-    if not fits then return nil, (("usage: plugin %s %s"):format(req.verb, form[1]):gsub(" $", "")), "BADARG" end
+    if not fits then return nil, (("usage: plugin %s %s"):format(req.verb, usage):gsub(" $", "")), "BADARG" end
     return verbs[req.verb](req)
 end
 

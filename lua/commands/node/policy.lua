@@ -97,7 +97,9 @@ end
 local function difference(a, b, from, to)
     local parts = {}
     for _, name in ipairs(names_of(a, b)) do
-        local text = format_changes(compare(a[name] and lines_of(a[name]) or {}, b[name] and lines_of(b[name]) or {}))
+        local old_lines = a[name] and lines_of(a[name]) or {}
+        local new_lines = b[name] and lines_of(b[name]) or {}
+        local text = format_changes(compare(old_lines, new_lines))
         if text then
             parts[#parts + 1] = ("--- %s of %s\n+++ %s of %s\n%s"):format(a[name] and name or "(no file)", from,
                 b[name] and name or "(no file)", to, text)
@@ -280,6 +282,8 @@ local function parse_since(text)
     return valid and ms >= 0 and ms or nil
 end
 
+local LAST_DEFAULT = 1000 -- The number of requests to replay if neither --last nor --since is given.
+
 --- Replays recorded requests against the policy that `req` names, or by default against the newest policy. Returns the
 --- report and the policy's files, or nil, message, code and hint.
 local function replay(req, ctx)
@@ -302,8 +306,10 @@ local function replay(req, ctx)
         bundle[#bundle + 1] = files[name]
     end
     ctx:progress("replaying recorded requests against the candidate; the node keeps serving")
+    local last = req.last
+    if not last and not since then last = LAST_DEFAULT end
     local report, message, what, advice = node.rehearse { bundle = bundle, users = users(),
-        last = req.last or (not since and 1000) or nil, since = since, profile = req.verb == "profile" and 1 or nil }
+        last = last, since = since, profile = req.verb == "profile" and 1 or nil }
     if not report then return nil, message, what, advice end
     report.candidate = type(label) == "number" and label or nil
     return report, files

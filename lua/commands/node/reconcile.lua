@@ -20,7 +20,8 @@ local function reconcile(ctx, req)
         return nil, ("'%s' is not an enabled plugin that can be reconciled"):format(req.provider), "NOTFOUND",
             "see `usher plugin list`"
     end
-    local from, to = req.from or (req.to or now()) - PERIOD_DEFAULT_MS, req.to or now()
+    local to = req.to or now()
+    local from = req.from or (to - PERIOD_DEFAULT_MS)
     if from >= to then return nil, "--from must be before --to", "BADARG" end
     if #names == 0 then ctx:progress "no enabled plugin can be reconciled, so there is nothing to compare" end
     for _, name in ipairs(names) do

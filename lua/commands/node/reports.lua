@@ -13,7 +13,8 @@ local function reject(message, hint) error({ code = "BADARG", message = message,
 --- Returns the time zone of a report. The request's zone is preferred, then the shop's zone, then UTC.
 local function zone_of(req)
     local web = node.config().web
-    local zone = req.zone or web and web.shop and web.shop.time_zone or "UTC"
+    local shop_zone = web and web.shop and web.shop.time_zone
+    local zone = req.zone or shop_zone or "UTC"
     if not pcall(date, 0, zone) then
         reject(("'%s' is not a known time zone"):format(zone), "use a name such as Europe/Berlin")
     end
@@ -167,8 +168,10 @@ local function add_titles(rows)
             local key = command .. " " .. row[command]
             known[key] = known[key] or usher.call("usher:" .. command, { row[command], ["local"] = true }) or {}
             local found = known[key]
-            local title = found.title or (found.attributes or {}).title or (found.attributes or {}).name
-            row.title, row.starts_at = type(title) == "string" and title or nil, found.starts_at
+            local attributes = found.attributes or {}
+            local title = found.title or attributes.title or attributes.name
+            row.title = type(title) == "string" and title or nil
+            row.starts_at = found.starts_at
         end
     end
 end
