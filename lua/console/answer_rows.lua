@@ -65,7 +65,13 @@ local function cell(context, key, value)
         local parts, events = {}, seat_of(value[1]) and several_events(value)
         for i = 1, extent(value) do
             local item = value[i]
-            parts[i] = item == nil and "nil" or seat_of(item) and format_place(item, events) or cell(context, "", item)
+            if item == nil then
+                parts[i] = "nil"
+            elseif seat_of(item) then
+                parts[i] = format_place(item, events)
+            else
+                parts[i] = cell(context, "", item)
+            end
         end
         return table.concat(parts, " ")
     end
@@ -168,8 +174,15 @@ M.with_event, M.expand_counts, M.beside_orders, M.COUNTS = with_event, expand_co
 
 --- Returns whether the value is a response of the `prices` command.
 function M.is_price_list(value)
-    return type(value) == "table" and value.event ~= nil and type(value.charges) == "table"
-        and type(value.prices) == "table" and (next(value.prices) == nil or type(value.prices[1]) == "table")
+    if type(value) ~= "table" or value.event == nil then return false end
+    if type(value.charges) ~= "table" or type(value.prices) ~= "table" then return false end
+    return next(value.prices) == nil or type(value.prices[1]) == "table"
+end
+
+--- Returns whether the value describes the seats of an event, as a response of the `seats` command does.
+function M.is_seat_map(value)
+    if type(value) ~= "table" then return false end
+    return value.event and value.counts and (value.taken or value.rows)
 end
 
 return M

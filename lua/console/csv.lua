@@ -122,7 +122,7 @@ end
 --- note with the command that continues it.
 ---@return string text, string? note
 local function as_csv(context, value, columns, header)
-    if type(value) == "table" and value.event and value.counts and (value.taken or value.rows) then
+    if answer_rows.is_seat_map(value) then
         value, columns = seat_rows(value)
     elseif answer_rows.is_price_list(value) then
         value, columns = price_rows(value)
@@ -132,7 +132,8 @@ local function as_csv(context, value, columns, header)
     local rows, rest = answer_rows.rest_of(is_list(value) and value or { value })
     local always = csv_columns.of(context.command, rows[1])
     local note = rest and "more: " .. rest
-    if type(rows[1]) ~= "table" and not (always or columns and #columns > 0) then
+    local has_columns = always or (columns and #columns > 0)
+    if type(rows[1]) ~= "table" and not has_columns then
         local lines = {}
         for i, item in ipairs(rows) do lines[i] = csv_cell(cell(context, "", item)) end
         return table.concat(lines, "\n"), note

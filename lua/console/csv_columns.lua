@@ -139,7 +139,8 @@ function M.of(command, row)
     end
     if type(row) ~= "table" then return nil end
     if row.order and row.seats then return ORDERS.columns end
-    return row.event and row.chart and row.counts and EVENTS.columns or nil
+    if row.event and row.chart and row.counts then return EVENTS.columns end
+    return nil
 end
 
 return M

@@ -217,7 +217,9 @@ local function arguments_of(line)
         after = line:match("^%$%b()()%f[%s\0]", at) or after
         local count, _, waiting = count_arguments(definition, texts, #texts)
         local last = list[#list]
-        local argument = waiting or list[count + 1] or last and last.many and last or nil
+        -- The word is the value of the preceding option, the next positional argument, or another value of the last.
+        local argument = waiting or list[count + 1]
+        if not argument and last and last.many then argument = last end
         words[#texts] = { source = line:sub(at, after - 1), text = text, from = at, argument = argument }
         texts[#texts + 1] = text
         at = line:find("%S", after)
@@ -253,7 +255,9 @@ function M.redirection(line)
     local arrow, file = words[#words - 1], words[#words]
     if #words < 2 or arrow.source ~= ">" or file.source:find "^%-%-" then return nil end
     local argument = arrow.argument
-    if argument and (argument.option or file.argument and not NEVER_ARROW[argument.type]) then return nil end
+    if argument and argument.option then return nil end -- The ">" is the value of an option.
+    -- The ">" and the word after it can both be arguments of the command.
+    if argument and file.argument and not NEVER_ARROW[argument.type] then return nil end
     return file.text, line:sub(1, arrow.from - 1)
 end
 
@@ -271,7 +275,9 @@ end
 
 --- Returns the text without trailing blanks if it is a single Lua chunk, or nil if its lines must run one by one.
 function M.chunk(text)
-    return not command_of(text:match "^%s*([^\n]*)") and load(text, "=edit", "t") and (text:gsub("%s+$", "")) or nil
+    local first_line = text:match "^%s*([^\n]*)"
+    if command_of(first_line) or not load(text, "=edit", "t") then return nil end
+    return (text:gsub("%s+$", ""))
 end
 
 --- Returns the arguments that may still follow, to show at the right edge of the screen, or "".
@@ -335,8 +341,10 @@ end
 function M.add(line, value, many)
     value = value:match("^%s*(.-)%s*$")
     -- Quote a first argument that starts with punctuation such as "=" or "(", or the line would be read as Lua.
-    local lua = value:find("^[=%(%.:,]") and not line:find("%S%s+%S")
-    if lua or not many and value:find("[%s'\"\\]") and not value:find("^[%[{]") then
+    local looks_like_lua = value:find("^[=%(%.:,]") and not line:find("%S%s+%S")
+    local is_json = value:find("^[%[{]")
+    local needs_quotes = not many and not is_json and value:find("[%s'\"\\]")
+    if looks_like_lua or needs_quotes then
         value = '"' .. value:gsub('["\\]', "\\%0") .. '"'
     end
     return (line:gsub("%s+$", "")) .. " " .. value

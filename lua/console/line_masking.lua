@@ -43,7 +43,8 @@ function M.masks(definition, words)
         local name, equals = word:match "^%-%-([^=]*)(=?)"
         expecting = nil
         if not argument and name and not ended then
-            local option = options[name:gsub("_", "-")] or M.looks_personal("--" .. name) and { secret = true } or nil
+            local option = options[name:gsub("_", "-")]
+            if not option and M.looks_personal("--" .. name) then option = { secret = true } end
             ended = word == "--"
             if equals == "=" then
                 argument, shown = option, "--" .. name .. "="

@@ -176,7 +176,9 @@ local AREA_COLUMNS = { "area", "category", "capacity", "free", "held", "booked" 
 -- Returns whether the value is a list of objects other than seats. Such a list is shown as a separate table.
 local function is_object_list(value)
     local first = type(value) == "table" and not answer_rows.has_holes(value) and value[1]
-    return type(first) == "table" and not is_list(first) and not (first.seat or first.area and not first.capacity)
+    if type(first) ~= "table" or is_list(first) then return false end
+    local is_standing_place = first.area and not first.capacity -- An object with a capacity is the area itself.
+    return not (first.seat or is_standing_place)
 end
 
 --- Returns whether to show the fields `paid` and `balance`. They are hidden for an order whose status and price already
@@ -184,7 +186,8 @@ end
 local function shows_payment_fields(order)
     if not (order.order and order.status and order.balance) then return true end
     if order.status == "held" then return order.paid ~= 0 end
-    return order.balance ~= 0 or order.paid ~= (order.status == "booked" and order.price or 0)
+    local implied_paid = order.status == "booked" and order.price or 0
+    return order.balance ~= 0 or order.paid ~= implied_paid
 end
 
 --- Removes the columns `paid` and `balance` if, in every row, their values follow from the status and the price.
@@ -322,7 +325,7 @@ local function as_table(context, value, columns)
     if type(value) == "string" then return wrap_text(context, value) end
     if value == nil then return "nil" end
     if type(value) ~= "table" then return cell(context, "", value) end
-    if value.event and value.counts and (value.taken or value.rows) then return seats(context, value) end
+    if answer_rows.is_seat_map(value) then return seats(context, value) end
     if answer_rows.is_price_list(value) and #value.prices + #value.charges == 0 then
         return wrap_text(context, "no prices: the policy has no `price` for this event, so its seats cost nothing")
     end

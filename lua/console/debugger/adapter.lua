@@ -36,7 +36,9 @@ local function read_request()
         if line == "\r" then break end
         length = math.tointeger(line:match "^Content%-Length: (%d+)\r$" or "") or length
     end
-    local ok, request = pcall(json.decode, length and length <= MESSAGE_BYTES_MAX and io.stdin:read(length) or "")
+    local body
+    if length and length <= MESSAGE_BYTES_MAX then body = io.stdin:read(length) end
+    local ok, request = pcall(json.decode, body or "")
     if ok and type(request) == "table" and type(request.command) == "string" then return request end
     text.fail("BADARG", "the input is not a request of the Debug Adapter Protocol")
 end
@@ -118,9 +120,9 @@ local function file_of(adapter, source)
     end
     local content, found = read_file(path), nil
     for _, file in ipairs(files) do
-        if content and adapter.session:source(file) == content and (not found or path:sub(-#file) == file) then
-            found = file
-        end
+        local has_same_content = content and adapter.session:source(file) == content
+        -- If several files have this content, prefer the one whose name is the end of the path.
+        if has_same_content and (not found or path:sub(-#file) == file) then found = file end
     end
     if found then adapter.paths[found] = path end
     return found
@@ -156,8 +158,13 @@ local function set_breakpoint(adapter, file, wanted)
     end
     local condition = wanted.condition ~= "" and wanted.condition or nil
     local ok, added = pcall(session.add_breakpoint, session, file, line, condition)
-    result.id, result.verified = ok and added.id or nil, ok and session:count_hits(file, line) > 0
-    if not result.verified then result.message = ok and "The request never runs this line." or text.error(added) end
+    if not ok then
+        result.message = text.error(added)
+        return result
+    end
+    result.id = added.id
+    result.verified = session:count_hits(file, line) > 0
+    if not result.verified then result.message = "The request never runs this line." end
     return result
 end
 

@@ -44,7 +44,9 @@ local function is_request_id(word) return word:find "^%d+%.r?%d+$" or word:find 
 --- file may have the same name as a command.
 local function is_spec_path(word)
     local path = native.absolute_path(word)
-    return path and (native.absolute_path(path .. "/.") or path:find "%.lua$") and true or false
+    if not path then return false end
+    if native.absolute_path(path .. "/.") then return true end -- Only a folder has the entry ".".
+    return path:find "%.lua$" ~= nil
 end
 
 --- Parses the command line into a table with the options by name and the other arguments by position. Options that
@@ -54,8 +56,11 @@ local function parse(verb, arguments)
     while arguments[at] do
         local name, value = arguments[at]:match "^%-%-([^=]+)=?(.*)$"
         local kind = OPTIONS[verb][name]
-        if not name or verb == "debug" and (options[2] or options[1] and not kind) then
-            options[#options + 1] = (arguments[at] ~= "--" or options[1]) and arguments[at] or nil
+        -- The debugged command gets unknown options after its name, and all options after its first argument.
+        local is_for_command = verb == "debug" and (options[2] or (options[1] and not kind))
+        if not name or is_for_command then
+            local is_leading_separator = arguments[at] == "--" and not options[1]
+            if not is_leading_separator then options[#options + 1] = arguments[at] end
         elseif not kind then
             text.fail("BADARG", ("policy %s has no option --%s"):format(verb, name), "see --help")
         elseif kind == "boolean" then
@@ -111,7 +116,8 @@ end
 local function split_command(options)
     if not options[2] and options[1]:find "%s" and not is_spec_path(options[1]) then
         local ok, list = pcall(words.split, options[1])
-        if not ok or not list[1] then text.fail("BADARG", ok and "the command is empty" or tostring(list)) end
+        if not ok then text.fail("BADARG", tostring(list)) end
+        if not list[1] then text.fail("BADARG", "the command is empty") end
         table.move(list, 1, #list, 1, options)
     end
     return options

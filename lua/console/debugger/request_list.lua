@@ -38,10 +38,12 @@ local function find_requests(downloaded, options)
     local before = options["until"] and parse_time("until", options["until"], downloaded.now) or math.huge
     local last, found, count = options.last or DEFAULT_LAST, {}, 0
     for request in downloaded:requests() do
-        if request.time >= since and request.time <= before and (request.code or not options.rejected)
-            and mentions_all(request, options) then
+        local is_in_period = request.time >= since and request.time <= before
+        local has_wanted_outcome = not options.rejected or request.code
+        if is_in_period and has_wanted_outcome and mentions_all(request, options) then
             count = count + 1
-            found[count], found[count - last] = request, nil
+            found[count] = request
+            found[count - last] = nil -- Keep only the newest `last` matches in memory.
         end
     end
     return table.move(found, math.max(1, count - last + 1), count, 1, {}), count

@@ -91,12 +91,16 @@ function commands.decision(prompt)
     show_position(session)
 end
 
+local function describe_hits(hits)
+    if hits == 0 then return "never runs this line" end
+    if hits == 1 then return "runs this line once" end
+    return ("runs this line %d times"):format(hits)
+end
+
 local function show_breakpoint(session, breakpoint)
     local hits = session:count_hits(breakpoint.file, breakpoint.line)
     show("Breakpoint %d at %s:%d%s (the request %s)", breakpoint.id, breakpoint.file, breakpoint.line,
-        breakpoint.condition and " if " .. breakpoint.condition or "",
-        hits == 0 and "never runs this line" or hits == 1 and "runs this line once" or
-        ("runs this line %d times"):format(hits))
+        breakpoint.condition and " if " .. breakpoint.condition or "", describe_hits(hits))
 end
 
 commands["break"] = function(prompt, rest)
