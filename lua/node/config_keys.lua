@@ -29,7 +29,9 @@ local public_url = types.with_short_form("URL",
 local ip_range = types.text("IP address or range", function(text)
     local ip, bits = text:match "^(.*)/(%d%d?%d?)$"
     ip, bits = ip or text, tonumber(bits or 0)
-    return ip:find "^%d+%.%d+%.%d+%.%d+$" and bits <= 32 or ip:find "^%x*:[%x:%.]+$" and bits <= 128
+    local is_ipv4 = ip:find "^%d+%.%d+%.%d+%.%d+$" and bits <= 32
+    local is_ipv6 = ip:find "^%x*:[%x:%.]+$" and bits <= 128
+    return is_ipv4 or is_ipv6
 end, "write 10.0.0.7 or 10.0.0.0/24")
 
 -- The path or data URL of an image. Other hosts are not accepted, because the shop page's content security policy
@@ -61,12 +63,20 @@ local retention = {
     end,
 }
 
+--- Returns the number of bytes that a secret of the form "whsec_BASE64" encodes, or 0 if it is malformed.
+local function secret_bytes(secret)
+    local digits, padding = secret:match "^whsec_([%w+/]+)(=*)$"
+    if not digits or #padding > 2 then return 0 end
+    local length = #digits + #padding
+    if length % 4 ~= 0 then return 0 end
+    return length // 4 * 3 - #padding
+end
+
 -- A signing secret in the format of the Standard Webhooks specification. The error message must not reveal the value.
 local webhook_secret = {
     name = "string",
     check = function(path, value)
-        local text, pad = types.expect(path, value, "string"):match "^whsec_([%w+/]+)(=*)$"
-        local bytes = text and #pad < 3 and (#text + #pad) % 4 == 0 and (#text + #pad) // 4 * 3 - #pad or 0
+        local bytes = secret_bytes(types.expect(path, value, "string"))
         if bytes < 24 or bytes > 64 then
             fail(path, "is not a valid secret; generate one with: echo whsec_$(head -c 32 /dev/urandom | base64)")
         end

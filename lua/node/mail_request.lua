@@ -11,9 +11,10 @@ local FIELDS = { from = true, to = true, cc = true, bcc = true, reply_to = true,
 --- Returns whether `file` is a valid attachment. It needs a name and a body, and its optional `type` and `id` must be
 --- safe to put in a mail header.
 local function is_attachment(file)
-    return type(file) == "table" and type(file.name) == "string" and #file.name <= 255 and type(file.body) == "string"
-        and (file.type == nil or tostring(file.type):find "^[%w.+-]+/[%w.+-]+[%w;= .+-]*$")
-        and (file.id == nil or tostring(file.id):find "^[%w@._-]+$")
+    if type(file) ~= "table" then return false end
+    if type(file.name) ~= "string" or #file.name > 255 or type(file.body) ~= "string" then return false end
+    local has_safe_type = file.type == nil or tostring(file.type):find "^[%w.+-]+/[%w.+-]+[%w;= .+-]*$"
+    return has_safe_type and (file.id == nil or tostring(file.id):find "^[%w@._-]+$")
 end
 
 --- Raises an error at the line that called `mail` if the request has a field of the wrong kind.

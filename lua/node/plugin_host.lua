@@ -46,7 +46,8 @@ local function new_log(services)
     for _, level in ipairs { "debug", "info", "warn", "error" } do
         log[level] = function(...)
             local now = services.now() // 1000
-            second, count = now, now == second and count + 1 or 1
+            if now ~= second then second, count = now, 0 end
+            count = count + 1
             if count <= LOG_LINES_PER_SECOND then
                 services.log(level, joined(...))
             elseif count == LOG_LINES_PER_SECOND + 1 then
@@ -108,7 +109,8 @@ local function new_secrets(definition, services)
     local secrets, declared, missing = {}, {}, {}
     for _, declaration in ipairs(definition.secrets) do
         local name, suffix = declaration:match "^([^?]+)(.?)$"
-        secrets[name], declared[name] = services.secrets[name], suffix == "?" and "optional" or "required"
+        secrets[name] = services.secrets[name]
+        declared[name] = suffix == "?" and "optional" or "required"
         if not secrets[name] and suffix == "" then missing[#missing + 1] = name end
     end
     return setmetatable(secrets, {

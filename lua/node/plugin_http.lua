@@ -51,7 +51,12 @@ local LAZY = {}
 function LAZY.headers(req)
     local headers = {}
     for name, value in (req.raw_headers or ""):gmatch "([^:]+):([^\n]*)\n" do
-        headers[name] = headers[name] and headers[name] .. (name == "cookie" and "; " or ", ") .. value or value
+        if headers[name] then
+            local separator = name == "cookie" and "; " or ", "
+            headers[name] = headers[name] .. separator .. value
+        else
+            headers[name] = value
+        end
     end
     return headers
 end

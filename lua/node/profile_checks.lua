@@ -65,17 +65,21 @@ local function check_secrets(members, total)
     return row("secret", "warn", text, "finish this step of the rotation on every node (docs/guides/rotate.md)")
 end
 
+local function is_loopback(address)
+    return address:find "^localhost:" or address:find "^127%." or address:find "^%[::1%]"
+end
+
 --- Returns the `doctor` row about the limits against hoarding, or nil if the shop is closed. A missing limit is a
 --- warning only if the profile suggests that the shop is public.
 local function check_guests(profile)
     local web = profile.web
-    if not web or web.shop == false or web.shop == nil and next(profile.users or {}) then return nil end
+    if not web or web.shop == false then return nil end
+    if web.shop == nil and next(profile.users or {}) then return nil end -- With users, the shop is closed by default.
     if web.guests then
         return row("guests", "ok", ("one address can have %g%% of an event without paying, or %d seats if that is more")
             :format(web.guests.share * 100, web.guests.seats))
     end
-    local is_public = web.url or next(web.proxies or {}) or next(web.names or {})
-        or not (web.listen:find "^localhost:" or web.listen:find "^127%." or web.listen:find "^%[::1%]")
+    local is_public = web.url or next(web.proxies or {}) or next(web.names or {}) or not is_loopback(web.listen)
     return row("guests", is_public and "warn" or "ok", "one address can hold all seats of a small event",
         "before the shop is public, set web.guests = { share = 0.25 } (docs/guides/hoarding.md)")
 end

@@ -306,7 +306,9 @@ local function milliseconds(duration, what, level)
         ms = duration * 1000
     else
         local number, unit = tostring(duration):match("^(%d+)(%a*)$")
-        ms = number and tonumber(number) * (unit == "" and 1000 or UNITS[unit] or -1)
+        if unit == "" then unit = "s" end
+        -- An unknown unit makes the duration negative, which is rejected below.
+        if number then ms = tonumber(number) * (UNITS[unit] or -1) end
     end
     if not ms or ms < 0 or ms ~= ms or ms > 1e15 then
         error(what .. " takes seconds or \"500ms\", \"15m\", \"2h\"", level + 1)

@@ -96,14 +96,15 @@ local function header_of(cells, required)
     local positions, repeated = {}, nil
     for i, cell in ipairs(cells) do
         local name = (trim(cell) or ""):lower():gsub("[ -]", "_")
-        repeated = name ~= "" and positions[name] and name or repeated
+        if name ~= "" and positions[name] then repeated = name end
         positions[name] = i
     end
     positions[""] = nil
     for _, name in ipairs(required) do
         if not positions[name] then return nil end
     end
-    return repeated and reject("rename one of them", "two columns are named `%s`", repeated) or positions
+    if repeated then reject("rename one of them", "two columns are named `%s`", repeated) end
+    return positions
 end
 
 --- Parses CSV text and finds its header row, which may follow some title lines. Returns all rows, the header row's
@@ -150,8 +151,13 @@ end
 local function iso_clock(text)
     local hour, rest, half = text:match "^(%d%d?)(:[%d:]+) ?([AaPp]?)[Mm]?$"
     hour = tonumber(hour)
-    if not hour or half ~= "" and (hour < 1 or hour > 12) then return text end
-    return ("%02d%s"):format(half == "" and hour or hour % 12 + (half:lower() == "p" and 12 or 0), rest)
+    if not hour then return text end
+    if half ~= "" then -- The time has AM or PM.
+        if hour < 1 or hour > 12 then return text end
+        hour = hour % 12
+        if half:lower() == "p" then hour = hour + 12 end
+    end
+    return ("%02d%s"):format(hour, rest)
 end
 
 --- Implements script.iso_date, which converts a date as spreadsheets write it to the form "2027-05-01 19:30". `order`
@@ -166,12 +172,16 @@ local function iso_date(text, order)
     if not first or #first ~= 4 and #third ~= 4 then
         return nil, ("`%s` is not a date; write it like 2027-05-01 19:30"):format(text:sub(1, 64))
     elseif #first ~= 4 then
-        order = order or separator == "." and "dmy" -- Dates with dots always start with the day.
+        if not order and separator == "." then order = "dmy" end -- Dates with dots always start with the day.
         if not order then
             return nil, ("`%s` may start with the day or the month; use --date-order dmy or mdy")
                 :format(text:sub(1, 64))
         end
-        year, month, day = third, order == "dmy" and second or first, order == "dmy" and first or second
+        if order == "dmy" then
+            day, month, year = first, second, third
+        else
+            month, day, year = first, second, third
+        end
     end
     local function padded(digits) return #digits == 1 and "0" .. digits or digits end
     return ("%s-%s-%s%s"):format(year, padded(month), padded(day), clock ~= "" and " " .. iso_clock(clock) or "")
@@ -190,8 +200,7 @@ local function command_words(command, id)
     if id then words[2], words[3], offset = "--request", id, 2 end
     for i = 2, #command do
         local word = command[i]
-        words[i + offset] = type(word) == "string" and word or type(word) == "table" and json.encode(word)
-            or tostring(word)
+        words[i + offset] = type(word) == "table" and json.encode(word) or tostring(word)
     end
     return words
 end
@@ -230,7 +239,9 @@ local function run_batch(context, commands, on_result)
     -- A random prefix for the request IDs of this batch.
     for _ = 1, 4 do prefix = prefix .. ("%08x"):format(math.random(1 << 30)) end
     while first <= #commands do
-        local writes, last, kinds = {}, context.dry_run and 0 or math.min(first + BATCH_COMMANDS - 1, #commands), {}
+        -- Consecutive writes are sent together. Other commands, and all commands of a dry run, are sent one by one.
+        local writes, kinds = {}, {}
+        local last = context.dry_run and 0 or math.min(first + BATCH_COMMANDS - 1, #commands)
         for i = first, last do
             local name = commands[i][1]
             kinds[name] = kinds[name] or context.command_kind(name)
@@ -291,8 +302,10 @@ return function(context)
         local filled = total > 0 and math.floor(math.max(0, math.min(done, total)) * BAR_WIDTH / total) or BAR_WIDTH
         if filled == shown then return end
         shown = filled < BAR_WIDTH and filled or nil
-        host.emit("progress", ("[%s%s] %s/%s%s%s"):format(("#"):rep(filled), ("."):rep(BAR_WIDTH - filled), done, total,
-            text and " " .. text or "", shown and "" or "\n"), "")
+        local bar = ("#"):rep(filled) .. ("."):rep(BAR_WIDTH - filled)
+        local suffix = text and " " .. text or ""
+        local ending = filled < BAR_WIDTH and "" or "\n"
+        host.emit("progress", ("[%s] %s/%s%s%s"):format(bar, done, total, suffix, ending), "")
     end
 
     return M

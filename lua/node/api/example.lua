@@ -5,9 +5,10 @@ local M = {}
 local function split(line)
     local words, word, quote = {}, nil, nil
     for c in line:gmatch "." do
+        local can_open_quote = c == "'" or (c == '"' and not word) -- A double quote inside a word is literal.
         if c == quote then
             quote = nil
-        elseif not quote and (c == "'" or c == '"' and not word) then
+        elseif not quote and can_open_quote then
             quote, word = c, word or {}
         elseif not quote and c == " " then
             words[#words + 1], word = word and table.concat(word), nil

@@ -29,7 +29,9 @@ local function lua_type(expression)
     return (expression:gsub("('?)([%w_ .-]+)", function(quote, word)
         if quote ~= "" then return nil end
         local space, name = word:match "^( *)(.*)$"
-        return space .. (RESPONSE_WORDS[name] or name:find "^%u" and "usher." .. name or name)
+        if RESPONSE_WORDS[name] then return space .. RESPONSE_WORDS[name] end
+        local is_declared_type = name:find "^%u"
+        return space .. (is_declared_type and "usher." .. name or name)
     end))
 end
 
@@ -54,8 +56,12 @@ local function add_response(lines, declaration)
     end
     lines[#lines + 1] = "---@class usher." .. declaration.name
     for _, one in ipairs(schema.fields(declaration)) do
-        local is_prefix = one[1]:find "%*$"
-        lines[#lines + 1] = field(is_prefix and "[string]" or one[1], is_prefix and "any" or lua_type(one[2]), one[3])
+        local name, expression, description = one[1], one[2], one[3]
+        if name:find "%*$" then -- The name is a prefix, which LuaCATS cannot express.
+            lines[#lines + 1] = field("[string]", "any", description)
+        else
+            lines[#lines + 1] = field(name, lua_type(expression), description)
+        end
     end
     lines[#lines + 1] = ""
 end

@@ -59,11 +59,16 @@ end
 --- Returns the JSON Schema of one argument of a command.
 local function argument_schema(command, argument)
     local expression = argument.schema or WIDER_TYPES[command.name .. " " .. argument.name]
-        or is_comma_separated(argument) and "string|string[]"
-    local one = argument.type == "seat" and seat_schema()
-        or schema.of(expression or ARGUMENT_TYPES[argument.type] or "string")
+    if not expression and is_comma_separated(argument) then expression = "string|string[]" end
+    local one
+    if argument.type == "seat" then
+        one = seat_schema()
+    else
+        one = schema.of(expression or ARGUMENT_TYPES[argument.type] or "string")
+    end
     one.enum = argument.choices and argument.choices[1] and argument.choices
-    local whole = argument.many and not expression and { type = "array", items = one } or one
+    local needs_array = argument.many and not expression -- An explicit expression describes the whole list.
+    local whole = needs_array and { type = "array", items = one } or one
     whole.description = argument.help and sentence(argument.help)
     return whole
 end
@@ -126,14 +131,17 @@ end
 --- Returns the OpenAPI responses of a route, by HTTP status.
 local function route_responses(input, route, command)
     local responses, success = error_responses(input, command), { description = "The request succeeded." }
-    success.content = route.stream and stream_content(input, route.stream)
-        or content(route.media or "application/json", schema.of(route.response or "string"))
-    success.headers = route.paged and { Link = ref("headers", "Link"),
-        ["Usher-Changed-Since"] = ref("headers", "ChangedSince") } or nil
+    if route.stream then
+        success.content = stream_content(input, route.stream)
+    else
+        success.content = content(route.media or "application/json", schema.of(route.response or "string"))
+    end
+    if route.paged then
+        success.headers = { Link = ref("headers", "Link"), ["Usher-Changed-Since"] = ref("headers", "ChangedSince") }
+    end
     responses["200"] = success
     responses["304"] = route.cached and { description = "The client's cached response is still current." } or nil
-    responses["503"] = route.unready and { description = "The node is not ready.", content = success.content }
-        or responses["503"]
+    if route.unready then responses["503"] = { description = "The node is not ready.", content = success.content } end
     return responses
 end
 
@@ -142,9 +150,14 @@ end
 --- Returns the OpenAPI operation for POST /v1/COMMAND.
 local function command_operation(input, command)
     local writes = command.kind == "transaction" and not command.read
-    local common = writes and "dry_run" or command.read and "min_index local linearizable" or ""
+    local common = {}
+    if writes then
+        common = { "dry_run" }
+    elseif command.read then
+        common = { "min_index", "local", "linearizable" }
+    end
     local arguments = table.move(command.args, 1, #command.args, 1, {})
-    for name in common:gmatch "%S+" do arguments[#arguments + 1] = COMMON_ARGUMENTS[name] end
+    for _, name in ipairs(common) do arguments[#arguments + 1] = COMMON_ARGUMENTS[name] end
     local operation = {
         operationId = command.name, tags = { command.group }, summary = command.summary,
         description = ("%sNeeds access `%s`."):format(command.description and command.description .. "\n\n" or "",
@@ -183,8 +196,16 @@ end
 
 -- Returns the names of the arguments that a route accepts, separated by spaces.
 local function argument_names(route, command)
-    local guest = not route.arguments and route[2]:find "^/shop/" and command.guest
-    return guest and table.concat(guest.args, " ") .. (guest.contact and " contact" or "") or route.arguments or ""
+    if route.arguments then return route.arguments end
+    local guest = route[2]:find "^/shop/" and command.guest
+    if not guest then return "" end
+    return table.concat(guest.args, " ") .. (guest.contact and " contact" or "")
+end
+
+--- Returns the OpenAPI tag of a route outside the shop.
+local function route_tag(method, path)
+    if not path:find "^/v1/" then return "monitoring" end
+    return method == "GET" and "reads" or "orders"
 end
 
 -- Describes the /shop/ route of a command that guests may call, in the format of the entries in routes.lua. If
@@ -211,7 +232,7 @@ local function route_operation(input, route, command)
     if route[2]:find "^/shop/" then
         operation.tags, operation.security = { "shop" }, { {}, { guest = json.list() } }
     else
-        operation.tags = { not route[2]:find "^/v1/" and "monitoring" or route[1] == "GET" and "reads" or "orders" }
+        operation.tags = { route_tag(route[1], route[2]) }
         operation.security = route.open and { {} } or nil
     end
     return operation
