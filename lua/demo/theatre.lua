@@ -47,8 +47,8 @@ local function rows()
     for i, name in ipairs { "A", "B", "C", "D", "E", "F", "G", "H", "J", "K", "L" } do
         local seats = math.min(14 + 2 * i, 22)
         list[i] = { row = name, section = "Stalls", seats = seats, aisles = { seats // 2 },
-            category = i >= 3 and i <= 6 and "premium" or "stalls",
-            accessible = i == 11 and { 1, 22 } or nil, companion = i == 11 and { 2, 21 } or nil }
+            category = name:find "[C-F]" and "premium" or "stalls" }
+        if name == "L" then list[i].accessible, list[i].companion = { 1, 22 }, { 2, 21 } end
     end
     for _, name in ipairs { "M", "N", "P", "Q" } do
         list[#list + 1] = { row = name, section = "Balcony", seats = 22, aisles = { 11 }, category = "balcony" }
@@ -95,6 +95,9 @@ local function tonight(production)
     end
 end
 
+-- How many more seats than average are sold on each side of a row, by category.
+local EXTRA_SOLD = { premium = 2, stalls = 0, balcony = -2 }
+
 --- Returns seat ranges, such as "C3..C7", that together fill half of the chart. Their sizes and positions come from a
 --- random number generator with a fixed seed, so they are the same on every run.
 local function parties()
@@ -106,11 +109,15 @@ local function parties()
     for _, row in ipairs(rows()) do
         local half = row.seats // 2
         for side = 0, 1 do
-            local size = (half + side) // 2 + (row.category == "premium" and 2 or row.category == "balcony" and -2 or 0)
-            local gap, pair = roll(half - size - (row.accessible and 2 or 0) + 1), size > 4 and 2 + roll(2) or 0
+            -- Each side of the aisle gets one block of `size` seats, which is `gap` seats away from the aisle.
+            local size = (half + side) // 2 + EXTRA_SOLD[row.category]
+            local kept_free = row.accessible and 2 or 0 -- The wheelchair space and its companion seat.
+            local gap = roll(half - size - kept_free + 1)
+            local small_party = size > 4 and 2 + roll(2) or 0 -- A large block is split into two parties.
             local first = side == 0 and half - gap - size + 1 or half + 1 + gap
-            for _, count in ipairs { pair, size - pair } do
-                list[#list + 1] = count > 0 and ("%s%d..%s%d"):format(row.row, first, row.row, first + count - 1) or nil
+            for _, count in ipairs { small_party, size - small_party } do
+                local last = first + count - 1
+                if count > 0 then list[#list + 1] = ("%s%d..%s%d"):format(row.row, first, row.row, last) end
                 first = first + count
             end
         end
