@@ -140,7 +140,8 @@ end
 local function build_view(facts, ctx)
     local job, site = facts.job, ctx.site and ctx.site:gsub("/$", "")
     local language, translate = translator(facts.contact.language, ctx.settings)
-    local first, name = (job.gone or {})[1] or facts.events[1], (facts.contact.name or ""):gsub("%c+", " ")
+    local first = (job.gone and job.gone[1]) or facts.events[1]
+    local name = (facts.contact.name or ""):gsub("%c+", " ")
     local values = { name = name, order = job.order, venue = ctx.settings.venue or "",
         title = first and title_of(translate, first) or job.order,
         amount = job.amount and format_amount(translate, job.amount, job.currency),

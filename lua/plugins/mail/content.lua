@@ -78,6 +78,14 @@ local function describe_event(event)
         minutes = minutes and minutes > 0 and minutes or nil }
 end
 
+--- Returns the parts of a seat's name, or a text such as "2 × FLOOR" for standing places.
+---@param place Place
+local function describe_place(place)
+    if place.seat then return tickets.describe(place.seat) end
+    if place.area then return ("%d × %s"):format(place.count, place.label) end
+    return place.label
+end
+
 --- Groups seats and standing places by event, and lists their names for each event. A very long list is truncated with
 --- "…".
 ---@param places Place[]
@@ -92,8 +100,7 @@ function M.describe_places(places)
         end
         local seats = by_id[id] and by_id[id].seats
         if seats and seats[#seats] ~= "…" then
-            seats[#seats + 1] = i > GONE_SEATS_MAX and "…" or place.seat and tickets.describe(place.seat)
-                or place.area and ("%d × %s"):format(place.count, place.label) or place.label
+            seats[#seats + 1] = i > GONE_SEATS_MAX and "…" or describe_place(place)
         end
     end
     return events
@@ -104,7 +111,8 @@ local function describe_tickets(tx, order, only)
     local events, by_id = json.list {}, {}
     for _, ticket in ipairs(order.tickets) do
         local id = ticket.event
-        if not by_id[id] and (only or id) == id and tx:event(id) then
+        local is_wanted = not only or id == only
+        if is_wanted and not by_id[id] and tx:event(id) then
             by_id[id] = describe_event(tx:event(id))
             events[#events + 1], by_id[id].tickets = by_id[id], {}
         end
@@ -155,8 +163,14 @@ function M.read(tx, req)
     local order = tx:order(job.order)
     local is_due, later_ms = applies(tx, job, order)
     if not (is_due and order) then return { job = job, later_ms = later_ms } end
-    local events = job.kind == "offer" and M.describe_places(order.seats) or job.kind == "refund" and json.list {}
-        or describe_tickets(tx, order, job.event)
+    local events
+    if job.kind == "offer" then
+        events = M.describe_places(order.seats)
+    elseif job.kind == "refund" then
+        events = json.list {}
+    else
+        events = describe_tickets(tx, order, job.event)
+    end
     if job.event and #events == 0 then return { job = job } end
     local revision = order.index
     for _, event in ipairs(events) do revision = math.max(revision, M.start_index(tx, event.id)) end

@@ -32,8 +32,10 @@ end
 local function same_places(order, event)
     local places = {}
     for i, place in ipairs(order.seats) do
-        local seat, area = place.seat and event:seat(place.label), place.area and event:area(place.label)
-        if not (seat and seat.status == "free" or area and area.free >= place.count) then return nil end
+        local seat = place.seat and event:seat(place.label)
+        local area = place.area and event:area(place.label)
+        local is_available = (seat and seat.status == "free") or (area and area.free >= place.count)
+        if not is_available then return nil end
         places[i] = { seat = seat, area = area, event = event, count = place.count, type = place.type,
             data = place.data }
     end
@@ -59,7 +61,8 @@ local function best_places(tx, order, event)
     local old, types, wheelchairs = order.seats, {}, 0
     for i, place in ipairs(old) do
         if place.area or place.category ~= old[1].category then return nil end
-        types[i], wheelchairs = place.type or "", wheelchairs + (place.seat.accessible and 1 or 0)
+        types[i] = place.type or ""
+        if place.seat.accessible then wheelchairs = wheelchairs + 1 end
     end
     if wheelchairs > 0 then return accessible_places(tx, order, event, wheelchairs) end
     local has_category = false
@@ -128,7 +131,12 @@ function M.change(tx, req)
         words.reject(order, "DENIED", "paid_elsewhere")
     end
     local refund = paid - order.paid
-    local key = order.balance > 0 and "change_balance" or refund > 0 and "change_refunded" or "change_done"
+    local key = "change_done"
+    if order.balance > 0 then
+        key = "change_balance"
+    elseif refund > 0 then
+        key = "change_refunded"
+    end
     return { balance = order.balance, refund = refund,
         message = words.label(key, { amount = formats.amount(math.max(order.balance, refund), order.currency) }) }
 end

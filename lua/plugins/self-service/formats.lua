@@ -83,6 +83,14 @@ local function group_places(places)
     return groups
 end
 
+--- Formats a group of seats in one row or at one table, such as "Stalls, Row A, seats 1, 2".
+local function format_seats(group, language)
+    local section = group.section and group.section .. ", " or ""
+    local row = group.table or (language.row .. " " .. group.row)
+    local noun = group.numbers[2] and language.seats or language.seat
+    return ("%s%s, %s %s"):format(section, row, noun, table.concat(group.numbers, ", "))
+end
+
 --- Formats places, such as "Stalls, Row A, seats 1, 2; 2 × FLOOR".
 ---@param places SeatLike[] Each has a `seat`, or an `area` and a `count`.
 ---@return Label
@@ -90,11 +98,7 @@ function M.places(places)
     local groups = group_places(places)
     return in_each_language(function(language)
         local texts = {}
-        for i, group in ipairs(groups) do
-            texts[i] = group.text or ("%s%s, %s %s"):format(group.section and group.section .. ", " or "",
-                group.table or language.row .. " " .. group.row, group.numbers[2] and language.seats or language.seat,
-                table.concat(group.numbers, ", "))
-        end
+        for i, group in ipairs(groups) do texts[i] = group.text or format_seats(group, language) end
         return table.concat(texts, "; ")
     end)
 end

@@ -52,7 +52,9 @@ local function order_command(spec)
     local action, args = spec.action, { { "order", "order", help = "the order's ID" }, table.unpack(spec.args) }
     local names, labels = {}, {}
     for i, arg in ipairs(args) do
-        names[i], labels[arg[1]] = arg[1], i > 1 and words.label(arg[1]) or nil
+        local name = arg[1]
+        names[i] = name
+        if i > 1 then labels[name] = words.label(name) end -- The first argument is the order, which needs no label.
     end
     local form = { title = words.label(action .. "_title"), button = words.label(action .. "_title"), labels = labels }
     function form.show(tx, _, order)

@@ -20,7 +20,8 @@ local function send(ctx, method, path, fields, idempotency_key)
     })
     local is_json, body = pcall(json.decode, response.body)
     if response.status == 200 and is_json then return body end
-    local reason = is_json and type(body) == "table" and (body.error or {}).message or "no details"
+    local problem = is_json and type(body) == "table" and body.error
+    local reason = problem and problem.message or "no details"
     return nil, ("Stripe responded to %s %s with status %d: %s"):format(method, path, response.status, reason),
         response.status
 end

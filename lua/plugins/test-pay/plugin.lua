@@ -42,7 +42,9 @@ end
 --- Returns the status of a pretend payment, which is the outcome that the buyer chose on the checkout page. Until the
 --- buyer chooses, the status is "open", or "expired" after the deadline.
 local function fetch(ctx, attempt)
-    local outcome = is_allowed(ctx) and attempt.data.outcome or attempt.expires_at <= now() and "expired" or "open"
+    local outcome
+    if is_allowed(ctx) then outcome = attempt.data.outcome end
+    if not outcome then outcome = attempt.expires_at <= now() and "expired" or "open" end
     return { status = outcome, amount = attempt.amount, currency = attempt.currency }
 end
 
