@@ -55,8 +55,11 @@ local function detect_separator(text)
     local best, most, tied = ",", 0, false
     for _, separator in ipairs { ",", ";", "\t" } do
         local _, count = first_line:gsub(separator, "")
-        tied = count > 0 and count == most or tied and count < most
-        if count > most then best, most = separator, count end
+        if count > most then
+            best, most, tied = separator, count, false
+        elseif count == most and count > 0 then
+            tied = true
+        end
     end
     return not tied and best or nil
 end

@@ -81,7 +81,8 @@ function M.divide(amount, weights)
         return first > second or first == second and a < b
     end)
     for rank, i in ipairs(by_remainder) do
-        parts[i] = (parts[i] + (rank <= left and 1 or 0)) * (amount < 0 and -1 or 1)
+        if rank <= left then parts[i] = parts[i] + 1 end
+        if amount < 0 then parts[i] = -parts[i] end
     end
     return parts
 end

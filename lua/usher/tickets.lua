@@ -22,7 +22,9 @@ end
 local function without_prefix(label, name)
     local prefix = name:gsub("[%s:*=/,]", "_")
     local rest = label:sub(#prefix + 1)
-    if rest == "" or label:sub(1, #prefix) ~= prefix or prefix:find "%d$" and rest:find "^%d" then return label end
+    if rest == "" or label:sub(1, #prefix) ~= prefix then return label end
+    local splits_number = prefix:find "%d$" and rest:find "^%d"
+    if splits_number then return label end
     return rest:match "^[-_ ]+(.+)" or rest
 end
 

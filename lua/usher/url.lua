@@ -86,10 +86,15 @@ local DEFAULT_PORTS = { http = 80, https = 443 }
 ---@return string? code `BADARG`.
 function M.parse(text)
     local scheme, authority, rest = text:match "^(%a+)://([^/?#]*)(.*)$"
-    local host, port = (authority or ""):match "^(%[[%x:.]+%])(.*)$"
-    if not host then host, port = (authority or ""):match "^([%w._-]+)(.*)$" end
+    local host, after_host = (authority or ""):match "^(%[[%x:.]+%])(.*)$"
+    if not host then host, after_host = (authority or ""):match "^([%w._-]+)(.*)$" end
     local default_port = host and DEFAULT_PORTS[scheme:lower()]
-    port = default_port and (port == "" and default_port or tonumber(port:match "^:(%d%d?%d?%d?%d?)$" or ""))
+    local port
+    if default_port and after_host == "" then
+        port = default_port
+    elseif default_port then
+        port = tonumber(after_host:match "^:(%d%d?%d?%d?%d?)$" or "")
+    end
     if not port or port < 1 or port > 65535 or text:find "[%c \\]" then
         return nil, "not a valid URL; write https://host/path, without credentials or spaces", "BADARG"
     end

@@ -227,7 +227,9 @@ local function days_from_start(event, days)
     local start, zone = M.start_of(event), event.time_zone
     if not zone then
         local named = event.attributes.zone
-        local _, message, code = time_zone.check(type(named) == "string" and named or time_zone.venue() or "UTC")
+        if type(named) ~= "string" then named = time_zone.venue() or "UTC" end
+        -- Use UTC if the zone is unknown, but not if this node merely failed to load it.
+        local _, message, code = time_zone.check(named)
         if code == "INTERNAL" then deny_zone(event, message) end
     end
     return time_zone.add_days(zone or "UTC", start, days)

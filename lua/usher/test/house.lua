@@ -109,7 +109,9 @@ end
 
 --- Adds one event to the fixture, and returns the ID of its chart.
 local function add_event(self, id, event, options)
-    local chart = event.chart or (options.rows or options.areas) and "house" or sorted(options.charts)[1]
+    local has_inline_chart = options.rows or options.areas
+    local chart = event.chart
+    if not chart then chart = has_inline_chart and "house" or sorted(options.charts)[1] end
     local line = { "add-event", id, chart }
     local function add(name, value)
         if value == nil then return end
@@ -206,7 +208,9 @@ function M.fill(self)
         run_setup(self, self.vm, "set", key, json.encode(options.kv[key]))
     end
     for _, plugin in ipairs(options.plugins or {}) do
-        self:install(table.unpack(type(plugin) == "table" and plugin[1] and plugin or { plugin }, 1, 3))
+        local is_argument_list = type(plugin) == "table" and plugin[1]
+        local arguments = is_argument_list and plugin or { plugin }
+        self:install(table.unpack(arguments, 1, 3))
     end
     return self
 end
@@ -371,8 +375,13 @@ end
 local function rules_text(rule_results)
     local lines = {}
     for _, one in ipairs(rule_results or {}) do
-        lines[#lines + 1] = ("  %-4s %s%s"):format(one.ok and "ok" or "no", one.rule,
-            one.message and ": " .. one.message or one.exempt and (": exempt (%s)"):format(one.exempt) or "")
+        local detail = ""
+        if one.message then
+            detail = ": " .. one.message
+        elseif one.exempt then
+            detail = (": exempt (%s)"):format(one.exempt)
+        end
+        lines[#lines + 1] = ("  %-4s %s%s"):format(one.ok and "ok" or "no", one.rule, detail)
     end
     return #lines > 0 and "\nrules:\n" .. table.concat(lines, "\n") or ""
 end
@@ -575,7 +584,9 @@ Seat.__tostring = function(seat) return seat.label end
 --- Returns the seat `step` positions away. Returns nil at the end of the row, and at an aisle unless `across` is true.
 function Seat.next(seat, step, across)
     local other = seat.row[seat.position + step]
-    if other and not across and (step > 0 and seat or other).aisle_after then return nil end
+    if not other or across then return other end
+    local earlier = step > 0 and seat or other
+    if earlier.aisle_after then return nil end
     return other
 end
 

@@ -143,10 +143,13 @@ function Side:http(method, address, _, body, ...)
     if not response and message then return nil, message, code or "UNKNOWN" end
     response = response or {}
     local head, is_json = {}, type(response.body) == "table"
-    for name, value in pairs(response.headers or is_json and { ["content-type"] = "application/json" } or {}) do
+    local default_headers = is_json and { ["content-type"] = "application/json" } or {}
+    for name, value in pairs(response.headers or default_headers) do
         head[#head + 1] = ("%s: %s\n"):format(name:lower(), value)
     end
-    return response.status or 200, table.concat(head), is_json and json.encode(response.body) or response.body or ""
+    local response_body = response.body or ""
+    if is_json then response_body = json.encode(response_body) end
+    return response.status or 200, table.concat(head), response_body
 end
 
 --- Implements host.mail for tests: records the mail unless the fake relay rejects it. `fields` is the table that the

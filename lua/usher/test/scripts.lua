@@ -91,20 +91,27 @@ function House:request(line, options)
     local instance, position, allowed = side.plugins[name] and side.plugins[name].instance, nil, ""
     if instance then position, allowed = instance.match(method, path) end
     if not position then
-        return { status = allowed == "" and 404 or method == "OPTIONS" and 204 or 405, body = "",
-            headers = { allow = allowed ~= "" and allowed or nil } }
+        if allowed == "" then return { status = 404, body = "", headers = {} } end
+        return { status = method == "OPTIONS" and 204 or 405, body = "", headers = { allow = allowed } }
     end
-    -- Without options.user, the request is anonymous, unless `self` came from house:as. An object from house:as is
-    -- recognized by having no `store` field of its own.
-    local user = options.user and self:as(options.user).user or not rawget(self, "store") and self.user or nil
+    local user -- The request is anonymous by default.
+    if options.user then
+        user = self:as(options.user).user
+    elseif not rawget(self, "store") then -- An object from house:as has no `store` field of its own.
+        user = self.user
+    end
     local route, body, headers = instance.routes[position], encode_request(options)
     local status = rejection_status(route, user, body)
     if status then return { status = status, headers = {}, body = "" } end
-    return serve(instance, position, { method = method, path = path, body = body, raw_query = query,
-        raw_headers = headers, address = "192.0.2.1", site = script_side.SITE,
-        guest = route.access == "guest" and (user and user.guest or "guest") or nil,
-        user = LEVELS[route.access] > 0 and user and { name = user.name, access = user.access,
-            staff_role = user.staff_role, roles = json.list(user.roles or {}) } or nil })
+    local request = { method = method, path = path, body = body, raw_query = query, raw_headers = headers,
+        address = "192.0.2.1", site = script_side.SITE }
+    if route.access == "guest" then request.guest = user and user.guest or "guest" end
+    local needs_login = LEVELS[route.access] > 0
+    if needs_login and user then
+        request.user = { name = user.name, access = user.access, staff_role = user.staff_role,
+            roles = json.list(user.roles or {}) }
+    end
+    return serve(instance, position, request)
 end
 
 -- ---- Timers ----
@@ -161,7 +168,9 @@ function House:script(script)
     local text, name = script, "script"
     if script:find "^[^\n]*%.lua$" then
         local _, spec = words.caller()
-        local file = spec and io.open((spec:match "^(.*)/[^/]*$" or ".") .. "/" .. script) or io.open(script)
+        local spec_folder = spec and (spec:match "^(.*)/[^/]*$" or ".")
+        local file = spec_folder and io.open(spec_folder .. "/" .. script)
+        if not file then file = io.open(script) end
         if not file then words.fail(("there is no script %s"):format(script)) end
         text, name = file:read "a", script
         file:close()
