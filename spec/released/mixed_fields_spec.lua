@@ -1,7 +1,6 @@
 --- HTTP statuses and fields stay the same while a cluster has both released and current nodes.
 local cluster = require "spec.support.cluster"
 local fields = require "spec.support.response_fields"
-local process = require "spec.support.process"
 
 for _, release in ipairs(require "spec.support.released") do
     describe("statuses and fields in a cluster with version " .. release.version, function()
@@ -21,11 +20,7 @@ for _, release in ipairs(require "spec.support.released") do
         teardown(function() c:close() end)
 
         local function check(leader, follower)
-            process.wait_for("node " .. leader .. " leads", 20, function()
-                c:call(leader, "transfer-leader", c.nodes[leader].address)
-                local status = c:json(leader, "status")
-                return status and status.role == "leader"
-            end)
+            c:lead(leader)
             local event = "mixed" .. leader
             c:must(follower, "add-event", event, '[{"row":"A","seats":2}]')
             c:must(follower, "book", event, "ann", "A1", "--request", event)

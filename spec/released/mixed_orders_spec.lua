@@ -27,19 +27,10 @@ describe("orders in a cluster of two versions", function()
         c:ready()
     end
 
-    -- Makes node i the leader, so that an old node has to apply the log entries of a new one.
-    local function lead(i)
-        process.wait_for("node " .. i .. " leads", 20, function()
-            c:call(i, "transfer-leader", c.nodes[i].address)
-            local status = c:json(i, "status")
-            return status and status.role == "leader"
-        end)
-    end
-
     it("can be changed on new nodes and read on old ones", function()
         upgrade(2)
         upgrade(3)
-        lead(2)
+        c:lead(2) -- An old node has to apply the log entries of a new one.
         assert.equal(1, c:must(2, "status").feature_level)
         assert.equal(1000, c:must(2, "cancel", bought, "A2").refunds[1].price)
         local old = c:must(1, "order", bought)

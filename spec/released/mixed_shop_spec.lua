@@ -27,9 +27,9 @@ describe("the shop in a cluster of two versions", function()
     teardown(function() c:close() end)
 
     local function lead(i)
-        process.wait_for("node " .. i .. " leads", 20, function()
-            c:call(i, "transfer-leader", c.nodes[i].address)
-            return c:leader() == i and web:get(3 - i, "/shop/events") == 200
+        c:lead(i)
+        process.wait_for("the follower serves the shop", 20, function()
+            return web:get(3 - i, "/shop/events") == 200
         end)
     end
 

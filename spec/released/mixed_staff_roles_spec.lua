@@ -1,7 +1,6 @@
 --- A staff role grants nothing on a leader that does not know roles.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
-local process = require "spec.support.process"
 
 local OLD, NEW = 1, 2
 local ROOT = 'root = { password = "r", access = "admin" },'
@@ -20,26 +19,20 @@ describe("staff roles in a cluster of two versions", function()
             client:close()
             return reply, why
         end
-        local function lead(i)
-            process.wait_for("node " .. i .. " leads", 30, function()
-                call(i, "root", "transfer-leader", c.nodes[i].address)
-                return (call(i, "root", "status") or ""):find '"role":"leader"'
-                    and call(NEW, "root", "events", "--linearizable")
-            end)
-        end
+        function c.call(_, i, ...) return call(i, "root", ...) end
         c:start(OLD)
         c:start(NEW)
-        lead(OLD)
+        c:lead(OLD)
         assert(call(OLD, "root", "add-event", "1", '[{"row":"A","seats":2}]'))
         assert.equal(0, c:stop(NEW))
         files.write(c.config, (files.read(c.config):gsub("users = {", "%0 " .. MANAGER)))
         c.nodes[NEW].program = nil
         c:start(NEW)
 
-        lead(OLD)
+        c:lead(OLD)
         assert.matches("^NOTREADY", select(2, call(NEW, "max", "book", "1", "ann", "A1")))
         assert(call(NEW, "max", "events", "--linearizable"))
-        lead(NEW)
+        c:lead(NEW)
         assert.matches("^CONFLICT", select(2, call(NEW, "root", "key", "create", "gate", "--staff-role", "door")))
         assert.matches("^NOPERM", select(2, call(NEW, "max", "key", "create", "gate", "--access", "admin")))
     end)

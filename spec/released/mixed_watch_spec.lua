@@ -1,6 +1,5 @@
 --- WATCH and EXEC keep working while a cluster is upgraded, whichever version leads.
 local cluster = require "spec.support.cluster"
-local process = require "spec.support.process"
 local resp = require "spec.support.resp"
 local json = require "cjson"
 
@@ -19,20 +18,12 @@ for _, release in ipairs(require "spec.support.released") do
         end)
         teardown(function() c:close() end)
 
-        local function lead(i)
-            process.wait_for("node " .. i .. " leads", 20, function()
-                c:call(i, "transfer-leader", c.nodes[i].address)
-                return c:leader() == i
-            end)
-            c:ready()
-        end
-
         local seat = 0
         local cases = { { leader = 1, asked = 2 }, { leader = 2, asked = 3 } }
         if release.version ~= "0.1.0" then cases[3] = { leader = 2, asked = 1 } end -- 0.1.0 has no WATCH
         for _, case in ipairs(cases) do
             it(("works through node %d while node %d leads"):format(case.asked, case.leader), function()
-                lead(case.leader)
+                c:lead(case.leader)
                 local client = assert(c:connect(case.asked))
                 finally(function() client:close() end)
                 local function exec()

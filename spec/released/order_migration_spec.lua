@@ -147,10 +147,7 @@ it("a rolling upgrade under load keeps fees, check-ins and refunds, also if the 
         c:start(i)
         if i < 3 then
             c:ready(60)
-            process.wait_for("the upgraded node leads", 20, function()
-                c:call(i, "transfer-leader", c.nodes[i].address)
-                return c:must(i, "status").role == "leader"
-            end)
+            c:lead(i)
             assert.is_true(c:must(i, "status").orders_to_migrate >= 20000)
         end
     end

@@ -171,6 +171,17 @@ function Cluster:leader(seconds)
     end)
 end
 
+--- Makes node i the leader, and waits until every running node follows it. The role is checked after the reads,
+--- because a leader that has lost its majority still reports itself as the leader for a moment.
+function Cluster:lead(i)
+    process.wait_for("node " .. i .. " leads", 60, function()
+        self:call(i, "transfer-leader", self.nodes[i].address)
+        self:ready()
+        local status = self:json(i, "status")
+        return status and status.role == "leader"
+    end)
+end
+
 --- Returns the number of a node that is not the leader.
 function Cluster:follower()
     local leader = self:leader()
