@@ -220,7 +220,8 @@ uint64_t reader_varint_long(struct reader *r)
     return 0;
 }
 
-/* Reads a signed integer that is stored as a zigzag-encoded varint. */
+/* Reads a signed integer that is stored as a zigzag-encoded varint, in which 0, 1, 2, 3, ... stand
+ * for 0, -1, 1, -2, ... */
 int64_t reader_svarint(struct reader *r)
 {
     uint64_t v = reader_varint(r);

@@ -31,7 +31,9 @@ static size_t strip_lua_folder(const char **path)
 const struct embed_file *embed_find_path(const char *path)
 {
     size_t len = strip_lua_folder(&path);
-    len -= len > 4 && strncmp(path + len - 4, ".lua", 4) == 0 ? 4 : 0;
+    if (len > 4 && strncmp(path + len - 4, ".lua", 4) == 0) {
+        len -= 4; /* The names of built-in files have no extension. */
+    }
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
         if (strlen(f->name) == len && strncmp(f->name, path, len) == 0) {
             return f;
@@ -40,8 +42,8 @@ const struct embed_file *embed_find_path(const char *path)
     return NULL;
 }
 
-/* Returns the first built-in file in the source folder `path`, or NULL. The file's name starts with
- * the folder's name and a slash, and *name_len is set to the length of that part. */
+/* Returns the first built-in file in the source folder `path`, or NULL. It sets *name_len to the
+ * length of the "FOLDER/" prefix in that file's name. */
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
 {
     size_t len = strip_lua_folder(&path);

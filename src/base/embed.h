@@ -23,8 +23,8 @@ extern const struct embed_rename embed_renames[];
 const struct embed_file *embed_find(const char *name); /* Returns NULL if there is no such file. */
 
 /* These functions find a built-in Lua file or folder by its path in the source tree, such as
- * "lua/hooks/mirror.lua". Such paths therefore also work with an installed binary. They return NULL
- * if the path does not exist. For a folder, the result is its first file, and the other files
+ * "lua/hooks/mirror.lua", so that such paths also work with an installed binary. The result is NULL
+ * if no built-in file matches. For a folder, the result is its first file, and the other files
  * follow it in embed_files. */
 const struct embed_file *embed_find_path(const char *path);
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len);

@@ -39,25 +39,25 @@ void json_put_string(struct buf *b, struct span s)
 {
     buf_put_u8(b, '"');
     for (size_t i = 0; i < s.len;) {
-        size_t run = i;
-        while (run < s.len && is_plain((unsigned char)s.data[run])) {
-            run++;
+        size_t plain_end = i;
+        while (plain_end < s.len && is_plain((unsigned char)s.data[plain_end])) {
+            plain_end++;
         }
-        buf_put(b, s.data + i, run - i);
-        i = run;
+        buf_put(b, s.data + i, plain_end - i);
+        i = plain_end;
         if (i == s.len) {
             break;
         }
         unsigned char c = (unsigned char)s.data[i];
-        size_t n = c < 0x80 ? 0 : utf8_length(s.data + i, s.len - i);
-        if (n > 0) {
-            buf_put(b, s.data + i, n);
-            i += n;
+        size_t multibyte_len = c < 0x80 ? 0 : utf8_length(s.data + i, s.len - i);
+        if (multibyte_len > 0) {
+            buf_put(b, s.data + i, multibyte_len);
+            i += multibyte_len;
         } else {
             if (c < 0x80) {
                 put_escape(b, c);
             } else {
-                buf_put(b, "\xef\xbf\xbd", 3);
+                buf_put(b, "\xef\xbf\xbd", 3); /* U+FFFD replaces an invalid byte. */
             }
             i++;
         }

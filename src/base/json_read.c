@@ -107,8 +107,9 @@ static bool read_unicode_escape(struct json_scan *s)
     if (v < 0) {
         return false;
     }
-    s->p += 5;
+    s->p += 5; /* The 'u' and four digits. */
     uint32_t cp = (uint32_t)v;
+    /* A surrogate must be a high one (below 0xdc00), followed by the escape of a low one. */
     if (cp >= 0xd800 && cp < 0xe000) {
         if (cp >= 0xdc00 || s->end - s->p < 6 || s->p[0] != '\\' || s->p[1] != 'u') {
             return false;
@@ -217,6 +218,7 @@ static enum json_token read_number(struct json_scan *s)
     const char *from = s->p, *p = s->p + (*s->p == '-');
     const char *whole = p;
     p = skip_digits(p, s->end);
+    /* The integer part needs a digit, and must not have a leading zero. */
     if (p == whole || (p - whole > 1 && *whole == '0')) {
         return scan_fail(s, "invalid number");
     }
@@ -232,7 +234,7 @@ static enum json_token read_number(struct json_scan *s)
     if (p < s->end && (*p == 'e' || *p == 'E')) {
         p++;
         integral = false;
-        p += p < s->end && (*p == '+' || *p == '-');
+        p += p < s->end && (*p == '+' || *p == '-'); /* Skip an optional sign. */
         const char *exponent = p;
         p = skip_digits(p, s->end);
         if (p == exponent) {

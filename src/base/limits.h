@@ -151,9 +151,10 @@
 /* The policy's instruction budget grows by this much per byte of the request, because a request may
  * contain a whole chart. */
 #define POLICY_INSTRUCTIONS_PER_BYTE   50
-/* Each change to the state (an effect) costs this many instructions of the policy's budget. This
- * bounds the memory for undo records and log data, which the sandbox's memory limit does not cover.
- * A transaction with 100,000 effects already blocks the node for half a second. */
+/* Each change to the state (an effect) costs this many instructions of the policy's budget. The
+ * cost bounds the memory for undo records and log data, because the sandbox's memory limit does not
+ * cover that memory. A transaction with 100,000 effects already blocks the node for half a
+ * second. */
 #define POLICY_INSTRUCTIONS_PER_EFFECT 100
 /* The maximum number of candidate seat groups that the search for the best seats (tx:best) passes
  * to the policy's rules and score function. */
@@ -386,8 +387,8 @@
 #define HTTP_PAGES_MAX         10
 #define HTTP_PAGES_MS          60000
 #define HTTP_PAGES_BYTES       ((size_t)64 * 1024 * 1024)
-/* If a client of an event stream has this many unread bytes, the node stops sending it changes and
- * later sends the newest state instead. */
+/* If a client of a stream of server-sent events has this many unread bytes, the node stops sending
+ * changes to it. Once the client has caught up, it gets the newest state instead. */
 #define HTTP_STREAM_BYTES      (64 * 1024)
 /* Streams of server-sent events are written in rounds, with one system call per stream. These
  * constants set the streams per round, the bytes per round and the interval between rounds. A round

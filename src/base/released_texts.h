@@ -8,11 +8,10 @@
 #ifndef USHER_BASE_RELEASED_TEXTS_H
 #define USHER_BASE_RELEASED_TEXTS_H
 
-/* Followers before version 0.3.0 recognize a reused request ID if the leader's error message starts
- * with this text, and then return HTTP 422 instead of 409. The leader therefore includes the text
- * in its response to a forwarded request, in a field that only those followers show. A current
- * follower searches for the text only if the response has no structured details
- * (command/answer_facts.h). */
+/* The start of the error message for a reused request ID. A follower before version 0.3.0 needs
+ * this exact text to return HTTP 422 instead of 409, so the leader sends it in a field that only
+ * such followers show. A current follower looks for the text only in the response of an old leader,
+ * which has no structured details (command/answer_facts.h). */
 #define RELEASED_ID_REUSED "this request id was used before with other arguments"
 
 /* The texts below appear in the messages for every client, because a node does not know a client's

@@ -13,9 +13,11 @@ static size_t utf8_decode(const unsigned char *p, size_t left, uint32_t *cp)
         *cp = p[0];
         return 1;
     }
+    /* These bytes cannot start a valid sequence. */
     if (p[0] < 0xc2 || p[0] >= 0xf5) {
         return 0;
     }
+    /* The first byte gives the length, and each continuation byte (10xxxxxx) adds 6 bits. */
     size_t n = 2u + (p[0] >= 0xe0) + (p[0] >= 0xf0);
     if (left < n) {
         return 0;
@@ -92,6 +94,8 @@ struct span text_beginning(struct span s, size_t bytes_max)
  * printed ID. */
 static bool is_unprintable(uint32_t cp)
 {
+    /* Above 0xa0, the ranges are Unicode's spaces, separators and invisible formatting marks. The
+     * last test matches the two noncharacters at the end of each plane. */
     return cp <= 0x20 || (cp >= 0x7f && cp <= 0xa0) || cp == 0x1680 ||
            (cp >= 0x2000 && cp <= 0x200f) || (cp >= 0x2028 && cp <= 0x202f) ||
            (cp >= 0x205f && cp <= 0x206f) || cp == 0x3000 || cp == 0xfeff ||

@@ -43,7 +43,7 @@ static bool find_byte_order_mark(const struct buf *b, struct encoding *found)
  * their zero bytes are either all at even offsets or all at odd offsets. */
 static bool guess_utf16(const struct buf *b, struct encoding *found)
 {
-    size_t zeros[2] = { 0, 0 };
+    size_t zeros[2] = { 0, 0 }; /* The numbers of zero bytes at even and at odd offsets. */
     if (b->len % 2 != 0 || memchr(b->data, 0, b->len) == NULL) {
         return false;
     }
@@ -53,7 +53,7 @@ static bool guess_utf16(const struct buf *b, struct encoding *found)
     if (zeros[0] + zeros[1] < b->len / 16 + 1 && text_is_utf8(buf_span(b))) {
         return false; /* This is UTF-8 with a few stray NUL bytes. */
     }
-    *found = (struct encoding){ 0, 2, zeros[0] > 0 };
+    *found = (struct encoding){ .mark_bytes = 0, .unit_bytes = 2, .big_endian = zeros[0] > 0 };
     return zeros[0] == 0 || zeros[1] == 0;
 }
 
@@ -72,19 +72,21 @@ static bool is_control(uint32_t c) { return c < 0x20 && c != '\t' && c != '\n' &
 /* Appends the text to `out` as UTF-8. Returns false if it is not valid in the given encoding. */
 static bool convert(const struct buf *b, const struct encoding *en, struct buf *out)
 {
-    size_t n = en->unit_bytes;
-    if ((b->len - en->mark_bytes) % n != 0) {
+    size_t unit_bytes = en->unit_bytes;
+    if ((b->len - en->mark_bytes) % unit_bytes != 0) {
         return false;
     }
-    for (size_t i = en->mark_bytes; i < b->len; i += n) {
+    for (size_t i = en->mark_bytes; i < b->len; i += unit_bytes) {
         uint32_t c = read_unit(b->data + i, en);
-        if (n == 2 && c >= 0xd800 && c < 0xdc00 && i + 2 * n <= b->len) {
-            uint32_t low = read_unit(b->data + i + n, en);
+        /* In UTF-16, a high surrogate and the following low surrogate form one character. */
+        if (unit_bytes == 2 && c >= 0xd800 && c < 0xdc00 && i + 2 * unit_bytes <= b->len) {
+            uint32_t low = read_unit(b->data + i + unit_bytes, en);
             if (low >= 0xdc00 && low < 0xe000) {
                 c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
-                i += n;
+                i += unit_bytes;
             }
         }
+        /* Reject control characters, unpaired surrogates and values beyond Unicode. */
         if (is_control(c) || (c >= 0xd800 && c < 0xe000) || c > 0x10ffff) {
             return false;
         }
@@ -132,9 +134,10 @@ static int reject_not_utf8(const struct buf *b, const char *name, struct error *
     struct span valid = text_utf8_beginning(buf_span(b));
     size_t line = 1, column = 1;
     for (size_t i = 0; i < valid.len; i++) {
-        bool ends = valid.data[i] == '\n';
-        line += ends;
-        column = ends ? 1 : column + (((uint8_t)valid.data[i] & 0xc0) != 0x80);
+        bool is_newline = valid.data[i] == '\n';
+        bool starts_character = ((uint8_t)valid.data[i] & 0xc0) != 0x80;
+        line += is_newline;
+        column = is_newline ? 1 : column + starts_character;
     }
     struct buf word = BUF_INIT;
     put_word(b, valid.len, &word);

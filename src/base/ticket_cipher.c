@@ -59,6 +59,8 @@ static EVP_CIPHER_CTX *open_aes(const uint8_t key[TICKET_KEY_BYTES])
  * reverses it. Returns false if AES fails. */
 static bool apply_round(EVP_CIPHER_CTX *aes, uint64_t halves[2], int round)
 {
+    /* Encrypt one half (bytes 0-7) together with the round number (byte 8), and XOR the result into
+     * the other half. The halves swap roles in each round. */
     uint8_t in[16] = { [8] = (uint8_t)round }, out[32] = { 0 };
     uint64_t mask = 0;
     int len = 0;
@@ -77,6 +79,7 @@ static bool apply_round(EVP_CIPHER_CTX *aes, uint64_t halves[2], int round)
  * AES fails. */
 static bool permute(EVP_CIPHER_CTX *aes, uint8_t digits[DIGITS], bool decrypt)
 {
+    /* The Feistel rounds work on the two halves of the code, packed at 5 bits per digit. */
     uint64_t halves[2] = { 0, 0 };
     bool ok = true;
     for (int i = 0; i < DIGITS; i++) {

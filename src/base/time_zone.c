@@ -361,6 +361,7 @@ int time_zone_parse(struct span text, struct span zone, struct parsed_time *out,
     *out = (struct parsed_time){ .utc_ms = date.seconds * 1000 + date.fraction_ms,
                                  .local = !date.has_offset && date.zone.len == 0,
                                  .zone = date.zone };
+    /* A zone name in the text overrides `zone`. A text with an offset needs no zone at all. */
     zone = out->local ? zone : date.zone;
     if (zone.len == 0) {
         return 0;

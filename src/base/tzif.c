@@ -99,23 +99,23 @@ static int32_t parse_clock(struct rule_parser *r, int hours_max)
 /* Parses the start or end of daylight saving time in a POSIX TZ rule, such as ",M3.5.0/2". */
 static struct tzif_change parse_change(struct rule_parser *r)
 {
-    struct tzif_change change = { .time_s = 2 * 3600 };
+    struct tzif_change change = { .time_s = 2 * 3600 }; /* The default time is 02:00. */
     expect_char(r, ',');
-    if (accept_char(r, 'M')) {
+    if (accept_char(r, 'M')) { /* Month, week of the month and weekday. */
         change.form = 'M';
         change.month = parse_number(r, 1, 12);
         expect_char(r, '.');
         change.week = parse_number(r, 1, 5);
         expect_char(r, '.');
         change.day = parse_number(r, 0, 6);
-    } else if (accept_char(r, 'J')) {
+    } else if (accept_char(r, 'J')) { /* Day of the year, not counting February 29. */
         change.form = 'J';
         change.day = parse_number(r, 1, 365);
-    } else {
+    } else { /* Day of the year, counting February 29. */
         change.day = parse_number(r, 0, 365);
     }
     if (accept_char(r, '/')) {
-        change.time_s = parse_clock(r, 167);
+        change.time_s = parse_clock(r, 167); /* RFC 9636 allows up to 167 hours. */
     }
     return change;
 }
@@ -281,19 +281,22 @@ int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
     return type_offset(z, passed == 0 ? 0 : z->type_indices[passed - 1]);
 }
 
-/* Converts a local time to UTC by trying every offset that the zone has ever used. Sets *skipped to
- * true if that local time does not exist, because the clocks jump over it. */
+/* Converts a local time to UTC by trying every offset that the zone has ever used. If the local
+ * time occurs twice, it returns the earlier moment. If the clocks jump over the local time, it sets
+ * *skipped to true and uses the offset from before the jump. */
 int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped)
 {
     const int32_t rule_offsets[] = { z->standard_s, z->daylight_s };
     local_s = clamp_time(local_s);
     int64_t earliest = INT64_MAX, after_gap = local_s - tzif_offset(z, local_s - OFFSET_MAX_S);
+    /* Try the offsets of the zone's time types, and then the two in `rule_offsets`. */
     for (size_t i = 0; i < z->type_count + 2; i++) {
         int32_t tried = i < z->type_count ? type_offset(z, i) : rule_offsets[i - z->type_count];
         int32_t actual = tzif_offset(z, local_s - tried);
         if (actual == tried && local_s - tried < earliest) {
             earliest = local_s - tried;
         } else if (actual > tried && tzif_offset(z, local_s - actual) == tried) {
+            /* The clocks jump from the offset `tried` to `actual` across this local time. */
             after_gap = local_s - tried;
         }
     }
