@@ -49,8 +49,8 @@ static void report_change(struct change_feed *f, const struct place *p, uint32_t
     }
 }
 
-/* Counts how many places order `o` has at the seat or standing area `p`, across all items of the
- * order. Returns 0 if `o` is NULL or has ended. */
+/* Counts how many places order `o` has at the seat or standing area `p`. An order can list one area
+ * several times. Returns 0 if `o` is NULL or has ended. */
 static uint32_t count_places(const struct order *o, const struct place *p)
 {
     uint32_t n = 0;
@@ -69,6 +69,7 @@ static bool is_listed_earlier(const struct order *o, uint32_t before, const stru
     if (o == NULL || !order_live(o)) {
         return false;
     }
+    /* Shortcut for when `p` is a seat and is itself the order's place at index `before`. */
     if (!(p->number & PLACE_AREA) && before <= o->places_count && o->places + before == p) {
         return false; /* A seat appears only once in an order. */
     }
@@ -114,6 +115,7 @@ static void report_order(struct change_feed *f, const struct order *from, const 
             report_place(f, from, to, &from->places[i]);
         }
     }
+    /* The first loop covered the old version's places. Now report those that are new. */
     for (uint32_t i = 0; to != NULL && order_live(to) && i < to->places_count; i++) {
         if (!is_listed_earlier(to, i, &to->places[i]) && count_places(from, &to->places[i]) == 0) {
             report_place(f, from, to, &to->places[i]);
@@ -142,9 +144,12 @@ static void report_details_changed(const struct change_feed *f, const struct ord
     for (uint32_t i = 0; i < to->places_count; i++) {
         const struct place *p = &to->places[i];
         uint8_t status = (uint8_t)seat_status_for_order(to);
-        struct change c = {
-            find_event_even_if_removed(f->s, p->event), p->number, 0, status, status, to
-        };
+        struct change c = { .event = find_event_even_if_removed(f->s, p->event),
+                            .number = p->number,
+                            .count = 0,
+                            .from = status,
+                            .to = status,
+                            .order = to };
         f->cb(f->arg, &c);
     }
 }

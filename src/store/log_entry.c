@@ -119,7 +119,7 @@ static int fill_window(struct effect_window *w, struct error *e)
         if (reader_left(&w->tx) > 0) {
             rc = effect_decode(&w->tx, &w->effects[w->count], &w->scratch[w->count], e);
             w->ends_tx[w->count++] = reader_left(&w->tx) == 0;
-        } else {
+        } else { /* Continue with the entry's next transaction. */
             struct entry_tx tx;
             rc = entry_next(w->entry, &tx, e);
             reader_init(&w->tx, tx.effects.data, tx.effects.len);
@@ -134,7 +134,8 @@ static void prefetch_window(const struct store *s, const struct effect_window *w
 {
     struct prefetch list;
     struct span keys[WINDOW_EFFECTS];
-    size_t keys_count = list.count = 0;
+    size_t keys_count = 0;
+    list.count = 0;
     for (size_t i = 0; i < w->count; i++) {
         if (w->effects[i].kind == EFFECT_TAKE) {
             effect_prefetch_take(s, &w->effects[i], &list);

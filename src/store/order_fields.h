@@ -160,8 +160,8 @@ void order_fields_merge(struct buf *out, struct span fields, struct span patch);
  * `out`. */
 struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES]);
 /* Converts an order's legacy JSON note to encoded fields and appends them to `out`. Returns the
- * booking time in the note, or 0. If `patch` is true, the output is a patch that also deletes the
- * fields that the note lacks. */
+ * booking time in the note, or 0. If `patch` is true, the output also marks each field that the
+ * note lacks for deletion, so it can be applied to an order's existing fields. */
 uint64_t order_note_parse(struct span note, bool patch, struct buf *out);
 /* Appends the legacy JSON note that represents these order fields and this booking time, which may
  * be 0. Appends nothing if the note would be empty. */
@@ -169,9 +169,9 @@ void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms);
 
 /* Returns the number of orders that have not been migrated to typed fields. */
 uint64_t store_untyped_orders(const struct store *s);
-/* Finds the next order that has not been migrated to typed fields, starting at slot `*cursor`.
- * Returns NULL if there is none among the next few thousand slots. `*cursor` may start with any
- * value, and wraps around at the end. */
+/* Finds the next order that has not been migrated to typed fields. The search starts after the
+ * order slot `*cursor`, which may have any value, and wraps around at the last slot. It advances
+ * `*cursor`, and returns NULL if a few thousand slots have no such order. */
 const struct order *store_next_untyped(const struct store *s, uint32_t *cursor);
 /* Converts an order without ORDER_TYPED to typed fields and deletes its legacy JSON note, in the
  * open transaction. This requires feature level 3. Returns 0 or an error from store_do(). After an

@@ -63,6 +63,7 @@ void store_free(struct store *s)
         return;
     }
     ASSERT(s->snapshot == NULL && !s->rewound);
+    /* Free the undo records: commit each finished log entry, then cancel the one being built. */
     while (s->groups_len > (s->group_open ? 1u : 0u)) {
         store_group_commit(s);
     }

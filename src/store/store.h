@@ -52,8 +52,7 @@ const char *seat_status_name(int status);  /* Returns a name such as "free". */
 const char *order_status_name(int status); /* Returns a name such as "held". */
 int order_status_parse(struct span name);  /* Returns -1 for an unknown name. */
 
-/* One item of an order: a numbered seat, or some standing places in one area. `count` is their
- * number. */
+/* One item of an order: a numbered seat, or `count` standing places in one area. */
 struct place {
     uint32_t event;  /* The event's number (event.number). */
     uint32_t number; /* Seat number in the chart, or PLACE_AREA | area number. */
@@ -62,9 +61,8 @@ struct place {
     int64_t price;   /* Total for all `count` places, in minor currency units. */
 };
 #define PLACE_AREA 0x80000000u
-/* Returns the price for some of the standing places in `p`. `count` is their number. The result is
- * their proportional share of p->price, rounded toward zero. The remaining places keep the rest of
- * the price. */
+/* Returns the price of `count` of the standing places in `p`: their proportional share of p->price,
+ * rounded toward zero. */
 static inline int64_t place_share(const struct place *p, uint32_t count)
 {
     return count == p->count ? p->price
@@ -271,10 +269,10 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
                                    struct span customer, int category);
 /* Counts the places of a ticket type in all held and booked orders for an event, in O(1). */
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type);
-/* The filter for store_orders(). That function calls cb for each matching order, oldest first,
- * until cb returns false. It uses the customer or event index if the filter allows. If `after` is
- * not empty, the listing resumes after the order with that ID. If that order no longer exists,
- * nothing is listed. */
+/* The filter for store_orders(), which calls a callback for each matching order, oldest first,
+ * until the callback returns false. A filter by customer or event uses an index. To resume a
+ * listing, set `after` to the ID of the last order seen; nothing is listed if that order no longer
+ * exists. */
 struct order_filter {
     struct span customer;      /* Empty for any customer. */
     const struct event *event; /* NULL for any event. */

@@ -85,7 +85,7 @@ static int check_orders(const struct store *s, uint64_t *seats, struct error *e)
         held += o->status == ORDER_HELD;
         untyped += !order_typed(o);
         for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
-            *seats += !(o->places[i].number & PLACE_AREA);
+            *seats += !(o->places[i].number & PLACE_AREA); /* Standing places do not count. */
         }
     }
     struct span all = span_of("orders");
@@ -163,6 +163,7 @@ static int count_in_pairs(const struct store *s, struct customer_use *use, const
 {
     const struct customer *c = customer_of(o);
     for (const struct place *p = o->places; p < o->places + o->places_count; p++) {
+        /* The counts for the customer's first (`home`) event are stored in the customer instead. */
         if (p->event != c->home && !count_in_pair(s, use, o, p, c->number)) {
             return fail_invariant(e, "S3", "a live order is not counted for its customer",
                                   order_id(o));
@@ -277,25 +278,27 @@ static int check_lists(const struct store *s, const struct event_object *ev, str
 static int check_areas(const struct store *s, const struct event_object *ev, struct error *e)
 {
     uint32_t n = chart_areas(ev->pub.chart);
+    /* One temporary block holds two arrays, which check_lists() fills from the orders: each area's
+     * counts, and whether an order may overbook the area. */
     size_t bytes = (sizeof(struct area_use) + sizeof(bool)) * n;
     struct slab *slab = (struct slab *)(uintptr_t)&s->slab;
-    struct area_use *use = slab_alloc(slab, bytes);
-    if (use == NULL) {
+    struct area_use *counted = slab_alloc(slab, bytes);
+    if (counted == NULL) {
         return no_memory(e);
     }
-    memset(use, 0, bytes);
-    bool *over = (bool *)(use + n);
-    int rc = check_lists(s, ev, use, over, e);
+    memset(counted, 0, bytes);
+    bool *overbooked = (bool *)(counted + n);
+    int rc = check_lists(s, ev, counted, overbooked, e);
     for (uint32_t i = 0; i < n && rc == 0; i++) {
-        struct area_use have = ev->body->areas[i];
-        if (have.held != use[i].held || have.booked != use[i].booked) {
+        struct area_use stored = ev->body->areas[i];
+        if (stored.held != counted[i].held || stored.booked != counted[i].booked) {
             rc = fail_invariant(e, "S7", "area places differ from the orders", ev->pub.id);
-        } else if ((uint64_t)have.held + have.booked > chart_area(ev->pub.chart, i).capacity &&
-                   !over[i]) {
+        } else if ((uint64_t)stored.held + stored.booked > chart_area(ev->pub.chart, i).capacity &&
+                   !overbooked[i]) {
             rc = fail_invariant(e, "S7", "an area is over its capacity", ev->pub.id);
         }
     }
-    slab_free(slab, use, bytes);
+    slab_free(slab, counted, bytes);
     return rc;
 }
 

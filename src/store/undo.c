@@ -63,7 +63,9 @@ static void apply_order(struct store *s, const struct undo *u, bool forward, boo
     }
     order_swap(s, u->number, from, to, first);
     if (u->old.p == NULL) {
-        s->next_serial = record_at(s, u->number)->serial + forward;
+        /* The record creates the order, which uses up a serial number. Reverting frees that
+         * number. */
+        s->next_serial = record_at(s, u->number)->serial + (forward ? 1 : 0);
     }
 }
 
@@ -77,18 +79,19 @@ static void apply_event(struct store *s, const struct undo *u, bool forward)
     case UNDO_SEAT: seat_set(s, ev, u->word, (uint32_t)to.u); break;
     case UNDO_BODY: event_swap_body(s, ev, to.p); break;
     case UNDO_TOUCH: event_set_touch(s, ev, to.u, forward ? u->flags_new : u->flags_old); break;
-    default:
+    default: /* UNDO_EVENT: `old` is NULL for an added event, and `new` for a removed one. */
         event_link(s, u->old.p != NULL ? u->old.p : u->new.p, to.p != NULL);
         if (u->old.p == NULL) {
-            s->next_event = u->number + forward;
-        } else if (!forward) {
+            s->next_event = u->number + (forward ? 1 : 0);
+        } else if (!forward) { /* A removed event is being restored. */
             lists_repair(s, u->old.p);
         }
     }
 }
 
 /* Applies an undo record if `forward` is true, and otherwise reverts it. `first` is true when the
- * change is made for the first time, as opposed to a replay. */
+ * change is made for the first time, as opposed to a replay. The meaning of the record's fields
+ * depends on its kind (see enum undo_kind). */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
 {
     void *from = forward ? u->old.p : u->new.p, *to = forward ? u->new.p : u->old.p;
@@ -139,6 +142,7 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
     switch ((enum undo_kind)u->kind) {
     case UNDO_ORDER:
         if (kept == NULL) {
+            /* No version of the order remains, so its slot can be reused. */
             pool_put(&s->records, u->number);
         }
         order_free(s, dead);

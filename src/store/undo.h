@@ -43,7 +43,7 @@ struct undo {
     /* Offset of the effect that caused this change, in the transaction's encoded effects. */
     uint32_t effects_at;
     uint32_t number; /* Order slot or event number. */
-    uint32_t word;   /* A seat number, or a number of stored request results. */
+    uint32_t word;   /* Depends on `kind`, for example a seat number (see enum undo_kind). */
     union undo_side {
         void *p;
         uint64_t u;

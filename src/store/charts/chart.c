@@ -188,9 +188,8 @@ static int fail_corrupt(struct error *e, const char *what)
     return error_set(e, ERR_CORRUPT, "chart: %s", what);
 }
 
-/* Translates an error code. The result is `to` if `rc` equals `from`, and otherwise `rc`. It is
- * also stored in `e`. The decoder uses this to report the builder's bad-input errors as
- * corruption. */
+/* Returns the error code `rc`, or `to` if `rc` equals `from`, and stores the same code in `e`. The
+ * decoder uses it to report a validation error as corruption. */
 static int replace_code(struct error *e, int rc, int from, int to)
 {
     int code = rc == from ? to : rc;
@@ -248,12 +247,13 @@ static int read_rows(struct chart *c, struct reader *r, struct error *e)
     for (uint32_t i = 0; i < c->rows_count; i++) {
         struct chart_row_entry *row = &c->rows[i];
         row->name = reader_bytes(r);
-        uint64_t step = reader_varint(r), count = reader_varint(r);
-        if (r->failed || step > UINT32_MAX || count > CHART_SEATS_MAX ||
+        /* A row's section number is stored as the difference from the previous row's. */
+        uint64_t section_delta = reader_varint(r), count = reader_varint(r);
+        if (r->failed || section_delta > UINT32_MAX || count > CHART_SEATS_MAX ||
             !chart_name_is_valid(row->name, true)) {
             return fail_corrupt(e, "bad row");
         }
-        section += step;
+        section += section_delta;
         if (section >= c->sections_count || seats + count > c->seats) {
             return fail_corrupt(e, "row out of range");
         }

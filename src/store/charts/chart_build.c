@@ -278,7 +278,7 @@ static const char *validate_seat(const struct chart_builder *b, const struct cha
     if (seat->category >= b->categories_count) {
         return "no such category";
     }
-    if (seat->table < -1 || seat->table >= (int64_t)b->tables_count) {
+    if (seat->table < -1 || seat->table >= (int64_t)b->tables_count) { /* -1 means no table. */
         return "no such table";
     }
     if ((seat->flags & ~CHART_FLAG_MASK) != 0) {

@@ -39,7 +39,8 @@ uint64_t chart_hash(struct span name)
     return hash64(folded, name.len);
 }
 
-/* Returns the slot at which probing for `hash` starts. */
+/* Returns the slot at which probing for `hash` starts. The multiplication and shift scale the
+ * hash's high 32 bits to [0, ix->size) without a division. */
 static uint32_t first_slot(const struct chart_index *ix, uint64_t hash)
 {
     return (uint32_t)(((hash >> 32) * ix->size) >> 32);
@@ -97,6 +98,7 @@ int chart_index_add(struct chart_index *ix, const struct chart_names *names, uin
     if (m.exact >= 0) {
         return error_set(e, ERR_BADARG, "%s %.*s appears twice", what, SPAN_ARG(name));
     }
+    /* `folded_count` is the number of indexed names that differ from this one only in case. */
     if (m.folded_count >= FOLDED_MAX) {
         return error_set(e, ERR_BADARG, "too many names differ from %s %.*s only in case", what,
                          SPAN_ARG(name));
@@ -109,6 +111,7 @@ int chart_index_add(struct chart_index *ix, const struct chart_names *names, uin
         }
         at = at + 1 == ix->size ? 0 : at + 1;
     }
+    /* The position is stored plus one, because 0 marks an empty slot. */
     ix->slots[at] = tag_of_hash(hash) | (number + 1);
     return 0;
 }
@@ -121,18 +124,19 @@ int64_t chart_find(const struct chart *c, struct span label)
         return -1;
     }
     uint64_t hash = chart_hash(label);
-    struct chart_match m = chart_index_find(&c->by_label, &c->labels, label, hash);
-    if (m.exact >= 0) {
-        return m.exact;
+    struct chart_match by_label = chart_index_find(&c->by_label, &c->labels, label, hash);
+    if (by_label.exact >= 0) {
+        return by_label.exact;
     }
-    struct chart_match a = chart_index_find(&c->by_alias, &c->aliases, label, hash);
-    if (a.exact >= 0) {
-        return a.exact;
+    struct chart_match by_alias = chart_index_find(&c->by_alias, &c->aliases, label, hash);
+    if (by_alias.exact >= 0) {
+        return by_alias.exact;
     }
     /* A seat whose label and alias both match counts as a single match. */
-    if (m.folded_count + a.folded_count == 1 ||
-        (m.folded_count == 1 && a.folded_count == 1 && m.folded == a.folded)) {
-        return m.folded_count == 1 ? m.folded : a.folded;
+    if (by_label.folded_count + by_alias.folded_count == 1 ||
+        (by_label.folded_count == 1 && by_alias.folded_count == 1 &&
+         by_label.folded == by_alias.folded)) {
+        return by_label.folded_count == 1 ? by_label.folded : by_alias.folded;
     }
     return -1;
 }

@@ -34,7 +34,7 @@
     X(EFFECT_FORGET, 18)        /* replaces a customer ID and erases metadata */                   \
     X(EFFECT_POLICY_PUT, 19)    /* adds the next policy version */                                 \
     X(EFFECT_RECORD_SET, 20)    /* sets a cluster record */                                        \
-    X(EFFECT_EMIT, 21)          /* carries tx:emit data to hooks; no change */                     \
+    X(EFFECT_EMIT, 21)          /* passes tx:emit data to hooks; changes no state */               \
     X(EFFECT_CHART_REMOVE, 22)  /* removes an unused chart (feature level 2) */                    \
     X(EFFECT_EVENT_RECHART, 23) /* maps the seats to a new chart (feature level 2) */              \
     X(EFFECT_GIVE, 24)          /* gives a live order to another customer (feature level 2) */     \
@@ -78,10 +78,10 @@ struct effect {
      * - EFFECT_RESULT: the order that the request affected. */
     struct span id2;
     struct span id3; /* For EFFECT_RESULT, a second order that the request affected. */
-    /* The payload: an encoded chart, attributes, metadata, a key's value (JSON), a block reason, a
-     * policy bundle, a record's value or emitted data (JSON). For EFFECT_EVENT_RECHART, it has one
-     * varint per seat of the old chart: the seat's number in the new chart plus 1, or 0 if the new
-     * chart lacks the seat. */
+    /* The payload, which depends on the effect's kind: an encoded chart, attributes, metadata, a
+     * key's value (JSON), a block reason, a policy bundle, a cluster record's value or emitted data
+     * (JSON). For EFFECT_EVENT_RECHART, it has one varint per seat of the old chart: the seat's
+     * number in the new chart plus 1, or 0 if the new chart lacks the seat. */
     struct span text;
     /* Changes to the order's optional fields, encoded as a patch (order_fields.h). It is used by
      * EFFECT_TAKE, EFFECT_RESEAT, EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE. */
@@ -108,9 +108,9 @@ struct effect {
      * order directly. */
     uint64_t until_ms;
     uint64_t args_digest; /* For EFFECT_RESULT, a hash of the request's arguments. */
-    /* EFFECT_RESULT_DROP drops the results from before this time. For EFFECT_ORDER_FIELDS and
-     * EFFECT_ORDER_MIGRATE, it is the order's booking time, or 0 to leave the booking time
-     * unchanged. */
+    /* For EFFECT_RESULT_DROP: stored request results that are older than this time are dropped. For
+     * EFFECT_ORDER_FIELDS and EFFECT_ORDER_MIGRATE: the order's new booking time, or 0 to keep
+     * it. */
     uint64_t time_ms;
     /* The order's total price, for EFFECT_TAKE, EFFECT_RESEAT and EFFECT_AMEND. For EFFECT_SPLIT,
      * it is the price of the new order. */
@@ -131,6 +131,7 @@ struct effect {
      * is the reference. `number` is the serial number of the payment to refund or transfer, and
      * `id2` is the order that receives a transfer. A nonzero `time_ms` backdates the entry. The
      * store derives the sale lines from the order. */
+
     /* For a sale or payment in the ledger: true if the order is paid outside Usher. */
     bool elsewhere;
     /* For a sale or payment in the ledger: the amount of non-refundable charges that the venue

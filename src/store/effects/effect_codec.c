@@ -133,36 +133,37 @@ static uint64_t member_value(const struct effect *f, struct member_layout m)
     if (m.type == T_FLAG) {
         return *(const bool *)at;
     }
-    return m.type >= T_U64 && m.type <= T_I64 ? *(const uint64_t *)at : *(const uint32_t *)at;
+    bool is_64_bits = m.type >= T_U64 && m.type <= T_I64;
+    return is_64_bits ? *(const uint64_t *)at : *(const uint32_t *)at;
 }
 
 /* Encodes an effect's places. A header gives their number, and says whether they have prices and
  * ticket types. */
 static void put_places(const struct effect *f, struct buf *out)
 {
-    uint64_t types = f->types != NULL ? TYPES_TEXT : TYPES_NONE;
-    uint64_t prices = 0;
+    uint64_t type_format = f->types != NULL ? TYPES_TEXT : TYPES_NONE;
+    uint64_t has_prices = 0;
     for (uint32_t i = 0; i < f->places_count; i++) {
-        prices |= f->places[i].price != 0;
-        if (types == TYPES_NONE && f->places[i].type != 0) {
-            types = TYPES_NUMBER;
+        has_prices |= f->places[i].price != 0;
+        if (type_format == TYPES_NONE && f->places[i].type != 0) {
+            type_format = TYPES_NUMBER;
         }
     }
-    buf_put_varint(out, (uint64_t)f->places_count << 3 | prices << 2 | types);
+    buf_put_varint(out, (uint64_t)f->places_count << 3 | has_prices << 2 | type_format);
     for (uint32_t i = 0; i < f->places_count; i++) {
         const struct place *p = &f->places[i];
-        bool area = (p->number & PLACE_AREA) != 0;
+        bool is_area = (p->number & PLACE_AREA) != 0;
         buf_put_varint(out, p->event);
-        buf_put_varint(out, (uint64_t)(p->number & ~PLACE_AREA) << 1 | area);
-        if (area) {
+        buf_put_varint(out, (uint64_t)(p->number & ~PLACE_AREA) << 1 | is_area);
+        if (is_area) {
             buf_put_varint(out, p->count);
         }
-        if (prices) {
+        if (has_prices) {
             buf_put_svarint(out, p->price);
         }
-        if (types == TYPES_TEXT) {
+        if (type_format == TYPES_TEXT) {
             buf_put_span(out, f->types[i]);
-        } else if (types == TYPES_NUMBER) {
+        } else if (type_format == TYPES_NUMBER) {
             buf_put_varint(out, p->type);
         }
     }
@@ -174,7 +175,7 @@ static void put_member(const struct effect *f, struct member_layout m, struct bu
     const void *at = (const char *)f + m.offset;
     switch (m.type) {
     case T_SPAN: buf_put_span(out, *(const struct span *)at); break;
-    case T_FLAG: break;
+    case T_FLAG: break; /* The bit that marks the field as present is its whole value. */
     case T_FIXED_U64: buf_put_u64(out, member_value(f, m)); break;
     case T_I64: buf_put_svarint(out, *(const int64_t *)at); break;
     case T_PLACES: put_places(f, out); break;
@@ -194,6 +195,7 @@ void effect_encode(const struct effect *f, struct buf *out)
     }
     buf_put_u8(out, (uint8_t)f->kind);
     buf_put_varint(out, present);
+    /* Visit the set bits from lowest to highest. Each iteration clears the lowest one. */
     for (; present != 0; present &= present - 1) {
         put_member(f, layouts[list[__builtin_ctz(present)]], out);
     }

@@ -106,6 +106,7 @@ int do_result(struct store *s, const struct effect *f, struct error *e)
         return error_set(e, ERR_CONFLICT, "request %.*s already has a result",
                          SPAN_ARG(f->request));
     }
+    /* At the limit, the oldest result is dropped to make space. */
     int rc = results_total(s) >= RESULTS_MAX ? drop_results(s, 1, e) : 0;
     if (rc != 0) {
         return rc;

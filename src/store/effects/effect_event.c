@@ -203,7 +203,7 @@ static int copy_seats_to_chart(const struct event_object *ev, const struct chart
     const struct chart *old = move->from;
     for (uint32_t i = 0; i < chart_seats(old); i++) {
         uint32_t word = ev->body->seats[i];
-        if (word == 0) {
+        if (word == 0) { /* The seat is free. */
             continue;
         }
         int64_t n = map_to_new_chart(move, i);
@@ -260,29 +260,31 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
     if (places == NULL) {
         return no_memory(e);
     }
-    uint32_t n = 0;
+    uint32_t kept = 0;
     bool dropped[ORDER_SEATS_MAX] = { false };
     for (uint32_t i = 0; i < o->places_count; i++) {
-        places[n] = o->places[i];
-        if (places[n].event == event) {
-            int64_t number = map_to_new_chart(move, places[n].number);
+        places[kept] = o->places[i];
+        if (places[kept].event == event) {
+            int64_t number = map_to_new_chart(move, places[kept].number);
             if (number < 0) {
                 /* Only an ended order can have a seat that the new chart lacks, because
                  * copy_seats_to_chart() has checked the seats of live orders. */
                 dropped[i] = true;
                 continue;
             }
-            places[n].number = (uint32_t)number;
+            places[kept].number = (uint32_t)number;
         }
-        n++;
+        kept++;
     }
-    struct order *to = order_make(s, o, order_id(o), customer_of(o), places, n, order_metadata(o));
-    to = n < o->places_count ? draft_drop_tickets(s, to, o, dropped) : to;
+    struct order *to =
+        order_make(s, o, order_id(o), customer_of(o), places, kept, order_metadata(o));
+    to = kept < o->places_count ? draft_drop_tickets(s, to, o, dropped) : to;
     slab_free(&s->slab, places, bytes);
     if (to == NULL || !undo_reserve(s, 1) || !order_reserve(s, to)) {
         order_free(s, to);
         return no_memory(e);
     }
+    /* A live order uses UNDO_RENUMBER, which leaves the already copied seat states alone. */
     apply_change(s, (struct undo){ .kind = order_live(o) ? UNDO_RENUMBER : UNDO_ORDER,
                                    .number = slot,
                                    .old.p = o,

@@ -174,7 +174,7 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e)
         return error_set(e, ERR_BADARG, "an order cannot exchange seats with itself");
     }
     const struct order *first = record_at(s, slot[0])->v, *second = record_at(s, slot[1])->v;
-    struct effect_places p;
+    struct effect_places requested;
     int rc = check_live(s, first, e);
     if (rc == 0) {
         rc = check_live(s, second, e);
@@ -184,25 +184,25 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e)
                        f->places_count, ORDER_SEATS_MAX);
     }
     if (rc == 0) {
-        rc = effect_places_init(s, f, &p, e);
+        rc = effect_places_init(s, f, &requested, e);
     }
     if (rc != 0) {
         return rc;
     }
-    struct exchange x;
-    rc = exchange_init(s, first, second, &p, &x, e);
+    struct exchange exchange;
+    rc = exchange_init(s, first, second, &requested, &exchange, e);
     if (rc == 0) {
-        rc = check_events(s, p.places, p.count, false, e);
-    }
-    if (rc == 0) {
-        rc = check_events(s, x.second, x.second_count, false, e);
+        rc = check_events(s, requested.places, requested.count, false /* must_be_open */, e);
     }
     if (rc == 0) {
-        rc = exchange_orders(s, f, slot, &p, &x, e);
+        rc = check_events(s, exchange.second, exchange.second_count, false /* must_be_open */, e);
     }
-    if (x.kept != NULL) {
-        slab_free(&s->slab, x.kept, x.bytes);
+    if (rc == 0) {
+        rc = exchange_orders(s, f, slot, &requested, &exchange, e);
     }
-    effect_places_free(s, &p);
+    if (exchange.kept != NULL) {
+        slab_free(&s->slab, exchange.kept, exchange.bytes);
+    }
+    effect_places_free(s, &requested);
     return rc;
 }

@@ -205,11 +205,12 @@ struct order *draft_drop_tickets(struct store *s, struct order *draft, const str
         return draft;
     }
     struct ticket_list old;
-    uint16_t origin[ORDER_SEATS_MAX];
+    uint16_t origin[ORDER_SEATS_MAX]; /* For each remaining ticket, its position in `from`. */
     uint32_t count = 0;
     list_tickets(from, &old);
     for (uint32_t i = 0; i < old.count; i++) {
-        if (!dropped[old.place[i] - from->places]) {
+        ptrdiff_t place_index = old.place[i] - from->places;
+        if (!dropped[place_index]) {
             origin[count++] = (uint16_t)i;
         }
     }
@@ -244,6 +245,8 @@ int save_place_names(struct store *s, uint32_t slot, const struct event *ev, str
     struct span saved = order_fields_find(order_fields(o), ORDER_REMOVED_PLACES);
     struct buf patch = BUF_INIT, row = BUF_INIT;
     size_t start = order_field_begin(&patch, ORDER_REMOVED_PLACES);
+    /* Write one run of tickets per place. `ticket` is the position of the place's first ticket.
+     * Places at other events keep the names that were saved earlier, if any. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         struct span names = order_ticket_row(saved, ticket);
         if (o->places[i].event == ev->number) {

@@ -74,6 +74,8 @@ static int change_counts(struct store *s, struct span key, struct kv_node *old,
     struct job_queue q, sum = *change;
     struct reader r;
     size_t others = 0;
+    /* Read the stored queues from the node's value, which follows its key. Copy the other queues
+     * unchanged, and add the named queue's counts to `sum`. */
     reader_init(&r, old != NULL ? old->text + key.len : "", old != NULL ? old->value_len : 0);
     while (job_queue_read(&r, &q)) {
         if (span_eq(q.name, change->name)) {
@@ -110,6 +112,7 @@ static int link_job(struct store *s, const struct job *job, struct job_queue *ch
     count_job(change, job, 1);
     int rc = change_kv(s, NULL, key, buf_span(&value), e);
     if (rc == 0 && job->state == JOB_FAILING) {
+        /* Only the key matters. The value is "1" because an empty value would delete the key. */
         rc = set_entry(s, job_schedule_key(&k, job), span_of("1"), e);
     }
     if (rc == 0 && job->key.len > 0) {

@@ -165,6 +165,7 @@ static int begin_entry(struct store *s, const struct effect *f, struct span id,
     const struct order_record *r = *slot != 0 ? record_at(s, *slot) : NULL;
     uint32_t previous = r != NULL ? r->ledger : ledger_newest(s, id);
     *entry = (struct ledger_entry){ .order = id, .order_serial = r != NULL ? r->serial : 0 };
+    /* A dropped order can still get an entry if the ledger already has one for it. */
     if (r == NULL && previous == 0) {
         return fail_no_order(id, e);
     }
@@ -179,6 +180,7 @@ static int begin_entry(struct store *s, const struct effect *f, struct span id,
         entry->currency = before.currency;
         entry->account = before.account;
     }
+    /* An ended order that has earlier entries keeps their event and currency. */
     if (r != NULL && (previous == 0 || order_live(r->v))) {
         set_event_and_currency(s, r->v, entry);
     }

@@ -38,14 +38,15 @@ int mark_event_changed(struct store *s, struct event_object *ev, bool sold, stru
     return 0;
 }
 
-/* Marks each event at which the order has places as changed. `o` may be NULL. */
+/* Marks each event at which the order has places as changed, and as having had an order. `o` may be
+ * NULL. */
 static int mark_events_changed(struct store *s, const struct order *o, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; o != NULL && i < o->places_count && rc == 0; i++) {
         struct event_object *ev = event_at(s, o->places[i].event);
-        bool again = i > 0 && o->places[i].event == o->places[i - 1].event;
-        rc = ev == NULL || again ? 0 : mark_event_changed(s, ev, true, e);
+        bool same_as_previous = i > 0 && o->places[i].event == o->places[i - 1].event;
+        rc = ev == NULL || same_as_previous ? 0 : mark_event_changed(s, ev, true, e);
     }
     return rc;
 }
@@ -268,6 +269,7 @@ int do_confirm(struct store *s, const struct effect *f, struct error *e)
     }
     to->status = ORDER_BOOKED;
     to->expires_ms = 0;
+    /* An order in the legacy format does not store its booking time in this field. */
     to->booked_ms = order_typed(to) ? s->time_ms : 0;
     return change_order(s, slot, to, e);
 }
@@ -292,18 +294,19 @@ int do_extend(struct store *s, const struct effect *f, struct error *e)
     return change_order(s, slot, to, e);
 }
 
-/* Checks that an order may be ended. `code` is the final status that the order would get. */
-static int check_finish(const struct order *o, int code, struct error *e)
+/* Checks that an order may be ended. `new_status` is the final status that the order would get. */
+static int check_finish(const struct order *o, int new_status, struct error *e)
 {
     struct span id = order_id(o);
-    if (code < ORDER_RELEASED || code > ORDER_EXPIRED) {
-        return error_set(e, ERR_BADARG, "an order cannot end as %s", order_status_name(code));
+    /* The statuses in this range are released, cancelled and expired. */
+    if (new_status < ORDER_RELEASED || new_status > ORDER_EXPIRED) {
+        return error_set(e, ERR_BADARG, "an order cannot end as %s", order_status_name(new_status));
     }
     if (!order_live(o)) {
         return error_set(e, o->status == ORDER_EXPIRED ? ERR_EXPIRED : ERR_CONFLICT,
                          "order %.*s is already %s", SPAN_ARG(id), order_status_name(o->status));
     }
-    if (o->status == ORDER_BOOKED && code != ORDER_CANCELLED) {
+    if (o->status == ORDER_BOOKED && new_status != ORDER_CANCELLED) {
         return error_set(e, ERR_CONFLICT, "order %.*s is booked, so it can only be cancelled",
                          SPAN_ARG(id));
     }
@@ -372,7 +375,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
         rc = check_patch(f->fields, e);
     }
     if (rc == 0) {
-        rc = check_events(s, f->places, f->places_count, false, e);
+        rc = check_events(s, f->places, f->places_count, false /* must_be_open */, e);
     }
     if (rc == 0) {
         rc = places_check(s, slot, f->places, f->places_count, f->overbook, e);
@@ -408,15 +411,15 @@ int do_amend(struct store *s, const struct effect *f, struct error *e)
         return fail_no_order(f->id, e);
     }
     const struct order *o = record_at(s, slot)->v;
-    bool metadata = (f->set & SET_METADATA) != 0;
-    int rc = metadata ? check_json(f->text, "metadata", e) : 0;
+    bool sets_metadata = (f->set & SET_METADATA) != 0;
+    int rc = sets_metadata ? check_json(f->text, "metadata", e) : 0;
     if (rc == 0 && (f->set & SET_PRICE) != 0) {
         rc = check_price(f->price, e);
     }
     if (rc != 0) {
         return rc;
     }
-    struct order *to = next_version(s, o, metadata ? f->text : order_metadata(o));
+    struct order *to = next_version(s, o, sets_metadata ? f->text : order_metadata(o));
     if (to == NULL) {
         return no_memory(e);
     }

@@ -16,6 +16,8 @@ static int move_places(const struct order *o, const struct event *ev, struct pla
 {
     struct span saved = order_fields_find(order_fields(o), ORDER_REMOVED_PLACES);
     bool moved = false;
+    /* When the event was removed, each ticket saved its event ID and seat label. `ticket` is the
+     * position of the first ticket of place i. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         struct span names = order_ticket_row(saved, ticket);
         struct order_row row;
@@ -24,15 +26,16 @@ static int move_places(const struct order *o, const struct event *ev, struct pla
             continue;
         }
         struct span label = row.text[REMOVED_SEAT];
-        uint32_t area = places[i].number & PLACE_AREA;
-        int64_t n = area != 0 ? chart_find_area(ev->chart, label) : chart_find(ev->chart, label);
+        uint32_t area_flag = places[i].number & PLACE_AREA;
+        int64_t n =
+            area_flag != 0 ? chart_find_area(ev->chart, label) : chart_find(ev->chart, label);
         if (n < 0) {
             return error_set(e, ERR_CONFLICT, "the event's chart no longer has %.*s",
                              SPAN_ARG(label));
         }
         *old_number = places[i].event;
         places[i].event = ev->number;
-        places[i].number = (uint32_t)n | area;
+        places[i].number = (uint32_t)n | area_flag;
         moved = true;
     }
     return moved ? 0
@@ -63,8 +66,10 @@ static int book_again(struct store *s, uint32_t slot, const struct event *ev, st
     const struct order *o = record_at(s, slot)->v;
     uint32_t old_number = 0;
     int rc = move_places(o, ev, places, &old_number, e);
-    rc = rc != 0 ? rc : check_events(s, places, o->places_count, false, e);
-    rc = rc != 0 ? rc : places_check(s, 0, places, o->places_count, o->overbook, e);
+    rc = rc != 0 ? rc : check_events(s, places, o->places_count, false /* must_be_open */, e);
+    rc = rc != 0
+             ? rc
+             : places_check(s, 0 /* no current places */, places, o->places_count, o->overbook, e);
     if (rc != 0) {
         return rc;
     }

@@ -236,6 +236,7 @@ int do_forget(struct store *s, const struct effect *f, struct error *e)
     if (to == NULL) {
         return no_memory(e);
     }
+    /* Each call removes the first order from the old customer's list. */
     while (rc == 0 && from->first != 0) {
         rc = anonymize_order(s, from->first, to, e);
     }

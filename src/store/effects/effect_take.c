@@ -45,7 +45,7 @@ static int create_order(struct store *s, const struct effect *f, const struct ef
 
 /* Returns true if `p` lists exactly the order's places in the same sequence, ignoring prices and
  * ticket types. */
-static bool same_seats(const struct effect_places *p, const struct order *o)
+static bool lists_same_places(const struct effect_places *p, const struct order *o)
 {
     bool same = p->count == o->places_count;
     for (uint32_t i = 0; same && i < p->count; i++) {
@@ -72,15 +72,15 @@ static int confirm_late(struct store *s, const struct effect *f, struct effect_p
     if (f->customer.len > 0 && !span_eq(f->customer, order_customer(o))) {
         return error_set(e, ERR_CONFLICT, "order %.*s belongs to another customer", SPAN_ARG(id));
     }
-    if (p->count == 0) {
+    if (p->count == 0) { /* The effect names no places, so use the order's own. */
         p->places = o->places;
         p->count = o->places_count;
-    } else if (!same_seats(p, o)) {
+    } else if (!lists_same_places(p, o)) {
         return error_set(e, ERR_BADARG, "a late confirm must use the order's original seats");
     }
-    int rc = check_events(s, p->places, p->count, false, e);
+    int rc = check_events(s, p->places, p->count, false /* must_be_open */, e);
     if (rc == 0) {
-        rc = places_check(s, 0, p->places, p->count, f->overbook, e);
+        rc = places_check(s, 0 /* no current places */, p->places, p->count, f->overbook, e);
     }
     if (rc != 0) {
         return rc;
@@ -131,10 +131,11 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
             rc = check_id(f->customer, "the customer", e);
         }
         if (rc == 0) {
-            rc = check_events(s, f->places, f->places_count, true, e);
+            rc = check_events(s, f->places, f->places_count, true /* must_be_open */, e);
         }
         if (rc == 0) {
-            rc = places_check(s, 0, f->places, f->places_count, f->overbook, e);
+            rc = places_check(s, 0 /* no current places */, f->places, f->places_count, f->overbook,
+                              e);
         }
     }
     if (rc == 0) {

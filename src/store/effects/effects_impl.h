@@ -81,8 +81,8 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e);
  * the store yet (effect_fields.c). Each returns the same draft, or frees it and returns a new one.
  * They return NULL if out of memory or if the draft is NULL. */
 struct order *draft_patch(struct store *s, struct order *draft, struct span patch);
-/* Deletes optional fields from the order version `draft`. A field is deleted if its definition has
- * `flag`, such as ERASED_BY_FORGET. */
+/* Deletes from the order version `draft` each optional field whose definition has `flag`, such as
+ * ERASED_BY_FORGET. */
 struct order *draft_erase(struct store *s, struct order *draft, unsigned flag);
 /* Copies the per-ticket data of the order version `from` to the matching tickets of its next
  * version, `draft`. A ticket in a new seat gets the data of a ticket whose seat was released. If

@@ -108,6 +108,7 @@ static bool grow_page(struct store *s, struct ledger_page *page, uint32_t positi
 bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span bytes)
 {
     ASSERT(entry->serial == s->ledger.count + 1);
+    /* Add a page if all existing pages are full. */
     if (s->ledger.count / PAGE_ENTRIES == s->ledger.pages_len && !add_page(s)) {
         return false;
     }
@@ -121,8 +122,8 @@ bool ledger_stage(struct store *s, const struct ledger_entry *entry, struct span
     }
     memcpy(page->data + start, bytes.data, bytes.len);
     page->end[position] = start + (uint32_t)bytes.len;
-    /* Newly allocated memory is not in the CPU cache, so prefetch the space for the next
-     * entries. */
+    /* Newly allocated memory is not in the CPU cache, so prefetch two of the 64-byte cache lines
+     * that the next entries will be written to. */
     __builtin_prefetch((const void *)((uintptr_t)page->data + page->end[position] + 128), 1);
     __builtin_prefetch((const void *)((uintptr_t)page->data + page->end[position] + 192), 1);
     s->ledger.staged = entry->serial;
@@ -187,6 +188,7 @@ int ledger_load(struct store *s, struct span bytes, struct error *e)
     if (!ledger_stage(s, &entry, bytes)) {
         return no_memory(e);
     }
+    /* The order's slot is passed as 0, because orders are loaded later. */
     ledger_link(s, 0, entry.previous, entry.account.owed > 0, true);
     return 0;
 }
@@ -233,6 +235,7 @@ bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_
     while (after < s->ledger.count) {
         const struct ledger_page *page = page_of(s, after + 1);
         if (page->latest_ms < from_ms || page->earliest_ms >= until_ms) {
+            /* No entry of this page is in the period, so skip to the next page. */
             after += PAGE_ENTRIES - after % PAGE_ENTRIES;
             continue;
         }

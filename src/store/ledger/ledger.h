@@ -5,7 +5,7 @@
  * amounts are in minor currency units. Entries are written with EFFECT_LEDGER (effect.h).
  *
  * Invariants (store_check() verifies them)
- *   L1 An entry's account equals the account of the order's previous entry plus this entry.
+ *   L1 An entry's totals (`account`) equal those of the order's previous entry plus its amount.
  *   L2 No order refunds, owes or transfers more of a payment than it has received of that payment.
  *   L3 A transfer is two adjacent entries that cancel out, so the parts add up to the whole.
  *   L4 All amounts of an order are in one currency.

@@ -112,7 +112,7 @@ static uint64_t read_at_most(struct reader *r, uint64_t max)
 }
 
 /* Reads a reference to an earlier entry, which is stored as the difference from the current entry's
- * serial number, `serial`. */
+ * serial number, `serial`. Returns the earlier entry's serial number, or 0 for no reference. */
 static uint32_t read_earlier_serial(struct reader *r, uint32_t serial)
 {
     uint32_t distance = (uint32_t)read_at_most(r, serial - 1);
@@ -134,6 +134,7 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
     out->previous = read_earlier_serial(&r, serial);
     out->payment = read_earlier_serial(&r, serial);
     out->recorded_ms = reader_varint(&r);
+    /* `time_ms` is stored as its distance before `recorded_ms`. */
     out->time_ms = out->recorded_ms - read_at_most(&r, out->recorded_ms);
     out->order_serial = reader_varint(&r);
     out->amount = (int64_t)read_at_most(&r, PRICE_MAX);
@@ -151,10 +152,12 @@ bool ledger_decode(struct span bytes, uint32_t serial, struct ledger_entry *out)
     out->reference = reader_bytes(&r);
     out->user = reader_bytes(&r);
     out->lines = unread_bytes(&r);
+    /* Every entry that moves money reports a payment method. Use the default if none is stored. */
     if (out->kind != LEDGER_SALE && out->method.len == 0) {
         out->method = span_of(LEDGER_ELSEWHERE);
     }
     if (out->kind == LEDGER_PAYMENT) {
+        /* A payment refers to itself. */
         out->payment = serial;
     }
     return !r.failed && (head & ~HEAD_ELSEWHERE) < LEDGER_KINDS;

@@ -136,11 +136,13 @@ static int carry_totals(const struct store *s, struct ledger_entry *entry, struc
 int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error *e)
 {
     struct ledger_account *a = &entry->account;
+    /* A sale moves no money, so its amount must be 0. Any other entry needs a positive amount. */
     if (entry->amount < 0 || entry->amount > PRICE_MAX ||
         (entry->amount == 0) != (entry->kind == LEDGER_SALE)) {
         return error_set(e, ERR_BADARG, "the amount is out of range");
     }
     a->paid = a->refunded = a->owed = 0;
+    /* Start from the totals in the order's previous entry, if it has one. */
     int rc = entry->previous != 0 ? carry_totals(s, entry, e) : 0;
     if (rc != 0) {
         return rc;
@@ -152,7 +154,7 @@ int ledger_admit(const struct store *s, struct ledger_entry *entry, struct error
         a->paid += entry->amount;
     } else if (entry->kind == LEDGER_REFUND_WITHDRAWN) {
         rc = owe_less(s, entry, e);
-    } else if (entry->kind != LEDGER_SALE) {
+    } else if (entry->kind != LEDGER_SALE) { /* An outgoing transfer, or an owed or paid refund. */
         rc = withdraw(s, entry, e);
     }
     if (rc == 0 && (a->paid + a->refunded + a->owed > LEDGER_TOTAL_MAX || a->kept < 0 ||
@@ -174,6 +176,7 @@ static int fail_entry(struct error *e, const char *invariant, uint32_t serial, c
 static bool lines_are_valid(struct ledger_entry entry)
 {
     struct ledger_line line;
+    /* A sale's amounts are differences between two totals, so they may be negative. */
     bool valid = entry.sold >= -2 * LEDGER_TOTAL_MAX && entry.sold <= 2 * LEDGER_TOTAL_MAX;
     while (valid && ledger_next_line(&entry, &line)) {
         valid = line.amount >= -2 * LEDGER_TOTAL_MAX && line.amount <= 2 * LEDGER_TOTAL_MAX &&

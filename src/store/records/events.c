@@ -123,7 +123,7 @@ void chart_cell_link(struct store *s, struct chart_cell *c, bool present)
 void chart_cell_unref(struct store *s, struct chart_cell *c)
 {
     if (c != NULL && --c->refs == 0) {
-        s->slab.bytes -= chart_bytes(c->chart);
+        s->slab.bytes -= chart_bytes(c->chart); /* The store's memory total includes charts. */
         chart_free(c->chart);
         slab_free(&s->slab, c, sizeof *c + c->node.key.len);
     }
@@ -191,6 +191,7 @@ void body_free(struct store *s, struct body *b, const struct body *keep)
         return;
     }
     if (b->areas != NULL && (keep == NULL || keep->areas != b->areas)) {
+        /* One allocation holds both arrays: the areas, followed by the seats. */
         slab_free(&s->slab, b->areas,
                   sizeof(struct area_use) * chart_areas(b->chart->chart) +
                       sizeof(uint32_t) * chart_seats(b->chart->chart));

@@ -274,6 +274,7 @@ void jobs_each_queue(const struct store *s, struct span owner,
         return;
     }
     while (entry_after(s, prefix, entry.key, &entry)) {
+        /* The key is the prefix, the owner and a slash. */
         owner = span_make(entry.key.data + prefix.len, entry.key.len - prefix.len - 1);
         if (job_name_valid(owner) && !each_queue_of(owner, entry.value, cb, arg)) {
             return;

@@ -25,7 +25,7 @@ static uint32_t *name_chain(const void *arg, uint32_t n)
 /* Creates the store's hash table of interned strings. Returns false if memory runs out. */
 bool names_init(struct store *s)
 {
-    s->names_len = 1;
+    s->names_len = 1; /* ID 0 means "no name". */
     return table_init(&s->name_table, &s->slab, TABLE_LOAD, name_hash_of, name_chain, s);
 }
 

@@ -33,8 +33,9 @@ struct order_record {
 
 struct customer {
     uint64_t hash;
-    uint32_t number, refs; /* `refs` counts order versions, including those in undo records. */
-    uint32_t first, last;  /* List of the customer's orders, oldest first. */
+    uint32_t number;
+    uint32_t refs; /* The number of order versions that refer to it, also from undo records. */
+    uint32_t first, last; /* List of the customer's orders, oldest first. */
     /* The number of the first event at which the customer had places, or 0. The customer's counts
      * for that event are stored in `home_use` instead of a `struct pair`. Once set, `home` never
      * changes. */
@@ -156,7 +157,7 @@ struct name {
 struct policy_object {
     struct policy_record pub;
     uint64_t hash;
-    uint32_t refs; /* References from the policy list or an undo record, and from a snapshot. */
+    uint32_t refs; /* Counts references from store.policies, undo records and a snapshot. */
     char text[];
 };
 

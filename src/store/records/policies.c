@@ -18,8 +18,10 @@ struct policy_object *policy_make(struct store *s, const struct policy_record *p
     o->pub = *p;
     struct span *parts[] = { &o->pub.author, &o->pub.sha256, &o->pub.bundle };
     char *at = o->text;
+    /* Copy the strings to o->text, and compute the policy's hash for the store's digest. The seed
+     * in the top byte separates that hash from those of other kinds of objects. */
     uint64_t h = hash_mix(p->version + ((uint64_t)SEED_POLICY << 56), p->time_ms);
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         if (parts[i]->len > 0) {
             memcpy(at, parts[i]->data, parts[i]->len);
         }

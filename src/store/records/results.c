@@ -35,7 +35,9 @@ struct result_entry *result_at(const struct store *s, uint64_t at)
 /* Converts a result's position in the ring to its nonzero number in the hash table. */
 static uint32_t number_of(uint64_t at) { return ((uint32_t)at & NUMBER_MASK) + 1; }
 
-/* Converts a result's number in the hash table to its position in the ring. */
+/* Converts a result's number in the hash table to its position in the ring. The number is the
+ * position's low 31 bits plus one, so the position is found by counting forward from the oldest
+ * result in memory (`keep`). */
 static uint64_t position_of(const struct store *s, uint32_t n)
 {
     return s->results.keep + ((n - 1 - (uint32_t)s->results.keep) & NUMBER_MASK);
@@ -100,6 +102,7 @@ bool results_reserve(struct store *s)
 {
     struct ring *r = &s->results;
     uint64_t page = r->tail >> RING_SHIFT;
+    /* The circular array of pages must reach from the oldest result in memory to the new one. */
     if (page - (r->keep >> RING_SHIFT) >= r->pages_cap && !grow_directory(s)) {
         return false;
     }

@@ -37,11 +37,13 @@ static int load_policy(struct store_loader *l, struct reader *head, struct error
     struct store *s = l->store;
     uint64_t version = reader_varint(head), time_ms = reader_varint(head);
     struct span author = reader_bytes(head), sha256 = reader_bytes(head);
-    uint32_t before =
+    uint32_t previous_version =
         s->policies_len > 0 ? s->policies[s->policies_len - 1]->pub.version : (uint32_t)0;
+    /* Versions must be consecutive. The hash is a SHA-256 in 64 hex digits. */
     if (head->failed || reader_left(head) > 0 || version == 0 || version > UINT32_MAX ||
-        (before != 0 && version != (uint64_t)before + 1) || s->policies_len == POLICIES_KEPT ||
-        author.len > ID_BYTES_MAX || sha256.len != 64 || time_ms > l->meta.time_ms) {
+        (previous_version != 0 && version != (uint64_t)previous_version + 1) ||
+        s->policies_len == POLICIES_KEPT || author.len > ID_BYTES_MAX || sha256.len != 64 ||
+        time_ms > l->meta.time_ms) {
         return loader_corrupt(e, "malformed policy");
     }
     struct policy_record pub = { (uint32_t)version, time_ms, author, sha256, buf_span(&l->blob) };
@@ -231,9 +233,11 @@ static void link_results(struct store_loader *l)
         struct result_entry *r = result_at(s, at);
         for (int i = 0; i < 2; i++) {
             uint64_t serial = (l->meta.next_serial & ~(uint64_t)UINT32_MAX) | r->serial[i];
+            /* If that serial is not assigned yet, the low bits have wrapped around since. */
             if (serial >= l->meta.next_serial && serial > UINT32_MAX) {
                 serial -= (uint64_t)UINT32_MAX + 1;
             }
+            /* A stored serial of 0 means no order. s->records.next is not a valid slot. */
             uint32_t slot = r->serial[i] != 0 ? first_slot_from_serial(s, serial) : s->records.next;
             bool present = slot < s->records.next && record_at(s, slot)->serial == serial;
             r->slot[i] = present ? slot : 0;

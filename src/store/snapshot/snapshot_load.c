@@ -180,6 +180,7 @@ static int load_order(struct store_loader *l, struct reader *r, struct error *e)
     struct store *s = l->store;
     struct order_item item;
     struct place places[ORDER_SEATS_MAX];
+    /* The order's serial number and time must not be newer than the snapshot itself. */
     bool ok = item_get_order(r, &item) && text_is_id(item.id) && text_is_id(item.customer) &&
               item.metadata.len <= JSON_TEXT_BYTES_MAX && item.serial < l->meta.next_serial &&
               item.serial > 0 && item.changed_ms <= l->meta.time_ms;

@@ -181,9 +181,11 @@ static bool write_blocked(struct snapshot *n, struct event_object *ev, uint32_t 
 void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
+    /* Skip an event that is newer than the snapshot, or whose blocked seats it already has. */
     if (n == NULL || ev->pub.number >= n->meta.next_event || ev->blocked_seats_epoch == n->epoch) {
         return;
     }
+    /* If the snapshot is partway through this event, write the remaining seats. */
     uint32_t seat = ev->pub.number == n->event ? n->seat : 0;
     while (write_blocked(n, ev, &seat)) {
     }
@@ -195,6 +197,7 @@ void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
 void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fresh)
 {
     struct snapshot *n = s->snapshot;
+    /* An entry that has the snapshot's epoch is not written again. */
     if (n != NULL && old != NULL && old->epoch != n->epoch) {
         old->epoch = n->epoch;
         item_put_kv(&n->items, old);
@@ -435,17 +438,19 @@ static void step_policies(struct snapshot *n)
 static void step_events(struct snapshot *n)
 {
     struct store *s = n->store;
-    for (int i = 0, work = 0; i < STEP_NUMBERS && work < STEP_EVENTS; i++) {
+    for (int examined = 0, written = 0; examined < STEP_NUMBERS && written < STEP_EVENTS;
+         examined++) {
         if (n->event >= n->meta.next_event) {
             n->phase++;
             return;
         }
         struct event_object *ev = event_at(s, n->event);
+        /* An epoch that differs from the snapshot's marks a part that has not been written yet. */
         if (ev != NULL && (ev->fields_epoch != n->epoch || ev->blocked_seats_epoch != n->epoch)) {
-            work++;
+            written++;
             snapshot_before_event(s, ev);
             if (ev->blocked_seats_epoch != n->epoch && write_blocked(n, ev, &n->seat)) {
-                return;
+                return; /* The next step continues with this event's remaining seats. */
             }
         }
         n->event++;

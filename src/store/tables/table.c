@@ -28,8 +28,8 @@
 /* A bucket fills two cache lines. A lookup of an absent key reads only the first line. */
 struct table_bucket {
     uint32_t hashes[BUCKET_SLOTS];
-    uint16_t used; /* Number of slots in use, counted from the first. */
-    uint16_t marks;
+    uint16_t used;  /* Number of slots in use, counted from the first. */
+    uint16_t marks; /* A filter of the hashes in the overflow chain (see mark_of()). */
     uint32_t numbers[BUCKET_SLOTS];
     uint32_t chain; /* First element of the overflow chain, or 0. */
 };
@@ -199,8 +199,10 @@ static bool add_bucket(struct table *t)
     if (fresh >= BUCKETS_MAX || ((fresh >> PAGE_SHIFT) == t->pages_len && !add_page(t))) {
         return false;
     }
+    /* Linear hashing: the new bucket takes elements from the one whose number lacks its top bit. */
     uint32_t bit = top_bit(fresh);
     struct table_bucket *const halves[] = { bucket_at(t, fresh ^ bit), bucket_at(t, fresh) };
+    /* Prefetch the bucket that the next call will split. */
     const struct table_bucket *next = bucket_at(t, (fresh + 1) & (bit - 1));
     __builtin_prefetch(next->hashes);
     __builtin_prefetch(next->numbers);

@@ -103,6 +103,7 @@ void tree_remove(struct tree_node **root, struct tree_node *n)
         (*root)->size--;
         root = span_compare((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
     }
+    /* Merge the node's two subtrees into its place, keeping the higher rank on top. */
     struct tree_node *a = n->left, *b = n->right;
     while (a != NULL && b != NULL) {
         if (a->rank >= b->rank) {
@@ -197,16 +198,17 @@ struct tree_node *tree_after(struct tree_node *root, struct span after, bool equ
 }
 
 /* Finds the first key that is not less than `from`, advances by `skip` nodes, and returns the node
- * there, or NULL. The first loop computes that node's position in the tree, and the second loop
- * finds the node. */
+ * there, or NULL. */
 struct tree_node *tree_skip(struct tree_node *root, struct span from, uint64_t skip)
 {
+    /* Add the number of keys below `from`, which gives the wanted node's position in key order. */
     uint64_t position = skip;
     for (const struct tree_node *t = root; t != NULL;) {
         bool before = span_compare(t->key, from) < 0;
         position += before ? 1 + size_of(t->left) : 0;
         t = before ? t->right : t->left;
     }
+    /* Descend to that position, using the sizes of the subtrees. */
     while (root != NULL && position != size_of(root->left)) {
         bool after = position > size_of(root->left);
         position -= after ? 1 + size_of(root->left) : 0;

@@ -187,6 +187,7 @@ void customer_add_places(struct store *s, struct customer *c, uint32_t event, bo
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type)
 {
     uint32_t name = type.len > 0 ? name_find(s, type) : 0;
+    /* Ticket types share the per-customer counters, under a reserved customer number. */
     return name != 0 ? pair_use(s, ev->number, ticket_type_customer(name))
                      : (struct customer_use){ 0, 0 };
 }
@@ -201,6 +202,7 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
     if (c == NULL) {
         return use;
     }
+    /* The counts for the customer's first (`home`) event are stored in the customer itself. */
     struct customer_use all =
         c->home == ev->number ? c->home_use : pair_use(s, ev->number, c->number);
     if (category < 0 || (all.held == 0 && all.booked == 0)) {
@@ -213,10 +215,10 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
             if (pl->event != ev->number) {
                 continue;
             }
-            uint32_t at = pl->number & PLACE_AREA
-                              ? chart_area(ev->chart, pl->number & ~PLACE_AREA).category
-                              : chart_seat_category(ev->chart, pl->number);
-            if (at == (uint32_t)category) {
+            uint32_t place_category = pl->number & PLACE_AREA
+                                          ? chart_area(ev->chart, pl->number & ~PLACE_AREA).category
+                                          : chart_seat_category(ev->chart, pl->number);
+            if (place_category == (uint32_t)category) {
                 *(o->status == ORDER_HELD ? &use.held : &use.booked) += pl->count;
             }
         }

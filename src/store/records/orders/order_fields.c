@@ -251,7 +251,8 @@ static bool are_runs(const struct order_field_def *def, struct span bytes)
     for (uint64_t left = ORDER_SEATS_MAX; r.p < r.end;) {
         uint64_t run = reader_varint(&r);
         struct span row = reader_bytes(&r);
-        if (r.failed || run == 0 || run > left || (row.len > 0 && !are_rows(def, row, false))) {
+        if (r.failed || run == 0 || run > left ||
+            (row.len > 0 && !are_rows(def, row, false /* many */))) {
             return false;
         }
         left -= run;

@@ -69,6 +69,7 @@ static void join_slots(struct store *s, const struct list *l, uint32_t a, uint32
     if (l->first == NULL) { /* The list's event has been removed (invariant 2). */
         return;
     }
+    /* Set a's next link (or the list's head) to b, and b's previous link (or the tail) to a. */
     *(a != 0 ? next_link(l, record_at(s, a)) : l->first) = b;
     *(b != 0 ? previous_link(l, record_at(s, b)) : l->last) = a;
 }

@@ -403,7 +403,7 @@ uint64_t store_untyped_orders(const struct store *s) { return s->orders_untyped;
 const struct order *store_next_untyped(const struct store *s, uint32_t *cursor)
 {
     for (int i = 0; i < SCAN_SLOTS_MAX && s->orders_untyped > 0; i++) {
-        *cursor = *cursor < s->records.next - 1 ? *cursor + 1 : 1;
+        *cursor = *cursor < s->records.next - 1 ? *cursor + 1 : 1; /* Slots start at 1. */
         const struct order *o = record_at(s, *cursor)->v;
         if (o != NULL && !order_typed(o)) {
             return o;
@@ -438,10 +438,9 @@ int store_migrate_order(struct store *s, const struct order *o, struct error *e)
     if (rc == 0 && store_kv(s, drop_note.id, &note)) {
         rc = store_do(s, &drop_note, e);
     }
-    if (rc == 0 &&
-        /* A booked order gets a ledger entry, dated at its booking time, which says that it was
-         * paid outside Usher. */
-        o->status == ORDER_BOOKED) {
+    /* A booked order gets a ledger entry that says that it was paid outside Usher. A free order
+     * gets a plain sale. The entry is dated at the booking time, or now (0) if that is later. */
+    if (rc == 0 && o->status == ORDER_BOOKED) {
         struct effect sale = { .kind = EFFECT_LEDGER,
                                .code = o->price > 0 ? LEDGER_PAYMENT : LEDGER_SALE,
                                .id = migrate.id,

@@ -57,6 +57,7 @@ bool store_claim_changes(struct store *s)
  * none. */
 uint32_t store_next_changed_slot(const struct store *s, uint32_t from)
 {
+    /* In the first word of the bitmap, ignore the bits below `from`. */
     uint64_t mask = UINT64_MAX << (from % 64);
     for (uint32_t word = from / 64; word < s->changed_words; word++, mask = UINT64_MAX) {
         uint64_t bits = s->changed_slots[word] & mask;

@@ -85,6 +85,7 @@ void heap_remove(struct store *s, struct heap *h, uint32_t slot)
     ASSERT(at < h->len && h->entries[at].slot == slot);
     record_at(s, slot)->pos = 0;
     h->len--;
+    /* Fill the gap with the last entry, unless that is the entry being removed. */
     if (at < h->len) {
         const struct heap_entry last = h->entries[h->len];
         heap_put(&by_time, s, h->entries, h->len, at, &last);

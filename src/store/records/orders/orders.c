@@ -216,7 +216,7 @@ static bool same_places(const struct order *a, const struct order *b)
 }
 
 /* Returns true if two order versions have the same status, customer and places. */
-static bool same_seats(const struct order *a, const struct order *b)
+static bool same_status_customer_and_places(const struct order *a, const struct order *b)
 {
     return a->status == b->status && a->customer == b->customer && same_places(a, b);
 }
@@ -239,7 +239,7 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
     struct order_record *r = record_at(s, slot);
     ASSERT(r->v == from);
     bool replace = from != NULL && to != NULL;
-    bool seats = !replace || !same_seats(from, to);
+    bool seats = !replace || !same_status_customer_and_places(from, to);
     if (from != NULL) {
         s->sum -= order_hash(from, r->serial);
         if (heap_of(s, from) != NULL) {
