@@ -53,8 +53,9 @@ static void respond_to_transaction(struct pending *p, const struct answer *a)
     static const struct error unknown = { .code = ERR_UNKNOWN,
                                           .message = "the leader changed: the outcome is unknown",
                                           .hint = "check with `orders` before you try again" };
-    bool open = p->may_be_in_log && transaction_is_unsupported(a->code);
-    respond_to_client(p, open ? &(struct answer){ .code = unknown.code, .error = &unknown } : a);
+    bool outcome_unknown = p->may_be_in_log && transaction_is_unsupported(a->code);
+    respond_to_client(
+        p, outcome_unknown ? &(struct answer){ .code = unknown.code, .error = &unknown } : a);
 }
 
 static const struct pending_origin from_exec = { .respond = respond_to_transaction };

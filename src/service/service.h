@@ -70,6 +70,7 @@ struct service_events {
     void (*member)(void *arg, const struct cluster_member_change *m);
     /* A different policy version became active on this node. */
     void (*policy)(void *arg, uint32_t version);
+    /* The node cannot continue. If `stop_process` is true, the process must exit. */
     void (*fatal)(void *arg, const struct error *e, bool stop_process);
     /* A request from a local client or script finished with `code` (0 for success). `command` is
      * the command's name, or "" if the request was not parsed. That string is valid only during the

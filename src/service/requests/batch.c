@@ -97,12 +97,13 @@ static void requeue_group(struct service *s, struct response_group *g)
  * committed. */
 static bool is_round_ready(const struct service *s, const struct response_group *g)
 {
-    const struct response_group *first = s->batches->flight.first;
+    const struct response_group *earlier = s->batches->flight.first;
     if (g->kind == GROUP_ENTRY || !g->confirmed) {
         return false;
     }
-    for (; first != NULL && first != g; first = first->next) {
-        if (first->kind == GROUP_ENTRY && first->index <= g->index) {
+    /* The groups that precede `g` in the queue include those whose entries have not committed. */
+    for (; earlier != NULL && earlier != g; earlier = earlier->next) {
+        if (earlier->kind == GROUP_ENTRY && earlier->index <= g->index) {
             return false;
         }
     }
@@ -131,7 +132,7 @@ static void on_round_confirmed(void *group, int status)
     struct response_group *g = group;
     struct service *s = g->service;
     g->confirming = false;
-    if (g->dead) {
+    if (g->dead) { /* The group's requests were queued again during the check. */
         response_group_free(g);
         return;
     }
@@ -195,6 +196,7 @@ static void close_batch(struct service *s, struct batch *b)
     error_clear(&e);
     s->counters.batches++;
     s->counters.batched_requests += b->requests;
+    /* These rejections do not have to wait for the entry to commit. */
     response_groups_push(&s->ready, b->immediate);
     if (b->transactions == 0) {
         cluster_batch_abandon(s->cluster);
@@ -223,6 +225,7 @@ static void close_batch(struct service *s, struct batch *b)
     all->newest_in_flight = b->index;
     all->newest_proposed_ns = b->evaluated->proposed_ns = s->env->ops->mono_ns(s->env);
     response_groups_push(&all->flight, b->evaluated);
+    /* Poll instead of sleeping until the entry is expected to commit. */
     stay_awake(s, all->newest_proposed_ns + all->commit_ns);
 }
 
@@ -312,7 +315,8 @@ static bool should_wait_for_more(const struct service *s)
 }
 
 /* Builds log entries from the leader's queued requests and from background work that is due. It
- * stops when nothing is left or this event loop iteration has used up its time. */
+ * stops when nothing is left or no batch can run. It continues in a later event loop iteration if
+ * it is better to wait for more requests, or if this iteration has used up its time. */
 void batch_run(struct service *s)
 {
     move_reads(s);

@@ -113,11 +113,11 @@ static bool replay_resent_result(struct service *s, const struct batch *b, const
                                  struct span id)
 {
     struct resend r;
-    char text[RESEND_ID_BYTES];
+    char earlier_id_text[RESEND_ID_BYTES];
     return resend_read(id, &r) &&
            replay_known_result(s, b, p,
                                resend_of(cluster_store(s->cluster), p->user.name, &r,
-                                         call_digest(&p->call), b->time_ms, text));
+                                         call_digest(&p->call), b->time_ms, earlier_id_text));
 }
 
 /* Adds the store's open transaction to the log entry that is being built. If the entry is too full,

@@ -90,17 +90,18 @@ static void on_member(void *arg, const struct cluster_member_change *m)
 static void on_frame(void *arg, const struct transport_peer *peer, const uint8_t *data, size_t len)
 {
     struct service *s = arg;
-    bool good = true;
+    bool well_formed = true;
+    /* The first byte is the frame type. Types from this one up belong to the rejection recorder. */
     if (len > 0 && data[0] >= FRAME_REJECTIONS_REQUEST) {
         recorder_frame(s->recorder, peer, data, len);
         return;
     }
     if (len > 0 && data[0] == FRAME_REQUESTS) {
-        good = forwarded_receive(s, peer->address, data + 1, len - 1);
+        well_formed = forwarded_receive(s, peer->address, data + 1, len - 1);
     } else if (len > 0) {
-        good = data[0] == FRAME_RESPONSES && forward_receive_responses(s, data + 1, len - 1);
+        well_formed = data[0] == FRAME_RESPONSES && forward_receive_responses(s, data + 1, len - 1);
     }
-    if (!good) {
+    if (!well_formed) {
         log_warn("dropped a malformed frame from %s", peer->address);
     }
     service_wake(s);

@@ -179,6 +179,7 @@ void error_no_leader(struct service *s, struct error *e)
         return;
     }
     if (s->role == ROLE_QUARANTINED || s->role == ROLE_REMOVED) {
+        /* If cluster_local_ready() fails, it has already put a more specific reason in `e`. */
         if (cluster_local_ready(s->cluster, e) == 0) {
             (void)error_set(e, ERR_NOTREADY, "this node is %s", cluster_role_name(s->role));
             error_hint(e, "use another node");

@@ -117,6 +117,7 @@ static void release_slot(struct pending *p)
 /* Returns the forwarded request with this number, or NULL if it is no longer waiting. */
 static struct pending *find_slot(const struct forwarding *f, uint64_t number)
 {
+    /* The low bits select the slot. Slots are reused, so the whole number must match too. */
     uint32_t at = (uint32_t)(number & SLOT_MASK);
     struct pending *p = at < f->slots_count ? f->slots[at] : NULL;
     return p != NULL && p->number == number ? p : NULL;
@@ -244,10 +245,11 @@ void forward_flush(struct service *s)
     if (f->out.len == 0) {
         return;
     }
-    bool ok = !f->out.failed && s->leader[0] != 0 && cluster_send(s->cluster, s->leader, &f->out);
+    bool sent = !f->out.failed && s->leader[0] != 0 && cluster_send(s->cluster, s->leader, &f->out);
     buf_clear(&f->out);
     f->out.failed = false;
-    for (uint32_t i = 0; !ok && i < f->slots_count; i++) {
+    /* After a failure, find the requests that were in this frame. */
+    for (uint32_t i = 0; !sent && i < f->slots_count; i++) {
         if (f->slots[i] != NULL && f->slots[i]->frame == f->frame) {
             f->slots[i]->sent = false;
         }
@@ -399,6 +401,7 @@ static void handle_response(struct service *s, const struct leader_response *a)
     }
     int code = a->outcome == OUTCOME_ERROR ? error_from_wire(a->code.data, a->code.len) : 0;
     if (!p->responded && (a->outcome == OUTCOME_NOT_LEADER || code == ERR_UNKNOWN)) {
+        /* After UNKNOWN, a write may be in the old leader's log. */
         p->may_be_in_log = p->may_be_in_log || (code == ERR_UNKNOWN && !p->is_read);
         /* The request is sent again by the next service_tick(), or when the leader changes. */
         p->sent = false;

@@ -245,6 +245,7 @@ static void accept_request(struct service *s, struct forwarding_peer *from,
     if (p == NULL) {
         return; /* The follower retries later with the same ID. */
     }
+    /* Use the time that the sender has left, but at most four times the default deadline. */
     uint64_t left = in->left_ms < REQUEST_DEADLINE_MS * 4 ? in->left_ms : REQUEST_DEADLINE_MS * 4;
     p->peer = from;
     p->args = args;
@@ -266,15 +267,15 @@ static void accept_request(struct service *s, struct forwarding_peer *from,
 bool forwarded_receive(struct service *s, const char *address, const uint8_t *data, size_t len)
 {
     struct reader r;
-    struct forwarded_request in;
-    size_t spans = 0, roles = 0, n, records = 0;
+    struct forwarded_request request;
+    size_t spans = 0, roles = 0, role_count, records = 0;
     reader_init(&r, data, len);
     while (reader_left(&r) > 0) {
-        if (!read_request(&r, &in, NULL, NULL, &n)) {
+        if (!read_request(&r, &request, NULL, NULL, &role_count)) {
             return false;
         }
-        spans += in.argc;
-        roles += n + 1;
+        spans += request.argc;
+        roles += role_count + 1; /* Each request's list of roles ends with NULL. */
         records++;
     }
     struct forwarding_peer *from = find_forwarding_peer(s, address);
@@ -286,13 +287,13 @@ bool forwarded_receive(struct service *s, const char *address, const uint8_t *da
     const char **role = args->roles;
     reader_init(&r, args->bytes.data, args->bytes.len);
     for (; records > 0; records--) {
-        bool ok = read_request(&r, &in, argv, role, &n);
+        bool ok = read_request(&r, &request, argv, role, &role_count);
         ASSERT(ok);
-        role[n] = NULL;
-        set_roles(&in.user, role);
-        accept_request(s, from, args, &in, argv);
-        argv += in.argc;
-        role += n + 1;
+        role[role_count] = NULL;
+        set_roles(&request.user, role);
+        accept_request(s, from, args, &request, argv);
+        argv += request.argc;
+        role += role_count + 1;
     }
     shared_args_unref(args);
     return true;

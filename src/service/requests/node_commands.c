@@ -164,13 +164,15 @@ static struct request *streaming_client(struct request *r)
  * false if the command should wait because the client is not keeping up. */
 bool node_command_output(struct service *s, struct request *r, const char *kind, struct span text)
 {
-    struct request *to = streaming_client(r);
+    struct request *client = streaming_client(r);
     (void)s;
-    if (to != NULL && text.data != NULL) {
-        to->output(to, kind, text);
+    if (client != NULL && text.data != NULL) {
+        client->output(client, kind, text);
     }
-    to = streaming_client(r);
-    return to == NULL || to->room == NULL || to->room(to);
+    /* Look the client up again, because the output callback may have cancelled the request. `room`
+     * reports whether the client can accept more output. */
+    client = streaming_client(r);
+    return client == NULL || client->room == NULL || client->room(client);
 }
 
 /* Returns true if a client is receiving the streamed output of this request. */

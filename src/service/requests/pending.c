@@ -26,8 +26,8 @@
 #define TICK_MANY    8192
 
 /* A freed request keeps the buffers of its parsed call, because the next request is probably
- * similar. The buffers are freed if they exceed CALL_BYTES_KEPT or more than CALLS_KEPT requests
- * are pending. */
+ * similar. The buffers are not kept if they are larger than CALL_BYTES_KEPT, or if more than
+ * CALLS_KEPT requests are pending. */
 #define CALL_BYTES_KEPT 4096
 #define CALLS_KEPT      4096
 
@@ -189,10 +189,10 @@ void service_start_tick(struct service *s)
     }
 }
 
-/* Rejects a request because this node is not the leader, frees it and returns true. If another node
- * forwarded the request, that node is told to retry. If the request is one command of a
- * transaction, the transaction is marked as interrupted. Exception: if the request came directly
- * from a client of this node, the function does nothing and returns false. */
+/* Called when this node is not the leader. Returns false and does nothing for a request of a local
+ * client. Any other request is handed back to its sender and freed, and the result is true. The
+ * sender is either a forwarding node, which retries, or a transaction, which is marked as
+ * interrupted. */
 bool pending_reject_if_forwarded(struct pending *p)
 {
     if (p->origin->reject_as_not_leader == NULL) {
@@ -321,6 +321,7 @@ void pending_make_id(struct pending *p)
         return;
     }
     size_t n = 0;
+    /* The 64-bit prefix needs 13 digits of 5 bits. The lowest digit is written first. */
     for (uint64_t v = pool->id_prefix; n < 13; v >>= 5) {
         p->id_text[n++] = digits[v & 31];
     }

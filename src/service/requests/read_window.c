@@ -103,6 +103,7 @@ static void on_index_reached(void *arg, int status)
     pending_free(p);
 }
 
+/* Adds an error response for a read to the responses that are sent after this pass. */
 static void reject_read(struct window *w, struct pending *p, const struct error *e)
 {
     pending_set_state(p, PENDING_FLIGHT);
@@ -135,6 +136,7 @@ static void read_linearizable(struct service *s, struct window *w, struct pendin
 static void confirm_missing(struct service *s, struct window *w, struct pending *p)
 {
     struct error e;
+    /* A node that is cut off from the leader fails the read at once. */
     if (cluster_check_current(s->cluster, &e) != 0) {
         reject_read(w, p, &e);
     } else {
@@ -183,18 +185,20 @@ static uint64_t required_index(const struct pending *p)
  * wait for those writes. */
 static uint64_t other_sessions_index(const struct service *s, const struct pending *p)
 {
-    bool session = p->r != NULL && p->r->seen_index != NULL;
-    bool any = !session || p->confirmed || p->call.any_age || p->waited_for_others;
-    return any ? 0 : s->responded_index;
+    bool has_session = p->r != NULL && p->r->seen_index != NULL;
+    /* `confirmed` marks a linearizable read, and `any_age` a read with --local. */
+    bool need_not_wait = !has_session || p->confirmed || p->call.any_age || p->waited_for_others;
+    return need_not_wait ? 0 : s->responded_index;
 }
 
 /* If this node has not reached the log index that the read needs, adds the read to w->waiting and
  * returns true. */
 static bool waits_for_index(struct service *s, struct window *w, struct pending *p)
 {
-    uint64_t wanted = required_index(p), others = other_sessions_index(s, p);
-    p->waits_for_others = others > wanted;
-    wanted = others > wanted ? others : wanted;
+    uint64_t wanted = required_index(p), other_clients_index = other_sessions_index(s, p);
+    p->waits_for_others = other_clients_index > wanted;
+    wanted = other_clients_index > wanted ? other_clients_index : wanted;
+    /* There is no index to wait for, or the read has already finished waiting. */
     if (wanted == 0 || p->reached) {
         return false;
     }
@@ -218,6 +222,7 @@ static void run_read(struct service *s, struct window *w, struct pending *p)
         reject_read(w, p, &e);
         return;
     }
+    /* `confirmed` is true once a linearizable read has passed its leadership check. */
     if (!p->confirmed && p->call.read == READ_LINEARIZABLE) {
         read_linearizable(s, w, p);
         return;

@@ -24,6 +24,7 @@ struct response_group *response_group_new(struct service *s, enum response_group
         g = mem_must_alloc(sizeof *g);
         buf_init(&g->text);
     }
+    /* Reset the group, but keep the memory of its buffer. */
     struct buf text = g->text;
     memset(g, 0, sizeof *g);
     g->text = text;

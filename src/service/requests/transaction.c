@@ -25,9 +25,9 @@ struct part_result {
  * command finishes. */
 struct transaction {
     struct pending *request;
-    size_t count, open;
-    bool lost;      /* Leadership was lost before one of the commands was evaluated. */
-    uint64_t index; /* The highest log index in the responses to the commands. */
+    size_t count, unfinished; /* The number of commands, and how many have no result yet. */
+    bool lost;                /* Leadership was lost before one of the commands was evaluated. */
+    uint64_t index;           /* The highest log index in the responses to the commands. */
     struct buf texts;
     struct part_result results[];
 };
@@ -93,9 +93,10 @@ static void finish_part(struct transaction *t)
 {
     struct pending *p = t->request;
     struct service *s = p->service;
-    if (--t->open > 0) {
+    if (--t->unfinished > 0) {
         return;
     }
+    /* This node retries only for its own client, and only if that client is still waiting. */
     if (t->lost && p->peer == NULL && !p->responded) {
         p->may_be_in_log = true;
         p->wrote = false;
@@ -138,7 +139,7 @@ static const struct pending_origin from_transaction = { on_part_response, on_par
 
 /* The result of one pass over an encoded transaction. */
 struct transaction_scan {
-    bool holds;
+    bool holds;      /* None of the watched events has changed. */
     uint64_t oldest; /* The lowest log index at which any of the events was watched. */
     size_t first_at; /* The offset of the first command. */
     size_t commands, arg_count;
@@ -155,6 +156,7 @@ static bool scan_transaction(struct span encoded, const struct store *store,
     reader_init(&r, encoded.data, encoded.len);
     while (reader_left(&r) > 0 && !r.failed) {
         uint8_t kind = reader_u8(&r);
+        /* All guards must precede the first command. */
         if (kind == RECORD_GUARD && out->commands == 0) {
             struct span event = reader_bytes(&r);
             struct event_guard guard = { .index = reader_varint(&r) };
@@ -172,7 +174,7 @@ static bool scan_transaction(struct span encoded, const struct store *store,
         out->commands++;
         out->arg_count += argc;
         while (argc-- > 0) {
-            (void)reader_bytes(&r);
+            (void)reader_bytes(&r); /* Skip the argument. */
         }
     }
     return !r.failed;
@@ -232,8 +234,10 @@ static bool ran_before(const struct pending_list *parts, const struct store *sto
     for (struct pending *part = parts->first; part != NULL; part = part->next) {
         struct result known;
         struct error e;
+        /* Find the first command that writes (READ_NONE). If the store has its result, the
+         * transaction ran. */
         if (pending_parse(part, &e) == 0 && part->call.def->read == READ_NONE &&
-            !part->call.dry_run) { /* The transaction ran if its first write has a result. */
+            !part->call.dry_run) {
             struct span id = part->call.request.len > 0 ? part->call.request : part->id;
             return store_result(store, part->user.name, id, &known) && known.index > after &&
                    known.args_digest == call_digest(&part->call);
@@ -256,7 +260,7 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
     struct transaction *t = mem_zalloc(sizeof *t + found->commands * sizeof *t->results);
     if (t != NULL) {
         t->request = p;
-        t->count = t->open = found->commands;
+        t->count = t->unfinished = found->commands;
     }
     bool made = t != NULL && make_parts(t, found, &parts);
     *started =

@@ -83,18 +83,20 @@ static const char *troubled_plugin(const struct service *s, uint64_t *state)
 void service_vitals(const struct service *s, struct cluster_vitals *v)
 {
     const struct active_policy *a = s->active;
-    bool failed = policy_errors_are_recent(&a->errors, service_now(s));
+    bool recent_error = policy_errors_are_recent(&a->errors, service_now(s));
     v->policy_state = POLICY_KNOWN | (a->failed_version != 0 ? POLICY_REFUSED : 0) |
                       (active_policy_missing(s) ? POLICY_UNRULED : 0) |
-                      (failed ? POLICY_FAILED : 0);
+                      (recent_error ? POLICY_FAILED : 0);
     /* The status report has space for only one error location, so a policy error takes priority
      * over a plugin error. */
-    uint64_t flag = 0;
-    const char *place =
-        a->failed_version != 0 || failed ? a->errors.location : troubled_plugin(s, &flag);
-    v->policy_state |= flag;
-    for (size_t i = 0; place != NULL && place[i] != 0; i++) {
-        v->policy_place[i / 8] |= (uint64_t)(uint8_t)place[i] << (i % 8 * 8);
+    uint64_t plugin_flag = 0;
+    const char *location = a->failed_version != 0 || recent_error
+                               ? a->errors.location
+                               : troubled_plugin(s, &plugin_flag);
+    v->policy_state |= plugin_flag;
+    /* Pack the text into 64-bit words, with the first character in the lowest byte. */
+    for (size_t i = 0; location != NULL && location[i] != 0; i++) {
+        v->policy_place[i / 8] |= (uint64_t)(uint8_t)location[i] << (i % 8 * 8);
     }
 }
 
@@ -143,7 +145,7 @@ static bool first_compiles(const struct active_policy *a)
 bool first_policy_is_due(const struct service *s, const struct store *store)
 {
     struct policy_record rec;
-    return s->active->first.len > 0 && !store_policy(store, 0, &rec) &&
+    return s->active->first.len > 0 && !store_policy(store, 0 /* newest */, &rec) &&
            store_event_total(store) == 0;
 }
 
@@ -207,7 +209,7 @@ bool active_policy_is_pending(const struct service *s)
 {
     struct policy_record rec;
     return plugins_differ(s) ||
-           (store_policy(cluster_store(s->cluster), 0, &rec) &&
+           (store_policy(cluster_store(s->cluster), 0 /* newest */, &rec) &&
             rec.version != policy_version(s->policy) && rec.version != s->active->failed_version);
 }
 
@@ -218,7 +220,7 @@ void active_policy_mark_stale(struct service *s) { s->active->stale = true; }
 void active_policy_note_commit(struct service *s)
 {
     struct policy_record rec;
-    if (plugins_differ(s) || (store_policy(cluster_store(s->cluster), 0, &rec) &&
+    if (plugins_differ(s) || (store_policy(cluster_store(s->cluster), 0 /* newest */, &rec) &&
                               rec.version != policy_version(s->policy))) {
         s->active->stale = true;
     }
@@ -288,8 +290,8 @@ bool active_policy_update(struct service *s)
     }
     /* Use the committed state, because a policy version that is not committed yet may be undone. */
     store_rewind(store);
-    if (store_policy(store, 0, &rec) && (reload || rec.version != policy_version(s->policy)) &&
-        rec.version != a->failed_version) {
+    if (store_policy(store, 0 /* newest */, &rec) &&
+        (reload || rec.version != policy_version(s->policy)) && rec.version != a->failed_version) {
         load_policy(s, &rec, reload);
     }
     load_plugins(s, store, reload);

@@ -272,12 +272,14 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     }
     h->tick = time_ms / POLICY_TICK_MS;
     if (active_policy_missing(s)) {
+        /* Skip this tick. Without the policy, it would offer seats to waiting customers without
+         * checking the venue's rules. */
         h->ticking = false;
-        /* While the policy is not loaded, seats would be offered to waiting customers with no check
-         * of the venue's rules. */
         return;
     }
-    h->ticking = !policy_tick(s->policy, store, time_ms, index, !h->ticking, on_expired, s);
+    bool begin = !h->ticking; /* Otherwise an unfinished tick continues. */
+    bool finished = policy_tick(s->policy, store, time_ms, index, begin, on_expired, s);
+    h->ticking = !finished;
     if (policy_failed(s->policy, &e)) {
         active_policy_report_error(s, &e);
     }

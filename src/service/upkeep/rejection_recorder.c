@@ -137,8 +137,8 @@ void recorder_stop(struct recorder *r)
 {
     if (r != NULL) {
         r->env->ops->timer_stop(r->timer);
-        on_deadline(r);
-        on_timer(r);
+        on_deadline(r); /* Stops waiting, as if the timeout had expired. */
+        on_timer(r);    /* Starts the write. */
     }
 }
 
@@ -301,14 +301,15 @@ static void end_job(struct env_job *job)
         r->error_logged = true;
         log_warn("cannot record rejected requests for rehearsals: %s", r->error.message);
     }
-    for (const struct record_request *w = r->reading ? r->serving : NULL; w != NULL; w = w->next) {
-        send_records(r, w);
-    }
     if (r->reading) {
+        for (const struct record_request *w = r->serving; w != NULL; w = w->next) {
+            send_records(r, w);
+        }
         free_record_requests(r->serving);
         r->serving = NULL;
     }
     buf_clear(&r->bytes);
+    /* If this node is collecting records and no response is outstanding, it has them all. */
     if (r->cb != NULL && r->waiting == 0) {
         finish_collection(r);
     }
@@ -319,6 +320,7 @@ static void end_job(struct env_job *job)
  * that is due. Otherwise it reads the saved rejections for the nodes that have requested them. */
 static void start_job(struct recorder *r)
 {
+    /* A read must include the buffered rejections, so they are written first. */
     bool write = r->pending.len > 0 && (r->due || r->requests != NULL);
     if (r->busy || (!write && r->requests == NULL)) {
         return;
@@ -326,6 +328,7 @@ static void start_job(struct recorder *r)
     buf_clear(&r->bytes);
     r->reading = !write;
     if (write) {
+        /* Swap the buffers: the job writes `bytes`, while new rejections collect in `pending`. */
         struct buf empty = r->bytes;
         r->bytes = r->pending;
         r->pending = empty;
@@ -363,7 +366,7 @@ bool service_purge(struct service *s, uint64_t index)
         return true;
     }
     if (r->purge_index != index) {
-        buf_clear(&r->pending);
+        buf_clear(&r->pending); /* A new purge also discards the unwritten rejections. */
     }
     if (!r->busy) {
         r->purge_index = index;

@@ -89,6 +89,7 @@ static void begin_history(struct change_history *h, uint64_t index)
 {
     if (!h->known) {
         h->known = true;
+        /* The history covers the range (from, reached], which starts out empty. */
         h->from = h->reached = index - 1;
     }
 }
@@ -103,7 +104,8 @@ static bool copy_json(struct stored_change *k, struct span json)
     return k->json != NULL;
 }
 
-/* Returns a copy of the change, or NULL if it is too large or memory runs out. */
+/* Returns a copy of the change, or NULL if it would fill more than a quarter of the history or
+ * memory runs out. */
 static struct stored_change *copy_change(const struct event_change *c)
 {
     if (c->record.len + c->json.len > CHANGES_KEPT_BYTES / 4) {
@@ -179,7 +181,7 @@ void history_reset(struct change_history *h)
 bool history_range(const struct change_history *h, uint64_t *from, uint64_t *reached)
 {
     *from = h->from;
-    *reached = h->reached > h->from ? h->reached : h->from;
+    *reached = h->reached > h->from ? h->reached : h->from; /* The range may be empty. */
     return h->known;
 }
 
@@ -198,6 +200,7 @@ static struct stored_change *find_first_after(const struct change_history *h, st
                                               uint64_t after)
 {
     struct stored_change *found = NULL;
+    /* The bucket is ordered from newest to oldest, so the last match is the earliest change. */
     for (struct stored_change *k = h->buckets[bucket_of(event)]; k != NULL && k->index > after;
          k = k->bucket_older) {
         found = span_eq(id_of(k), event) ? k : found;

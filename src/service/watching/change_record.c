@@ -1,7 +1,8 @@
 /* Encodes change records and converts them to JSON.
  *
- * A record is a sequence of changed seats and areas. Each has a status byte (from | to << 2 |
- * AREA), a name with a varint length and, for an area, a varint count. */
+ * A record is a sequence of changed seats and areas. Each starts with a byte that holds the old
+ * status (bits 0-1), the new status (bits 2-3) and the AREA flag. The name follows, with a varint
+ * length. An area also has a varint count of places. */
 #include "service/watching/change_record.h"
 
 #include "base/json.h"
@@ -12,6 +13,7 @@
 void change_record_put(struct buf *record, const struct place_change *c)
 {
     unsigned area = c->count > 0 ? AREA : 0;
+    /* One byte holds the old status (bits 0-1), the new status (bits 2-3) and the AREA flag. */
     buf_put_u8(record, (uint8_t)(c->from | (unsigned)c->to << 2 | area));
     buf_put_span(record, c->name);
     if (area != 0) {

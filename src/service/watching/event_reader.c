@@ -174,8 +174,8 @@ static enum event_update_kind deliver_state(struct event_reader *r, struct event
 enum need {
     NEED_NOTHING,
     NEED_STATE,
-    NEED_NEWEST, /* The full state, read through the leader. */
-    NEED_CHECK   /* The leader's log index, to check that the reader is not ahead of it. */
+    NEED_NEWEST, /* The reader needs the event's full state, read through the leader. */
+    NEED_CHECK   /* The reader needs the leader's log index, to check that it is not ahead. */
 };
 
 /* Returns true if this node's store lacks the reader's event, and the history has no change to that

@@ -165,7 +165,9 @@ static struct shared_map *acquire_map(struct service *s, struct span event)
     return m;
 }
 
-/* Removes a reader from the map's count. A map without readers is cached if its event exists. */
+/* Drops one reader's reference to a shared seat map. After the last reader, the map is cached if
+ * its event exists, and freed otherwise. The oldest cached maps are evicted if the cache is too
+ * large. */
 static void release_map(struct shared_map *m)
 {
     struct shared_maps *all = *watch_maps(m->service);

@@ -183,6 +183,7 @@ static void pack_bits(struct seat_map *m)
     for (uint32_t i = 0; i < m->seats_count; i += 4) {
         uint8_t four[4] = { 0 };
         const uint8_t *p = m->statuses + i;
+        /* Pad the last byte with zeros if fewer than four seats remain. */
         if (m->seats_count - i < 4) {
             p = memcpy(four, p, m->seats_count - i);
         }

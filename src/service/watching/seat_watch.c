@@ -326,22 +326,22 @@ static bool is_watched(struct service *s, struct span event)
  * event. */
 static void on_change(void *arg, const struct change *c)
 {
-    struct change_list *g = arg;
+    struct change_list *list = arg;
     if (c->event == NULL) {
         return;
     }
-    struct seat_change t = { .event = c->event->number,
-                             .at = (uint32_t)g->all->len,
-                             .number = c->number,
-                             .count = c->count,
-                             .from = c->from,
-                             .to = c->to };
-    if (g->all->len > 0) {
+    struct seat_change copy = { .event = c->event->number,
+                                .at = (uint32_t)list->all->len,
+                                .number = c->number,
+                                .count = c->count,
+                                .from = c->from,
+                                .to = c->to };
+    if (list->all->len > 0) {
         struct seat_change last;
-        memcpy(&last, g->all->data + g->all->len - sizeof last, sizeof last);
-        g->mixed = g->mixed || last.event > t.event;
+        memcpy(&last, list->all->data + list->all->len - sizeof last, sizeof last);
+        list->mixed = list->mixed || last.event > copy.event;
     }
-    buf_put(g->all, &t, sizeof t);
+    buf_put(list->all, &copy, sizeof copy);
 }
 
 /* Sorts seat changes by event, keeping their original order within each event. */
@@ -399,6 +399,7 @@ static void publish_change(struct service *s, struct event_change *c)
         change_record_json(&w->text, c->event, c->index, c->record, c->removed);
         c->json = buf_span(&w->text);
     }
+    /* If memory ran out, the history would have a gap, so discard it up to this entry. */
     if (w->text.failed || w->record.failed) {
         history_discard_through(w->history, c->index);
         return;
@@ -474,19 +475,20 @@ static void publish_event_changes(struct service *s, uint64_t index, const struc
 void watch_notify_commit(struct service *s, uint64_t index)
 {
     struct watching *watching = s->watching;
-    struct change_list g = { .all = &watching->changes };
-    buf_clear(g.all);
-    store_changes(cluster_store(s->cluster), on_change, &g);
-    size_t count = g.all->failed ? 0 : g.all->len / sizeof(struct seat_change);
-    if (g.all->failed) {
+    struct change_list list = { .all = &watching->changes };
+    buf_clear(list.all);
+    store_changes(cluster_store(s->cluster), on_change, &list);
+    size_t count = list.all->failed ? 0 : list.all->len / sizeof(struct seat_change);
+    if (list.all->failed) {
         history_discard_through(watching->history, index);
     }
     /* The cast is safe because the array starts at the beginning of a malloc'd buffer. */
-    struct seat_change *all = (struct seat_change *)(void *)g.all->data;
-    if (g.mixed) {
+    struct seat_change *all = (struct seat_change *)(void *)list.all->data;
+    if (list.mixed) { /* The changes are not sorted by event yet. */
         qsort(all, count, sizeof *all, by_event);
     }
     watching->notifying = true;
+    /* Each range [from, to) holds the changes of one event. */
     for (size_t from = 0, to; from < count; from = to) {
         for (to = from + 1; to < count && all[to].event == all[from].event; to++) {
         }
