@@ -94,7 +94,7 @@ static int read_hex4(const char *p, const char *end)
         if (digit == NULL) {
             return -1;
         }
-        v = v * 16 + (int)((digit - digits) % 16);
+        v = v * 16 + (int)((digit - digits) % 16); /* `digits` lists both letter cases. */
     }
     return v;
 }
@@ -147,6 +147,8 @@ static bool read_escape(struct json_scan *s)
 /* Reads a string into s->text, with s->p at the opening quote. */
 static bool read_string(struct json_scan *s)
 {
+    /* `run` is the start of the bytes that have not been copied to s->unescaped. A string without
+     * escapes is never copied. */
     const char *run = ++s->p;
     bool escaped = false, ascii = true;
     buf_clear(&s->unescaped);
@@ -419,6 +421,7 @@ bool json_skip(struct json_scan *s, enum json_token first, const char *from, str
 {
     unsigned depth = s->depth;
     if (first == JSON_LIST || first == JSON_OBJECT) {
+        /* Read until the scanner has left the list or object that `first` opened. */
         for (depth--; s->depth > depth;) {
             if (json_next(s) == JSON_FAILED) {
                 return false;

@@ -396,8 +396,9 @@
 #define HTTP_STREAMS_TURN      64
 #define HTTP_STREAMS_BYTES     ((size_t)2 * 1024 * 1024)
 #define HTTP_STREAMS_MS        1
-/* The defaults of `web.capacity.requests` and `web.capacity.lag_ms`. Even twice HTTP_PENDING_MAX
- * pending requests leave half of INDEX_WAITS_MAX and a third of CONNECTIONS_MAX for buyers. */
+/* The defaults of `web.capacity.requests` and `web.capacity.lag_ms`. HTTP_PENDING_MAX is well below
+ * INDEX_WAITS_MAX and CONNECTIONS_MAX, so that capacity remains for buyers even with twice as many
+ * pending requests. */
 #define HTTP_PENDING_MAX       4000
 #define HTTP_LAG_MS            250
 /* The waiting page of a full node reloads itself after a random number of seconds in this range. */

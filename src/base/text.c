@@ -219,6 +219,8 @@ unsigned text_distance(struct span a, struct span b, unsigned most)
     if (longer > TEXT_DISTANCE_MAX || longer - shorter > most) {
         return most + 1;
     }
+    /* Cell j of row i is the distance between the first i bytes of `a` and the first j bytes of
+     * `b`. Only the last three rows are kept. */
     unsigned rows[3][TEXT_DISTANCE_MAX + 2];
     for (size_t j = 0; j <= b.len; j++) {
         rows[0][j] = (unsigned)j;
@@ -228,6 +230,7 @@ unsigned text_distance(struct span a, struct span b, unsigned most)
         now[0] = (unsigned)i;
         for (size_t j = 1; j <= b.len; j++) {
             char x = to_lower(a.data[i - 1]), y = to_lower(b.data[j - 1]);
+            /* Take the cheapest of a substitution, a deletion, an insertion and a swap. */
             unsigned best = prev[j - 1] + (x != y);
             best = prev[j] + 1 < best ? prev[j] + 1 : best;
             best = now[j - 1] + 1 < best ? now[j - 1] + 1 : best;
@@ -246,6 +249,7 @@ unsigned text_distance(struct span a, struct span b, unsigned most)
 const char *text_nearest(struct span word, const char *const *names)
 {
     const char *best = NULL;
+    /* Allow one edit, plus one more for every three bytes. The first of equal matches wins. */
     unsigned best_distance = 1 + (unsigned)(word.len / 3);
     for (; *names != NULL; names++) {
         unsigned d = text_distance(word, span_of(*names), best_distance);

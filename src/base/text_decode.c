@@ -24,6 +24,7 @@ static bool find_byte_order_mark(const struct buf *b, struct encoding *found)
         const char *mark;
         struct encoding encoding;
     } marks[] = {
+        /* The mark, and then { mark_bytes, unit_bytes, big_endian }. */
         { "\xff\xfe\0\0", { 4, 4, false } },
         { "\0\0\xfe\xff", { 4, 4, true } },
         { "\xff\xfe", { 2, 2, false } },

@@ -6,8 +6,8 @@
 
 #include "base/text.h"
 
-/* The smallest timestamp that is read as seconds since 1970, not as milliseconds. As seconds, this
- * value is in September 2001. */
+/* The smallest number that is read as a timestamp in seconds since 1970. It is a time in September
+ * 2001. */
 #define EPOCH_SECONDS_MIN 1000000000LL
 /* A timestamp of at least this value is read as milliseconds since 1970, not as seconds. As
  * milliseconds, this value is in March 1973. */
