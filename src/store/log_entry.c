@@ -27,7 +27,7 @@ void entry_begin(struct buf *out, uint64_t time_ms, uint64_t digest_before, uint
     buf_put_u32(out, feature_level);
     buf_put_u64(out, time_ms);
     buf_put_u64(out, digest_before);
-    buf_put_u32(out, 0);
+    buf_put_u32(out, 0); /* A placeholder for the number of transactions. */
 }
 
 /* Appends one transaction to the log entry that is being encoded. */

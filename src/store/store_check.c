@@ -152,6 +152,7 @@ static bool count_in_pair(const struct store *s, struct customer_use *use, const
                           const struct place *p, uint32_t customer)
 {
     uint32_t at = pair_number(s, p->event, customer);
+    /* Without a counter, `at` is 0, which is an unused element of `use`. */
     count_place(&use[at], o, p);
     return at != 0;
 }

@@ -87,6 +87,7 @@ uint32_t chart_seat_row(const struct chart *c, uint32_t seat)
 uint32_t chart_seat_category(const struct chart *c, uint32_t seat)
 {
     ASSERT(seat < c->seats);
+    /* A seat's 16 attribute bits hold its flags (low bits) and its category (high bits). */
     return chart_u16(c->attrs, seat) >> CHART_FLAG_BITS;
 }
 
@@ -108,6 +109,7 @@ void chart_seat(const struct chart *c, uint32_t seat, struct chart_seat *out)
     out->row = chart_seat_row(c, seat);
     out->position = seat - c->rows[out->row].first;
     out->category = chart_seat_category(c, seat);
+    /* The table is stored as its number plus one, so that 0 becomes -1 (no table). */
     out->table = c->seat_table != NULL ? (int32_t)chart_u32(c->seat_table, seat) - 1 : -1;
     out->flags = chart_seat_flags(c, seat);
     out->x = c->xs != NULL ? f32_at(c->xs, seat) : 0;
@@ -348,6 +350,7 @@ static int check_names(struct chart *c, struct error *e)
     }
     for (uint32_t i = 0; i < c->areas_count; i++) {
         struct span name = c->areas[i].name;
+        /* An area's name must differ from the label and alias of every seat (-1 exempts none). */
         if (!text_is_label(name) || names_another_seat(&c->by_label, &c->labels, name, -1) ||
             names_another_seat(&c->by_alias, &c->aliases, name, -1)) {
             return fail_corrupt(e, "bad area name");
@@ -361,6 +364,7 @@ static int check_names(struct chart *c, struct error *e)
 static int check_seats(struct chart *c, struct error *e)
 {
     for (uint32_t i = 0; i < c->seats; i++) {
+        /* A seat's table is stored as its number plus one, so it may equal `tables_count`. */
         if (chart_seat_category(c, i) >= c->categories_count ||
             (c->seat_table != NULL && chart_u32(c->seat_table, i) > c->tables_count) ||
             (c->xs != NULL && (!isfinite(f32_at(c->xs, i)) || !isfinite(f32_at(c->ys, i))))) {
@@ -374,6 +378,7 @@ static int check_seats(struct chart *c, struct error *e)
             }
         }
     }
+    /* Record the row of every NAMES_STEP-th seat, as a starting point for lookups. */
     c->row_marks = counted_alloc(c, sizeof *c->row_marks * (c->seats / NAMES_STEP + 1));
     if (c->row_marks == NULL) {
         return error_set(e, ERR_NOMEM, "chart: out of memory");
@@ -392,6 +397,8 @@ static int check_seats(struct chart *c, struct error *e)
 static int read_areas(struct chart *c, struct reader *r, struct error *e)
 {
     c->areas = counted_alloc(c, sizeof *c->areas * c->areas_count);
+    /* The encoding has the lengths of all names (one byte each), then each area's category and
+     * capacity, and then the names. */
     const uint8_t *lens = reader_raw(r, c->areas_count);
     if (c->areas == NULL) {
         return error_set(e, ERR_NOMEM, "chart: out of memory");

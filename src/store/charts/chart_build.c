@@ -49,7 +49,7 @@ bool chart_name_is_valid(struct span name, bool may_be_empty)
         return false;
     }
     for (size_t i = 0; i < name.len; i++) {
-        if ((unsigned char)name.data[i] < 0x20 || name.data[i] == 0x7f) {
+        if ((unsigned char)name.data[i] < 0x20 || name.data[i] == 0x7f) { /* Control character. */
             return false;
         }
     }
@@ -139,6 +139,7 @@ static void set_drop_last(struct name_set *s, struct span name)
 {
     s->lens.len--;
     s->pool.len -= name.len;
+    /* `marks` has the offset of every NAMES_STEP-th name. Drop the mark if this name had one. */
     if (s->lens.len % NAMES_STEP == 0) {
         s->marks.len -= sizeof(uint32_t);
     }
@@ -399,6 +400,7 @@ int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error 
     }
     size_t start = out->len;
     buf_put_u8(out, CHART_FORMAT);
+    /* `has` is a set of CHART_HAS_* flags, which say which optional arrays are present. */
     buf_put_u8(out, (uint8_t)b->has);
     uint32_t counts[] = { b->seats,        b->rows_count, b->sections_count, b->categories_count,
                           b->tables_count, b->areas_count };

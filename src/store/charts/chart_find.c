@@ -63,12 +63,14 @@ bool chart_index_init(struct chart_index *ix, uint32_t n)
 struct chart_match chart_index_find(const struct chart_index *ix, const struct chart_names *names,
                                     struct span name, uint64_t hash)
 {
-    struct chart_match m = { -1, -1, 0 };
+    struct chart_match m = { .exact = -1, .folded = -1, .folded_count = 0 };
     if (ix->size == 0) {
         return m;
     }
     uint32_t tag = tag_of_hash(hash);
     uint32_t at = first_slot(ix, hash);
+    /* Probe up to the first empty slot. A slot holds some bits of the name's hash (the tag) and the
+     * name's number plus one. */
     for (uint32_t slot; (slot = ix->slots[at]) != 0; at = at + 1 == ix->size ? 0 : at + 1) {
         if ((slot & ~INDEX_NUMBER_MASK) != tag) {
             continue;
@@ -183,15 +185,15 @@ int64_t chart_find_category(const struct chart *c, struct span name)
     return folded_count == 1 ? folded : -1;
 }
 
-/* Copies src to `out`, with one edit: at offset `at`, it removes the number of bytes given by
- * `cut`, and inserts the text `put`. Returns the result. */
-static struct span edit_text(char *out, struct span src, size_t at, size_t cut, const char *put,
+/* Copies `src` to `out`, replacing `cut_len` bytes at offset `at` with the text `put`. Returns the
+ * result. */
+static struct span edit_text(char *out, struct span src, size_t at, size_t cut_len, const char *put,
                              size_t put_len)
 {
     memcpy(out, src.data, at);
     memcpy(out + at, put, put_len);
-    memcpy(out + at + put_len, src.data + at + cut, src.len - at - cut);
-    return span_make(out, src.len - cut + put_len);
+    memcpy(out + at + put_len, src.data + at + cut_len, src.len - at - cut_len);
+    return span_make(out, src.len - cut_len + put_len);
 }
 
 /* Finds a seat whose label is one edit away from `label`, by looking up every single-character
@@ -205,18 +207,22 @@ struct span chart_nearest(const struct chart *c, struct span label)
     if (label.len == 0 || label.len > NEAREST_BYTES_MAX) {
         return SPAN_EMPTY;
     }
+    /* Delete one character. */
     for (size_t i = label.len; seat < 0 && i-- > 0;) {
         seat = chart_find(c, edit_text(text, label, i, 1, "", 0));
     }
+    /* Swap two adjacent characters. */
     for (size_t i = 0; seat < 0 && i + 1 < label.len; i++) {
         char swapped[2] = { label.data[i + 1], label.data[i] };
         seat = chart_find(c, edit_text(text, label, i, 2, swapped, 2));
     }
+    /* Replace one character. */
     for (size_t i = label.len; seat < 0 && i-- > 0;) {
         for (const char *a = alphabet; seat < 0 && *a != 0; a++) {
             seat = chart_find(c, edit_text(text, label, i, 1, a, 1));
         }
     }
+    /* Insert one character. */
     for (size_t i = label.len + 1; seat < 0 && i-- > 0;) {
         for (const char *a = alphabet; seat < 0 && *a != 0; a++) {
             seat = chart_find(c, edit_text(text, label, i, 0, a, 1));

@@ -137,6 +137,8 @@ int do_event_put(struct store *s, const struct effect *f, struct error *e)
 static int save_names_in_orders(struct store *s, const struct event_object *ev, struct error *e)
 {
     int rc = 0;
+    /* `extra` lists the orders whose first place is at another event, and the linked list has the
+     * rest. */
     for (uint32_t i = 0; i < ev->extra_len && rc == 0; i++) {
         rc = save_place_names(s, ev->extra[i], &ev->pub, e);
     }
@@ -157,6 +159,7 @@ int do_event_remove(struct store *s, const struct effect *f, struct error *e)
         return error_set(e, ERR_CONFLICT, "event %.*s has %llu places in live orders",
                          SPAN_ARG(f->id), (unsigned long long)event_live_places(ev));
     }
+    /* From feature level 3 on (`typed`), the event's ended orders keep the names of their seats. */
     int rc = f->typed ? save_names_in_orders(s, ev, e) : 0;
     if (rc != 0) {
         return rc;
@@ -183,8 +186,10 @@ static int64_t map_to_new_chart(const struct chart_move *move, uint32_t number)
 {
     const struct chart *from = move->from, *to = move->to;
     if (!(number & PLACE_AREA) && move->seats != NULL) {
-        return (int64_t)move->seats[number] - 1;
+        return (int64_t)move->seats[number] - 1; /* The mapping holds each number plus one. */
     }
+    /* Match by name. The lookups also accept aliases or another letter case, so check that the name
+     * is identical. */
     if (number & PLACE_AREA) {
         struct span name = chart_area(from, number & ~PLACE_AREA).name;
         int64_t n = chart_find_area(to, name);
@@ -490,10 +495,11 @@ int do_block(struct store *s, const struct effect *f, struct error *e)
         struct event_object *ev;
         uint32_t seat = f->places[i].number;
         rc = find_seat(s, &f->places[i], &ev, e);
-        if (rc == 0 && ev->body->seats[seat] != 0) {
+        if (rc == 0 && ev->body->seats[seat] != 0) { /* The seat is not free. */
             rc = fail_seat_taken(ev, seat, ev->body->seats[seat], e);
         }
         if (rc == 0) {
+            /* A seat's state packs its status together with the ID of the reason. */
             rc = change_seat(s, ev, seat, (uint32_t)SEAT_BLOCKED << WORD_SHIFT | reason, e);
         }
     }

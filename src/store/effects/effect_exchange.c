@@ -90,6 +90,8 @@ static int exchange_init(struct store *s, const struct order *first, const struc
                          const struct effect_places *p, struct exchange *x, struct error *e)
 {
     memset(x, 0, sizeof *x);
+    /* One block holds x->kept and then x->second, which may receive all of the first order's
+     * places. */
     x->bytes = sizeof(struct place) * (first->places_count * 2u + second->places_count);
     x->kept = slab_alloc(&s->slab, x->bytes);
     if (x->kept == NULL) {
@@ -99,11 +101,13 @@ static int exchange_init(struct store *s, const struct order *first, const struc
     memcpy(x->second, second->places, sizeof(struct place) * second->places_count);
     x->second_count = second->places_count;
     int rc = divide_first_order(x, first, p, e);
+    /* `p` lists the first order's final places. Those that it lacks come from the second order. */
     for (uint32_t i = 0; i < p->count && rc == 0; i++) {
         if (count_same_places(first->places, first->places_count, &p->places[i]) == 0) {
             rc = take_from_second(x, second, second->places_count, &p->places[i], e);
         }
     }
+    /* Remove the places that the second order gave up, which now have a count of 0. */
     uint32_t n = 0;
     for (uint32_t i = 0; i < x->second_count; i++) {
         if (x->second[i].count > 0) {

@@ -42,6 +42,8 @@ static int set_counts(struct store *s, struct kv_node *old, struct span key, str
         return change_kv(s, old, key, value, e);
     }
     const char *stored = old->text + key.len;
+    /* A patch covers 8 bytes, from the first byte that differs. If the values also differ after
+     * those bytes, replace the whole value. */
     size_t start = 0;
     while (start + sizeof before < value.len && stored[start] == value.data[start]) {
         start++;
@@ -178,8 +180,8 @@ static struct job after_failure(const struct store *s, const struct effect *f, s
     return job;
 }
 
-/* Returns a copy of the job, set back to waiting for a manual retry. If the job was dead (it had no
- * attempts left), its failure count is reset. */
+/* Returns a copy of the job in the waiting state, after an operator has asked to retry it. If the
+ * job was dead (it had no attempts left), its failure count is reset. */
 static struct job after_retry(struct job job)
 {
     job.failures = job.state == JOB_DEAD ? 0 : job.failures;

@@ -136,6 +136,7 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
 static void set_event_and_currency(const struct store *s, const struct order *o,
                                    struct ledger_entry *entry)
 {
+    /* `ticket` is the position of the first ticket of place i. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         const struct event *ev = store_event_number(s, o->places[i].event);
         struct order_row saved = { 0 };

@@ -55,6 +55,7 @@ static void put_patch(struct buf *patch, const struct order *o, uint32_t from, u
         order_row_put(patch, ORDER_CHARGES, &row);
     }
     order_field_end(patch, start);
+    /* In a patch, an empty field deletes that field. */
     order_field_end(patch, order_field_begin(patch, ORDER_REMOVED_PLACES));
 }
 

@@ -287,6 +287,8 @@ uint32_t ledger_newest(const struct store *s, struct span order)
  * serial number of the first of them, and sets *count to their number. */
 uint32_t ledger_committing(const struct store *s, uint32_t *count)
 {
+    /* Step back over the ledger entries of all uncommitted log entries, but count only those of the
+     * oldest one (i == 0). */
     uint32_t first = s->ledger.count + 1;
     *count = 0;
     for (unsigned i = 0; i < s->groups_len; i++) {

@@ -6,9 +6,8 @@
  *            owed, kept.
  *   strings  order, other order, event, currency, method, reference and user. Each is a varint
  *            length and bytes. The method is empty for LEDGER_ELSEWHERE, the most frequent one.
- *   lines    Until the end: event (empty if it is the entry's event), category, type, and the count
- * and
- *            amount as zigzag varints. */
+ *   lines    Until the end: event (empty if it is the entry's event), category, type, and the
+ *            count and amount as zigzag varints. */
 #include "base/limits.h"
 #include "store/ledger/ledger_impl.h"
 
@@ -173,6 +172,7 @@ bool ledger_next_line(struct ledger_entry *entry, struct ledger_line *out)
     }
     reader_init(&r, entry->lines.data, entry->lines.len);
     out->event = reader_bytes(&r);
+    /* The line's event is stored only if it differs from the entry's. */
     out->event = out->event.len > 0 ? out->event : entry->event;
     out->category = reader_bytes(&r);
     out->type = reader_bytes(&r);

@@ -188,15 +188,16 @@ static bool lines_are_valid(struct ledger_entry entry)
 /* Verifies one stored ledger entry against the invariants in ledger.h. */
 static int check_entry(const struct store *s, uint32_t serial, struct error *e)
 {
-    struct ledger_entry entry, other;
+    struct ledger_entry entry, previous;
     struct error reason;
     ledger_read(s, serial, &entry);
-    read_previous(s, &entry, &other);
+    read_previous(s, &entry, &previous);
     if (!lines_are_valid(entry) || entry.recorded_ms > s->time_ms ||
         (entry.previous != 0 &&
-         (other.order_serial != entry.order_serial || !span_eq(other.order, entry.order)))) {
+         (previous.order_serial != entry.order_serial || !span_eq(previous.order, entry.order)))) {
         return fail_entry(e, "L1", serial, "it is malformed");
     }
+    /* ledger_admit() recomputes the totals in `entry`, which must match the stored ones. */
     struct ledger_account stored = entry.account;
     if (ledger_admit(s, &entry, &reason) != 0) {
         return fail_entry(e, "L2, L3 or L4", serial, reason.message);
@@ -206,8 +207,10 @@ static int check_entry(const struct store *s, uint32_t serial, struct error *e)
         return fail_entry(e, "L1", serial, "its totals do not add up");
     }
     if (entry.kind == LEDGER_TRANSFER_OUT) {
-        ledger_read(s, serial < s->ledger.count ? serial + 1 : serial, &other);
-        if (other.kind != LEDGER_TRANSFER_IN) {
+        /* The last entry has no successor. It is then read again, and fails the test below. */
+        struct ledger_entry next;
+        ledger_read(s, serial < s->ledger.count ? serial + 1 : serial, &next);
+        if (next.kind != LEDGER_TRANSFER_IN) {
             return fail_entry(e, "L3", serial, "no order receives the transfer");
         }
     }

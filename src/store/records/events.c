@@ -229,6 +229,7 @@ static uint64_t body_hash(const struct event_object *ev)
  * separately from the event's settings, so that the update on every booking is cheap. */
 uint64_t event_touch_hash(const struct event_object *ev)
 {
+    /* `sold` goes into the lowest bit. The seed separates this hash from other kinds of hashes. */
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));
 }
 
@@ -237,12 +238,13 @@ uint64_t event_touch_hash(const struct event_object *ev)
 void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
 {
     struct body *from = ev->body;
-    bool shared = from->areas == to->areas;
+    bool same_seat_arrays = from->areas == to->areas;
     from->chart->used--;
     to->chart->used++;
     s->sum -= ev->hash + ev->seat_sum;
     s->events_sum -= ev->hash;
-    if (!shared) {
+    /* With other seat arrays, the counts change too. Save the current ones for an undo. */
+    if (!same_seat_arrays) {
         memcpy(from->counts, ev->pub.counts, sizeof from->counts);
         from->seat_sum = ev->seat_sum;
         memcpy(ev->pub.counts, to->counts, sizeof to->counts);
@@ -298,6 +300,7 @@ void event_link(struct store *s, struct event_object *ev, bool present)
         }
         s->events[n] = ev;
         table_insert(&s->event_table, id_hash(ev->pub.id), n);
+        /* Link the event into the list of all events, between its `prev` and `next`. */
         *(ev->prev != 0 ? &s->events[ev->prev]->next : &s->event_first) = n;
         *(ev->next != 0 ? &s->events[ev->next]->prev : &s->event_last) = n;
         ev->body->chart->used++;
@@ -369,6 +372,8 @@ uint32_t store_event_total(const struct store *s) { return s->events_total; }
 
 uint64_t store_events_hash(const struct store *s) { return s->events_sum; }
 
+/* Returns true if the event is an unpublished draft: it is closed and has the attribute
+ * `production_draft`. `ev` may be NULL. */
 bool event_is_draft(const struct event *ev)
 {
     struct span value;

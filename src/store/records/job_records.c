@@ -172,6 +172,7 @@ void job_record_put(struct buf *out, const struct job *job)
 {
     buf_put_varint(out, job->failures);
     buf_put_varint(out, job->attempts_max);
+    /* A waiting job's due time is part of its ID, so it is not stored here. */
     buf_put_varint(out, job->state == JOB_WAITING ? 0 : job->due_ms);
     buf_put_span(out, job->key);
     buf_put_span(out, job->error);

@@ -207,6 +207,7 @@ void results_restore(struct store *s, uint64_t count)
 void results_free_dropped(struct store *s)
 {
     struct ring *r = &s->results;
+    /* An undo may need the results from r->committed on, and a snapshot those from `pinned` on. */
     uint64_t pinned = snapshot_results_keep(s);
     uint64_t keep = r->committed < pinned ? r->committed : pinned;
     for (uint64_t page = r->keep >> RING_SHIFT; page < keep >> RING_SHIFT; page++) {

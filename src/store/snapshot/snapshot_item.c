@@ -84,6 +84,7 @@ bool item_get_event(struct reader *r, struct event_item *out)
     out->attributes = reader_bytes(r);
     out->ruleset = reader_bytes(r);
     out->currency = reader_bytes(r);
+    /* Only two flag bits are defined: bit 0 for `open` and bit 1 for `sold`. */
     out->open = flags & 1;
     out->sold = (flags & 2) != 0;
     out->number = (uint32_t)number;
@@ -108,7 +109,7 @@ bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t f
     for (uint32_t i = first; i < end; i++) {
         if (word_status(words[i]) == SEAT_BLOCKED) {
             buf_put_varint(out, i);
-            buf_put_varint(out, words[i] & WORD_MASK);
+            buf_put_varint(out, words[i] & WORD_MASK); /* The name ID of the reason. */
         }
     }
     return true;
@@ -125,6 +126,7 @@ void item_put_order(struct buf *out, const struct order *o, uint64_t serial)
 {
     buf_put_u8(out, ITEM_ORDER);
     buf_put_varint(out, serial);
+    /* One byte holds the status (bits 0 to 3) and three flags. */
     buf_put_u8(out, (uint8_t)(o->status | o->unjudged << 4 | o->overbook << 5 |
                               (order_extended(o) ? ORDER_ITEM_EXTENDED : 0)));
     buf_put_varint(out, o->expires_ms);
@@ -185,6 +187,7 @@ bool item_get_order(struct reader *r, struct order_item *out)
         out->fields = reader_bytes(r);
     }
     out->places_count = get_u32(r);
+    /* The top bit of the flags is unused. Exactly the held orders have an expiry time. */
     return !r->failed && flags < 128 && order_fields_valid(out->fields, false) &&
            out->status <= ORDER_EXPIRED && out->places_count <= ORDER_SEATS_MAX &&
            (out->expires_ms != 0) == (out->status == ORDER_HELD);

@@ -412,6 +412,8 @@ int store_snapshot_peek(const void *data, size_t len, struct store_snapshot_fact
     if (head == NULL || memcmp(head, SNAPSHOT_MAGIC, 8) != 0) {
         return error_set(e, ERR_CORRUPT, "not a snapshot");
     }
+    /* A block is a type and a length (5 bytes together), the body, and a checksum of all three. The
+     * first block's checksum is seeded with the checksum of the file header. */
     const uint8_t *block = r.p;
     uint8_t type = reader_u8(&r);
     size_t bytes = reader_u32(&r);

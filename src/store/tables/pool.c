@@ -65,6 +65,8 @@ static bool add_page(struct pool *p)
  * memory. */
 bool pool_reserve(struct pool *p, uint32_t count)
 {
+    /* The unused elements are those on the free list, plus those that were never used: from p->next
+     * to the end of the last page. */
     while (p->free + ((uint64_t)p->pages_len << POOL_SHIFT) - (p->pages_len == 0 ? 0 : p->next) <
            count) {
         if (((uint64_t)p->pages_len << POOL_SHIFT) >= POOL_NUMBER_MAX || !add_page(p)) {

@@ -224,6 +224,7 @@ struct span order_fields_find(struct span fields, enum order_field tag)
     struct reader r = reader_of(fields);
     struct span value = SPAN_EMPTY;
     unsigned found;
+    /* The fields are sorted by tag. At the end, next_field() returns a value above every tag. */
     do {
         found = next_field(&r, &value);
     } while (found < (unsigned)tag);
@@ -231,7 +232,7 @@ struct span order_fields_find(struct span fields, enum order_field tag)
 }
 
 /* Returns whether the bytes are valid rows of the order field `def`. A row is one record, such as
- * one charge. If `many` is true, any number of rows is allowed. Otherwise there must be exactly
+ * one charge. If `many` is true, there may be one or more rows. Otherwise there must be exactly
  * one. */
 static bool are_rows(const struct order_field_def *def, struct span bytes, bool many)
 {
@@ -295,6 +296,8 @@ size_t order_field_begin(struct buf *out, enum order_field tag)
  * length in front of it. The value's bytes are shifted if the length needs more than one byte. */
 void order_field_end(struct buf *out, size_t start)
 {
+    /* The length is a varint with 7 bits per byte. order_field_begin() reserved one byte for it,
+     * and `extra` counts the additional bytes. */
     size_t len = out->len - start, extra = 0;
     for (size_t rest = len >> 7; rest > 0; rest >>= 7) {
         extra++;

@@ -156,7 +156,7 @@ static bool convert_member(struct span json, enum order_field tag, struct buf *o
         ok = read_element(&scan, token, &p);
         order_row_put(out, tag, &p.row);
     }
-    out->len = ok ? out->len : start;
+    out->len = ok ? out->len : start; /* On failure, discard the partial output. */
     out->failed |= scan.error.code == ERR_NOMEM;
     parsed_row_free(&p, out);
     json_scan_free(&scan);
@@ -237,6 +237,8 @@ uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
 static void put_element(struct buf *out, enum order_field tag, struct order_row *row)
 {
     json_put_comma(out);
+    /* A charge is written as an array [TEXT, numbers...], a code as the member "CODE":true, and a
+     * check-in as the member "KEY":{other columns}. */
     buf_put_str(out, tag == ORDER_CHARGES ? "[" : "");
     json_put_string(out, row->text[0]);
     if (tag == ORDER_CHARGES) {
@@ -248,7 +250,7 @@ static void put_element(struct buf *out, enum order_field tag, struct order_row 
     } else if (tag == ORDER_CODES) {
         buf_put_str(out, ":true");
     } else {
-        row->text[0] = SPAN_EMPTY;
+        row->text[0] = SPAN_EMPTY; /* The first column has been written as the key. */
         buf_put_u8(out, ':');
         order_row_put_json(out, tag, row);
     }

@@ -87,7 +87,8 @@ static uint32_t event_list_resume(const struct listing *l, const struct event_ob
 }
 
 /* Lists an event's orders in order of creation. It merges two sorted indexes: the linked list of
- * orders whose first place is at the event, and the `extra` array of the event's other orders. */
+ * orders whose first place is at the event, and the `take_from_extra` array of the event's other
+ * orders. */
 static void list_by_event(const struct listing *l)
 {
     const struct event_object *ev = event_at(l->s, l->f->event->number);
@@ -95,10 +96,12 @@ static void list_by_event(const struct listing *l)
     uint32_t i = l->after != NULL ? extra_position(l->s, ev, l->after->serial) : 0;
     bool more = true;
     while (more && (slot != 0 || i < ev->extra_len)) {
-        bool extra = slot == 0 || (i < ev->extra_len && record_at(l->s, ev->extra[i])->serial <
-                                                            record_at(l->s, slot)->serial);
-        more = list_one(l, extra ? ev->extra[i] : slot);
-        if (extra) {
+        /* Take the older order, which is the one with the lower serial number. */
+        bool take_from_extra =
+            slot == 0 || (i < ev->extra_len &&
+                          record_at(l->s, ev->extra[i])->serial < record_at(l->s, slot)->serial);
+        more = list_one(l, take_from_extra ? ev->extra[i] : slot);
+        if (take_from_extra) {
             i++;
         } else {
             slot = record_at(l->s, slot)->event_next;

@@ -168,6 +168,9 @@ void order_free(struct store *s, struct order *o)
 /* Returns the contribution of an order to the store digest. */
 uint64_t order_hash(const struct order *o, uint64_t serial)
 {
+    /* Hash the order's raw bytes, but replace the `customer` pointer by the customer's hash. The
+     * members from `booked_ms` on are skipped if unused, which keeps the hash of an order the same
+     * as in older versions. */
     uint64_t h = hash64(o, offsetof(struct order, customer));
     size_t rest = order_extended(o) ? offsetof(struct order, booked_ms) : sizeof *o;
     h = hash_mix(h, hash64((const char *)o + rest, order_bytes(o) - rest));
@@ -204,6 +207,8 @@ bool order_reserve(struct store *s, const struct order *to)
     if (to == NULL) {
         return true;
     }
+    /* The order may need an entry in a heap of orders by time, new per-customer counters (`pairs`)
+     * if it is live, and entries in its events' lists. */
     struct heap *h = heap_of(s, to);
     return (h == NULL || heap_reserve(s, h)) &&
            (!order_live(to) || pool_reserve(&s->pairs, count_pairs(to))) && lists_reserve(s, to);
@@ -239,13 +244,13 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
     struct order_record *r = record_at(s, slot);
     ASSERT(r->v == from);
     bool replace = from != NULL && to != NULL;
-    bool seats = !replace || !same_status_customer_and_places(from, to);
+    bool update_seats = !replace || !same_status_customer_and_places(from, to);
     if (from != NULL) {
         s->sum -= order_hash(from, r->serial);
         if (heap_of(s, from) != NULL) {
             heap_remove(s, heap_of(s, from), slot);
         }
-        if (seats && order_live(from)) {
+        if (update_seats && order_live(from)) {
             places_apply(s, slot, from, false);
         }
         if (to == NULL) {
@@ -261,7 +266,7 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
         if (heap_of(s, to) != NULL) {
             heap_insert(s, heap_of(s, to), slot);
         }
-        if (seats && order_live(to)) {
+        if (update_seats && order_live(to)) {
             places_apply(s, slot, to, true);
         }
         if (from == NULL) {
@@ -274,6 +279,7 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
     if (replace && (from->customer != to->customer || !same_places(from, to))) {
         lists_move(s, slot, from, to);
     }
+    /* Subtract the old version from the store's order counts, and add the new one. */
     count_order(s, from, (uint64_t)-1);
     count_order(s, to, 1);
 }
