@@ -265,6 +265,7 @@ static bool run_one_batch(struct service *s)
          * new Raft role. */
         return false;
     }
+    /* The responses in `evaluated` wait for the commit, and those in `immediate` do not. */
     b.evaluated = response_group_new(s, GROUP_ENTRY);
     b.immediate = response_group_new(s, GROUP_ROUND);
     buf_clear(b.entry);
@@ -274,11 +275,12 @@ static bool run_one_batch(struct service *s)
     /* Requests get their own time budget, so that slow background work, such as expiring holds,
      * cannot starve them. */
     b.stop_ns = s->env->ops->mono_ns(s->env) + BATCH_TIME_NS;
-    enum stage before = stage_enter(STAGE_POLICY);
+    /* The stage_*() calls only measure where the time goes. */
+    enum stage previous_stage = stage_enter(STAGE_POLICY);
     batch_fill(s, &b);
     (void)stage_enter(STAGE_ENCODE);
     close_batch(s, &b);
-    stage_leave(before);
+    stage_leave(previous_stage);
     housekeeping_schedule(s);
     return true;
 }

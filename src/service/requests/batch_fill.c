@@ -83,7 +83,8 @@ static void rebuild_rejection(struct service *s, const struct batch *b, const st
     }
 }
 
-/* Puts the earlier result of request `id` into b->response. Returns false if the ID is unknown. */
+/* Puts the earlier result of request `id` into b->response, or a CONFLICT error if the earlier
+ * request had other arguments. Returns false if the ID is unknown. */
 static bool replay_known_result(struct service *s, const struct batch *b, const struct pending *p,
                                 struct span id)
 {
@@ -259,17 +260,19 @@ static void look_ahead(struct service *s)
 void batch_fill(struct service *s, struct batch *b)
 {
     for (size_t taken = 0; s->queue.first != NULL && !is_full(s, b); taken++) {
+        /* Prefetch the data for the next few requests. */
         if (taken % POLICY_LOOK_AHEAD == 0) {
             look_ahead(s);
         }
         struct pending *p = pending_pop(&s->queue);
-        if (p->responded) {
+        if (p->responded) { /* The request timed out or was cancelled. */
             pending_free(p);
         } else if (p->is_read) {
             pending_set_state(p, PENDING_READ);
             pending_push(&s->reads, p);
         } else {
             pending_set_state(p, PENDING_FLIGHT);
+            /* For profiling, record how long the request has waited in the queue. */
             if (stages_measured && p->begun_ns != 0) {
                 stage_waited(WAIT_TURN, s->env->ops->mono_ns(s->env) - p->begun_ns, 1);
             }

@@ -16,13 +16,15 @@ static void fail_at_deadline(struct pending *p)
 {
     struct service *s = p->service;
     struct error e;
-    bool sent = p->state == PENDING_FORWARDED && p->sent && !p->is_read;
+    bool write_sent_to_leader = p->state == PENDING_FORWARDED && p->sent && !p->is_read;
     if (p->state == PENDING_INDEX) {
         reject_index_timeout(p);
-    } else if (p->may_be_in_log || sent || (p->state == PENDING_FLIGHT && p->wrote)) {
-        pending_respond_unknown(p, sent ? "the leader did not respond in time"
-                                        : "the deadline passed before the request was committed");
-    } else if (s->leader[0] != 0 && p->state == PENDING_QUEUED) {
+    } else if (p->may_be_in_log || write_sent_to_leader ||
+               (p->state == PENDING_FLIGHT && p->wrote)) {
+        pending_respond_unknown(p, write_sent_to_leader
+                                       ? "the leader did not respond in time"
+                                       : "the deadline passed before the request was committed");
+    } else if (s->leader[0] != 0 && p->state == PENDING_QUEUED) { /* A leader is known. */
         (void)error_set(&e, ERR_BUSY, "the request timed out in the queue; nothing was done");
         error_hint(&e, "slow down and try again");
         pending_reject(p, &e);
@@ -66,20 +68,21 @@ static void reject_without_leader(struct pending *p)
 
 struct sweep {
     uint64_t now;
-    bool leaderless; /* There has been no leader for LEADERLESS_MS. */
-    bool deaf;       /* True if the leader does not receive this node's messages. */
+    bool leaderless;         /* There has been no leader for LEADERLESS_MS. */
+    bool leader_unreachable; /* The leader does not receive this node's messages. */
 };
 
 /* Returns true if a request should fail now, because its deadline has passed or because no leader
  * responds. */
 static bool is_overdue(const struct sweep *w, const struct pending *p)
 {
-    if (p->responded || p->state == PENDING_NODE) {
+    if (p->responded || p->state == PENDING_NODE) { /* Node commands have no deadline. */
         return false;
     }
-    bool undecided = (p->state == PENDING_QUEUED && !p->may_be_in_log) || p->state == PENDING_INDEX;
-    return w->now >= p->deadline_ms || (w->leaderless && undecided) ||
-           (w->deaf && p->state == PENDING_FORWARDED);
+    bool certainly_not_in_log =
+        (p->state == PENDING_QUEUED && !p->may_be_in_log) || p->state == PENDING_INDEX;
+    return w->now >= p->deadline_ms || (w->leaderless && certainly_not_in_log) ||
+           (w->leader_unreachable && p->state == PENDING_FORWARDED);
 }
 
 /* Fails a request that is_overdue() has selected, with the error that fits the reason. */
@@ -106,7 +109,7 @@ void deadlines_check(struct service *s)
     struct sweep w = { .now = service_now(s) };
     struct buf overdue_requests = BUF_INIT;
     w.leaderless = s->leader[0] == 0 && w.now >= s->leaderless_ms + LEADERLESS_MS;
-    w.deaf = s->cluster != NULL && cluster_leader_deaf(s->cluster);
+    w.leader_unreachable = s->cluster != NULL && cluster_leader_deaf(s->cluster);
     for (struct pending *p = pending_newest(s); p != NULL; p = p->older) {
         if (is_overdue(&w, p)) {
             buf_put(&overdue_requests, &p, sizeof p);

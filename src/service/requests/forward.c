@@ -56,6 +56,7 @@ struct forwarding *forwarding_new(struct env *env)
 {
     struct forwarding *f = mem_zalloc(sizeof *f);
     if (f != NULL) {
+        /* Start at a random number, so that a response from before a restart matches no request. */
         env->ops->random(env, &f->generation, sizeof f->generation);
     }
     return f;
@@ -140,7 +141,10 @@ static void put_user(struct buf *b, const struct policy_user *user, const struct
 {
     bool guest = user->guest != NULL && store_feature_level(store) >= LEVEL_ORDERS_AND_PLUGINS;
     bool share = guest && user->guest_share != NULL;
-    size_t marked = share ? 2 : guest || user->staff_role != STAFF_UNSET, roles = 0;
+    /* `marked` counts the extra entries: one for the guest ID or the staff role, and one for a
+     * guest's `guest_share`. */
+    size_t marked = share ? 2 : guest || user->staff_role != STAFF_UNSET;
+    size_t roles = 0;
     while (user->roles != NULL && user->roles[roles] != NULL &&
            marked + roles < FORWARD_ROLES_MAX) {
         roles++;
@@ -360,6 +364,7 @@ static void deliver_response(struct pending *p, const struct leader_response *a,
     struct buf recovered = BUF_INIT;
     struct span encoded = a->facts;
     struct error e;
+    /* `facts` is the response's metadata. */
     if (encoded.data == NULL) {
         if (a->outcome == OUTCOME_OK) {
             old_leader_result(&recovered, a->json);
@@ -375,6 +380,8 @@ static void deliver_response(struct pending *p, const struct leader_response *a,
         pending_respond(
             p, &(struct answer){ .json = a->json, .index = facts.index, .facts = encoded });
     } else if (p->may_be_in_log && is_temporary_failure(code, facts.reason)) {
+        /* The retry failed, but an earlier attempt may have taken effect. A temporary failure with
+         * the code INTERNAL means that the leader ran out of memory. */
         char why[100];
         (void)snprintf(why, sizeof why, "the leader could not process the retry (%s)",
                        error_text(code == ERR_INTERNAL ? ERR_NOMEM : code));

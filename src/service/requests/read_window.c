@@ -155,7 +155,8 @@ static uint64_t read_time_ms(const struct service *s, const struct store *store)
 }
 
 /* Runs a read against the committed state. If the read finds nothing, this node may be behind, so
- * confirm_missing() repeats the read on the leader's state. */
+ * confirm_missing() repeats the read on the leader's state. That is skipped for a read that is
+ * already linearizable (`confirmed`) or has the option --local (`any_age`). */
 static void evaluate_read(struct service *s, struct window *w, struct pending *p)
 {
     open_window(w);

@@ -74,9 +74,9 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
  * customer ID. Such entries are sent only from feature level 3, because an older leader would treat
  * them as roles. */
 #define FORWARD_GUEST_MARK '\1'
-/* In the role list of a forwarded request, a first entry that starts with this byte holds the name
- * of the user's staff role. An older leader ignores that entry, and sees a user with public
- * access. */
+/* A forwarded request carries the user's staff role as an extra first entry in its list of roles.
+ * This byte is the prefix that marks that entry. An older leader ignores the entry, and sees a user
+ * with public access. */
 #define FORWARD_STAFF_MARK '\2'
 /* In the role list of a forwarded request, an entry that starts with this byte holds the user's
  * `guest_share`. It may follow the entry that starts with FORWARD_GUEST_MARK. */

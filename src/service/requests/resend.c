@@ -30,7 +30,7 @@ void resend_id(const struct resend *r, char out[RESEND_ID_BYTES])
  * for any other ID. */
 bool resend_read(struct span id, struct resend *out)
 {
-    char text[RESEND_ID_BYTES], again[RESEND_ID_BYTES];
+    char text[RESEND_ID_BYTES], reencoded[RESEND_ID_BYTES];
     if (id.len < 2 || id.len >= sizeof text || id.data[0] != '~') {
         return false;
     }
@@ -40,8 +40,9 @@ bool resend_read(struct span id, struct resend *out)
                &out->name, &out->unique) != 4) {
         return false;
     }
-    resend_id(out, again);
-    return strcmp(text, again) == 0 && out->window_ms > 0 && out->window_ms <= RESENDS_MS_MAX;
+    /* sscanf() is lenient, so accept the ID only if encoding its values reproduces it. */
+    resend_id(out, reencoded);
+    return strcmp(text, reencoded) == 0 && out->window_ms > 0 && out->window_ms <= RESENDS_MS_MAX;
 }
 
 /* Formats the ID under which a write's result is stored, so that a retry without a request ID can

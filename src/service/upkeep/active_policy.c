@@ -16,8 +16,7 @@ struct active_policy {
     struct buf first;   /* Policy bundle for a new cluster, or empty. */
     char *first_path;   /* The path of the policy bundle in `first`, or NULL if unknown. */
     bool first_checked; /* The bundle in `first` is known to compile. */
-    /* The version of the active policy when it was last compared with the policy from this node's
-     * profile, whose source is in `first`. */
+    /* The policy version that was most recently compared with the profile's policy (`first`). */
     uint32_t compared_version;
 
     bool stale;                /* The committed policy may be newer than the loaded one. */

@@ -160,6 +160,8 @@ static void put_first_policy(struct service *s)
 static void drop_results(struct service *s, struct store *store, uint64_t time_ms)
 {
     uint64_t oldest = store_oldest_result_ms(store);
+    /* If there are too many results, drop the oldest ones regardless of their age. Otherwise drop
+     * those that are older than RESULTS_KEEP_MS. */
     uint64_t before =
         store_results_total(store) > RESULTS_MAX ? oldest + 1 : time_ms - RESULTS_KEEP_MS;
     if (before > oldest + RESULT_SLICE_MS) {
@@ -224,7 +226,7 @@ static void migrate_orders(struct housekeeping *h, struct store *store)
  * the policy does its periodic work. Returns false if this batch's time is used up, so that slow
  * hooks or long waiting lists do not delay heartbeats. The remaining work then runs in a later
  * batch. */
-static bool on_expired(void *arg, const char *command, struct span effects)
+static bool on_policy_transaction(void *arg, const char *command, struct span effects)
 {
     struct service *s = arg;
     s->counters.expired += strcmp(command, POLICY_EXPIRE) == 0;
@@ -247,8 +249,9 @@ static void expire_holds(struct service *s, struct store *store, uint64_t index,
     if (!expiry_due(store, time_ms) && !policy_waiting_due(store)) {
         return;
     }
-    h->failed =
-        policy_expire(s->policy, store, time_ms, index, BATCH_EXPIRE_MAX, on_expired, s) == 0;
+    /* Work was due, so a result of 0 transactions means that memory ran out. */
+    h->failed = policy_expire(s->policy, store, time_ms, index, BATCH_EXPIRE_MAX,
+                              on_policy_transaction, s) == 0;
     if (policy_failed(s->policy, &e)) {
         active_policy_report_error(s, &e);
     }
@@ -278,7 +281,7 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
         return;
     }
     bool begin = !h->ticking; /* Otherwise an unfinished tick continues. */
-    bool finished = policy_tick(s->policy, store, time_ms, index, begin, on_expired, s);
+    bool finished = policy_tick(s->policy, store, time_ms, index, begin, on_policy_transaction, s);
     h->ticking = !finished;
     if (policy_failed(s->policy, &e)) {
         active_policy_report_error(s, &e);
@@ -294,7 +297,7 @@ static void advance_rooms(struct service *s, struct store *store, uint64_t index
         return;
     }
     if (active_policy_missing(s) ||
-        !policy_advance_rooms(s->policy, store, time_ms, index, on_expired, s)) {
+        !policy_advance_rooms(s->policy, store, time_ms, index, on_policy_transaction, s)) {
         h->failed = true;
     }
     if (policy_failed(s->policy, &e)) {

@@ -275,6 +275,7 @@ static void run_purge(struct env_job *job)
 static void send_records(struct recorder *r, const struct record_request *w)
 {
     if (w->address[0] == 0) {
+        /* Use the records only if the collection that requested them is still running. */
         if (r->cb != NULL && w->number == r->number) {
             buf_put(&r->all, r->bytes.data, r->bytes.len);
             r->waiting--;
@@ -405,7 +406,7 @@ void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
     r->cb = cb;
     r->arg = arg;
     r->number++;
-    r->waiting = 1;
+    r->waiting = 1; /* For this node's own records. */
     r->missing = 0;
     buf_clear(&r->all);
     struct cluster_status status;
@@ -424,7 +425,7 @@ void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
         }
     }
     r->env->ops->timer_start(r->deadline, COLLECT_TIMEOUT_MS);
-    add_record_request(r, "", r->number);
+    add_record_request(r, "", r->number); /* An empty address means this node. */
 }
 
 /* Handles a frame from another node. The frame either requests this node's recorded rejections, or

@@ -252,8 +252,9 @@ bool history_next(struct change_history *h, struct span event, uint64_t after,
     return true;
 }
 
-/* Returns the next change, to any event, that has a log index greater than `after`, or NULL at the
- * end. `k` is the previous result, or NULL to start. */
+/* Returns the next change, to any event, that has a log index greater than `after`, and describes
+ * it in `out`. Returns NULL at the end or if memory runs out. `k` is the previous result, or NULL
+ * to start. */
 struct stored_change *history_next_of_all(struct change_history *h, struct stored_change *k,
                                           uint64_t after, struct change_view *out)
 {

@@ -141,6 +141,8 @@ static enum event_update_kind deliver_state(struct event_reader *r, struct event
     r->delivered = r->state;
     r->state = NULL;
     const struct event_state *st = r->delivered;
+    /* NOTFOUND is final only if this reader got it from the leader (`newest`). Otherwise the event
+     * may just be too new for this node, or for the state that another reader requested. */
     if (st->error.code == ERR_NOTFOUND && (!st->newest || r->state_shared)) {
         r->missing = true;
         return UPDATE_NONE;

@@ -31,13 +31,14 @@ void event_states_free(struct event_state **all)
  * over its limits. */
 static void evict_unused(struct service *s)
 {
+    /* The list is sorted newest first, so it is the oldest states that exceed the limits. */
     size_t bytes = 0, count = 0;
     for (struct event_state **at = watch_states(s); *at != NULL;) {
         const struct event_state *st = *at;
         bytes += st->json.cap;
         count++;
-        bool spare = st->readers == 0 && !st->loading;
-        if (spare && (st->error.code != 0 || bytes > STATES_KEPT_BYTES || count > STATES_KEPT)) {
+        bool unused = st->readers == 0 && !st->loading;
+        if (unused && (st->error.code != 0 || bytes > STATES_KEPT_BYTES || count > STATES_KEPT)) {
             free_state(at);
         } else {
             at = &(*at)->next;

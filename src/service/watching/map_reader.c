@@ -220,7 +220,7 @@ static bool update_map(struct shared_map *m, uint64_t index)
         }
         store_replay(store);
     }
-    m->index = ok ? index : 0;
+    m->index = ok ? index : 0; /* 0 marks the map as out of date. */
     return ok;
 }
 

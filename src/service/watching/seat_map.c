@@ -130,8 +130,8 @@ static bool restart(struct seat_map *m, const struct event *ev)
     return true;
 }
 
-/* Copies m->fresh to m->statuses, and records `stamp` as the version of each seat whose status has
- * changed. Returns true if any status has changed. */
+/* Copies the newly read seat statuses (m->fresh) to m->statuses, and records `stamp` as the version
+ * of each seat whose status has changed. Returns true if any status has changed. */
 static bool update_seats(struct seat_map *m, uint32_t stamp)
 {
     bool changed = false;

@@ -430,7 +430,7 @@ struct removal {
     uint64_t index;
 };
 
-/* Notifies watchers that an event was removed. */
+/* Notifies watchers that an event was removed. The removal of a draft is not published. */
 static void publish_removal(void *arg, const struct event *ev)
 {
     const struct removal *r = arg;
