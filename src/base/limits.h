@@ -230,8 +230,8 @@
 /* The maximum number of concurrent HTTP requests to a plugin's routes. It is below
  * PLUGIN_TASKS_MAX, so that the plugin's jobs and timers can still start. */
 #define PLUGIN_REQUESTS_MAX       512
-/* The number of requests beyond PLUGIN_REQUESTS_MAX that are allowed for buyers, staff and routes
- * with `priority`. */
+/* How many more requests a plugin accepts once it has reached PLUGIN_REQUESTS_MAX. This reserve is
+ * only for buyers, staff and routes that have `priority` set. */
 #define PLUGIN_REQUESTS_RESERVE   256
 #define PLUGIN_OUTGOING_CALLS_MAX 64
 /* The largest response that a plugin's HTTP route can return at once. A larger one must be

@@ -3,7 +3,8 @@
  *     2026-11-23T22:19:04.123Z info cluster: text
  *
  * Logging is thread-safe, because each line is a single write. Control characters become spaces.
- * Pass untrusted text through %s, and never log a customer, an order ID or a code. */
+ * Pass untrusted text through %s, and never log a customer ID, an order ID, or a secret such as an
+ * access code. */
 #ifndef USHER_BASE_LOG_H
 #define USHER_BASE_LOG_H
 

@@ -103,8 +103,8 @@ static bool is_unprintable(uint32_t cp)
 }
 
 /* A lookup table for the ASCII characters that are allowed in a name. A table is used for speed,
- * because every booking validates IDs. An allowed character maps to itself. The characters : * = /
- * , and control characters map to a space. */
+ * because every booking validates IDs. An allowed character maps to itself. Control characters and
+ * the five characters in ":*=/," map to a space. */
 static const char plain_name[256] = "                                "
                                     " !\"#$%&'() +"
                                     " -. 0123456789 ;< >?"
@@ -125,6 +125,7 @@ static bool is_name(struct span s, size_t max)
             i++;
             continue;
         }
+        /* Any other ASCII character is forbidden. A non-ASCII one must be valid and printable. */
         size_t n = p[i] < 0x80 ? 0 : utf8_decode(p + i, s.len - i, &cp);
         if (n == 0 || is_unprintable(cp)) {
             return false;

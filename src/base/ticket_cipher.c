@@ -100,6 +100,8 @@ static bool permute(EVP_CIPHER_CTX *aes, uint8_t digits[DIGITS], bool decrypt)
 static bool encrypt_one(EVP_CIPHER_CTX *aes, const struct ticket_id *id, char *code)
 {
     uint8_t digits[DIGITS];
+    /* The plain text is the order ID's base-32 digits, followed by the ticket's serial number at 5
+     * bits per digit, highest first. */
     for (int i = 0; i < DIGITS; i++) {
         int value = i < TICKET_ORDER_BYTES
                         ? digit_value(id->order[i])
@@ -109,7 +111,7 @@ static bool encrypt_one(EVP_CIPHER_CTX *aes, const struct ticket_id *id, char *c
         }
         digits[i] = (uint8_t)value;
     }
-    if (!permute(aes, digits, false)) {
+    if (!permute(aes, digits, false /* decrypt */)) {
         return false;
     }
     for (int i = 0; i < DIGITS; i++) {

@@ -130,18 +130,19 @@ static int read_if_changed(const char *name, const struct cached_file *loaded,
  * relevant lines are "# version V", "Z NAME ..." and "L TARGET NAME". */
 static void parse_index(char *text, const char **names, const char **targets)
 {
-    char *lines = NULL;
+    char *line_state = NULL;
     cache.version[0] = 0;
-    for (char *line = strtok_r(text, "\n", &lines); line != NULL;
-         line = strtok_r(NULL, "\n", &lines)) {
-        char *words = NULL;
-        const char *kind = strtok_r(line, " ", &words);
-        const char *first = kind != NULL ? strtok_r(NULL, " ", &words) : NULL;
-        const char *second = first != NULL ? strtok_r(NULL, " ", &words) : NULL;
+    for (char *line = strtok_r(text, "\n", &line_state); line != NULL;
+         line = strtok_r(NULL, "\n", &line_state)) {
+        char *word_state = NULL;
+        const char *kind = strtok_r(line, " ", &word_state);
+        const char *first = kind != NULL ? strtok_r(NULL, " ", &word_state) : NULL;
+        const char *second = first != NULL ? strtok_r(NULL, " ", &word_state) : NULL;
         if (second == NULL) {
             continue;
         }
         if (strcmp(kind, "#") == 0 && strcmp(first, "version") == 0) {
+            /* Drop any suffix that starts with a hyphen. */
             (void)snprintf(cache.version, sizeof cache.version, "%.*s", (int)strcspn(second, "-"),
                            second);
         } else if (strcmp(kind, "Z") == 0 || strcmp(kind, "L") == 0) {

@@ -90,6 +90,7 @@ static int32_t parse_clock(struct rule_parser *r, int hours_max)
 {
     bool negative = !accept_char(r, '+') && accept_char(r, '-');
     int32_t seconds = parse_number(r, 0, hours_max) * 3600;
+    /* The optional minutes (unit 60) and seconds (unit 1). */
     for (int unit = 60; unit > 0 && accept_char(r, ':'); unit /= 60) {
         seconds += parse_number(r, 0, 59) * unit;
     }
