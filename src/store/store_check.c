@@ -195,6 +195,7 @@ static int check_pairs(const struct store *s, struct error *e)
     uint32_t used = 0;
     for (uint32_t i = 1; i < n && rc == 0; i++) {
         const struct pair *p = pool_at(&s->pairs, i);
+        /* An event number of 0 marks a free element of the pool. */
         if (p->event != 0 && (p->held != use[i].held || p->booked != use[i].booked)) {
             rc = fail_invariant(e, "S3", "a customer's count differs from the orders",
                                 span_of("pair"));
@@ -251,18 +252,22 @@ static void add_areas(const struct order *o, uint32_t event, struct area_use *us
 static int check_lists(const struct store *s, const struct event_object *ev, struct area_use *use,
                        bool *over, struct error *e)
 {
-    uint32_t before = 0;
+    uint32_t previous_slot = 0;
     for (uint32_t slot = ev->first; slot != 0; slot = record_at(s, slot)->event_next) {
         const struct order_record *r = record_at(s, slot);
+        /* Each order must start at this event, link back to its predecessor and be newer than
+         * it. */
         if (r->v == NULL || r->v->places_count == 0 || r->v->places[0].event != ev->pub.number ||
-            r->event_prev != before || (before != 0 && record_at(s, before)->serial >= r->serial)) {
+            r->event_prev != previous_slot ||
+            (previous_slot != 0 && record_at(s, previous_slot)->serial >= r->serial)) {
             return fail_invariant(e, "S3", "an event's list is broken", ev->pub.id);
         }
         add_areas(r->v, ev->pub.number, use, over);
-        before = slot;
+        previous_slot = slot;
     }
     for (uint32_t i = 0; i < ev->extra_len; i++) {
         const struct order_record *r = record_at(s, ev->extra[i]);
+        /* Each order must start at another event and be newer than its predecessor. */
         if (r->v == NULL || r->v->places[0].event == ev->pub.number ||
             (i > 0 && record_at(s, ev->extra[i - 1])->serial >= r->serial)) {
             return fail_invariant(e, "S3", "an event's array of extra orders is broken",
@@ -270,7 +275,7 @@ static int check_lists(const struct store *s, const struct event_object *ev, str
         }
         add_areas(r->v, ev->pub.number, use, over);
     }
-    return before == ev->last
+    return previous_slot == ev->last
                ? 0
                : fail_invariant(e, "S3", "an event's list has the wrong tail", ev->pub.id);
 }
@@ -351,7 +356,7 @@ static uint64_t sum_tree(const struct tree_node *root, int kind)
 {
     uint64_t sum = 0;
     struct tree_node *tree = (struct tree_node *)(uintptr_t)root;
-    for (const struct tree_node *n = tree_after(tree, SPAN_EMPTY, true); n != NULL;
+    for (const struct tree_node *n = tree_after(tree, SPAN_EMPTY, true /* or equal */); n != NULL;
          n = tree_after(tree, n->key, false)) {
         sum += hash_node(n, kind);
     }

@@ -229,7 +229,7 @@ void undo_down_to(struct store *s, size_t len)
     struct undo_group *g = group_newest(s);
     while (g->len > len) {
         const struct undo *u = &g->records[--g->len];
-        undo_apply(s, u, false, false);
+        undo_apply(s, u, false /* forward */, false /* first */);
         undo_discard(s, u, false);
     }
 }
@@ -430,7 +430,7 @@ void store_rewind(struct store *s)
     for (unsigned i = s->groups_len; i-- > 0;) {
         struct undo_group *g = group_nth(s, i);
         for (size_t k = g->len; k-- > 0;) {
-            undo_apply(s, &g->records[k], false, false);
+            undo_apply(s, &g->records[k], false /* forward */, false /* first */);
         }
         s->time_ms = g->time_before;
         s->index = g->index_before;
@@ -445,7 +445,7 @@ void store_replay(struct store *s)
     for (unsigned i = 0; i < s->groups_len; i++) {
         struct undo_group *g = group_nth(s, i);
         for (size_t k = 0; k < g->len; k++) {
-            undo_apply(s, &g->records[k], true, false);
+            undo_apply(s, &g->records[k], true /* forward */, false /* first */);
         }
     }
     s->time_ms = s->time_before_rewind;

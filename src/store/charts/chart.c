@@ -280,6 +280,7 @@ static int init_names(struct chart *c, struct chart_names *n, const uint8_t *len
     }
     uint64_t at = 0;
     for (uint32_t i = 0; i < count; i++) {
+        /* Record the offset of every NAMES_STEP-th name, as a starting point for lookups. */
         if (i % NAMES_STEP == 0) {
             n->marks[i / NAMES_STEP] = (uint32_t)at;
         }

@@ -84,6 +84,7 @@ static bool set_grow(struct name_set *s)
 {
     struct chart_index bigger;
     struct chart_names names = set_names(s);
+    /* `present` is the number of indexed names. Empty names are not indexed. */
     uint64_t want = s->present < 8 ? 16 : 2ull * s->present;
     if (!chart_index_init(&bigger,
                           (uint32_t)(want < INDEX_NUMBER_MASK ? want : INDEX_NUMBER_MASK - 1))) {
@@ -313,6 +314,7 @@ int64_t chart_add_seat(struct chart_builder *b, const struct chart_seat *seat, s
     if (fault != NULL) {
         return reject_item(e, "seat", seat->label, fault);
     }
+    /* Reserve the seat's bytes first, so that a failure leaves the builder unchanged and usable. */
     if (!buf_reserve(&b->attrs, 2) || !buf_reserve(&b->seat_table, 4) || !buf_reserve(&b->xs, 4) ||
         !buf_reserve(&b->ys, 4)) {
         b->attrs.failed = b->seat_table.failed = b->xs.failed = b->ys.failed = false;
@@ -326,7 +328,7 @@ int64_t chart_add_seat(struct chart_builder *b, const struct chart_seat *seat, s
         return -1;
     }
     buf_put_u16(&b->attrs, (uint16_t)(seat->category << CHART_FLAG_BITS | seat->flags));
-    buf_put_u32(&b->seat_table, (uint32_t)(seat->table + 1));
+    buf_put_u32(&b->seat_table, (uint32_t)(seat->table + 1)); /* 0 means no table. */
     put_f32(&b->xs, seat->x);
     put_f32(&b->ys, seat->y);
     b->has |= (seat->x != 0 || seat->y != 0 ? CHART_HAS_XY : 0u) |
@@ -358,9 +360,10 @@ int64_t chart_add_area(struct chart_builder *b, const struct chart_area *area, s
         return reject_item(e, "area", area->name,
                            "the name is already the label or alias of a seat");
     }
-    struct chart_area copy = { { NULL, 0 }, area->category, area->capacity };
+    /* The name is stored separately, in b->area_names. */
+    struct chart_area copy = { .category = area->category, .capacity = area->capacity };
     if (!buf_reserve(&b->areas, sizeof copy)) {
-        b->areas.failed = false;
+        b->areas.failed = false; /* The builder stays usable. */
         return fail_no_memory(e);
     }
     if (!set_add(&b->area_names, area->name, "area", e)) {

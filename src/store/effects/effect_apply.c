@@ -61,16 +61,16 @@ int store_do(struct store *s, const struct effect *f, struct error *e)
 {
     ASSERT(s->tx_open && !s->rewound);
     struct undo_group *g = group_newest(s);
-    size_t start = g->len, bytes = s->effects.len;
+    size_t undo_len_before = g->len, effects_len_before = s->effects.len;
     effect_encode(f, &s->effects);
     int rc = s->effects.failed ? no_memory(e) : 0;
     if (rc == 0) {
-        s->effect_start = (uint32_t)bytes;
+        s->effect_start = (uint32_t)effects_len_before;
         rc = functions[f->kind](s, f, e);
     }
     if (rc != 0) {
-        undo_down_to(s, start);
-        s->effects.len = bytes;
+        undo_down_to(s, undo_len_before);
+        s->effects.len = effects_len_before;
         s->effects.failed = false;
     }
     return rc;

@@ -218,6 +218,7 @@ static void get_place(struct reader *r, struct place *p, bool prices)
 {
     p->event = (uint32_t)get_at_most(r, UINT32_MAX);
     uint64_t number = get_at_most(r, UINT32_MAX);
+    /* The lowest bit marks a standing area. Only an area has an encoded count. */
     bool area = (number & 1) != 0;
     p->number = (uint32_t)(number >> 1) | (area ? PLACE_AREA : 0);
     p->count = area ? (uint32_t)get_at_most(r, UINT32_MAX) : 1;

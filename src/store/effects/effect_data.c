@@ -169,7 +169,12 @@ int do_policy_put(struct store *s, const struct effect *f, struct error *e)
     if (f->user.len > ID_BYTES_MAX || !is_sha256(f->sha256)) {
         return error_set(e, ERR_BADARG, "a policy needs its SHA-256 and an author's name");
     }
-    struct policy_record pub = { f->version, s->time_ms, f->user, f->sha256, f->text };
+    struct policy_record pub = { .version = f->version,
+                                 .time_ms = s->time_ms,
+                                 .author = f->user,
+                                 .sha256 = f->sha256,
+                                 .bundle = f->text };
+    /* If the list of versions is full, the oldest version is dropped. */
     struct policy_object *evicted = s->policies_len == POLICIES_KEPT ? s->policies[0] : NULL;
     struct policy_object *p = undo_reserve(s, 1) ? policy_make(s, &pub) : NULL;
     if (p == NULL) {

@@ -243,6 +243,7 @@ static int copy_areas_to_chart(const struct event_object *ev, const struct chart
                              SPAN_ARG(area.name));
         }
         uint32_t capacity = chart_area(chart, (uint32_t)n & ~PLACE_AREA).capacity;
+        /* An area that is already overbooked may stay so, as long as it does not shrink. */
         if ((uint64_t)use.held + use.booked > capacity && capacity < area.capacity) {
             return error_set(e, ERR_CONFLICT,
                              "area %.*s has %u places in the new chart; %u are "
@@ -521,7 +522,7 @@ int do_unblock(struct store *s, const struct effect *f, struct error *e)
                            seat_status_name(word_status(ev->body->seats[seat])));
         }
         if (rc == 0) {
-            rc = change_seat(s, ev, seat, 0, e);
+            rc = change_seat(s, ev, seat, 0 /* free */, e);
         }
     }
     return rc;

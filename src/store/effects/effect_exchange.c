@@ -65,13 +65,13 @@ static int divide_first_order(struct exchange *x, const struct order *first,
     return 0;
 }
 
-/* Removes the seat `want` from the second order's places in x->second. Only the first `own` entries
- * of x->second are searched, which are the places that the order had before the exchange. Returns
- * ERR_CONFLICT if the seat is not among them. */
-static int take_from_second(struct exchange *x, const struct order *second, uint32_t own,
+/* Removes the seat `want` from the second order's places in x->second. Only the first `own_count`
+ * entries of x->second are searched, which are the places that the order had before the exchange.
+ * Returns ERR_CONFLICT if the seat is not among them. */
+static int take_from_second(struct exchange *x, const struct order *second, uint32_t own_count,
                             const struct place *want, struct error *e)
 {
-    for (uint32_t i = 0; i < own; i++) {
+    for (uint32_t i = 0; i < own_count; i++) {
         if (same_place(&x->second[i], want) && !(want->number & PLACE_AREA)) {
             x->balance -= x->second[i].price;
             x->gained++;

@@ -15,7 +15,7 @@ int check_patch(struct span patch, struct error *e)
         return error_set(e, ERR_TOOBIG, "the order's details have %zu bytes, but the limit is %d",
                          patch.len, ORDER_FIELDS_BYTES_MAX);
     }
-    if (patch.len > 0 && !order_fields_valid(patch, true)) {
+    if (patch.len > 0 && !order_fields_valid(patch, true /* patch */)) {
         return error_set(e, ERR_BADARG, "the order's fields are malformed");
     }
     return 0;
@@ -69,6 +69,7 @@ struct order *draft_erase(struct store *s, struct order *draft, unsigned flag)
          tag++) {
         const struct order_field_def *def = order_field_def(tag);
         if (def != NULL && (def->flags & flag) != 0) {
+            /* In a patch, an empty field deletes that field. */
             order_field_end(&patch, order_field_begin(&patch, tag));
         }
     }
@@ -189,6 +190,7 @@ struct order *draft_follow_tickets(struct store *s, struct order *draft, const s
     struct ticket_list old, new;
     list_tickets(from, &old);
     list_tickets(draft, &new);
+    /* Pair the most similar tickets first, and then the remaining ones by looser criteria. */
     for (enum likeness likeness = SAME_PLACE_AND_TYPE; likeness <= ANY_PLACE; likeness++) {
         pair_tickets(&old, &new, likeness, keeps_last);
     }
@@ -276,6 +278,8 @@ int do_order_fields(struct store *s, const struct effect *f, struct error *e)
         return fail_no_order(f->id, e);
     }
     const struct order *o = record_at(s, slot)->v;
+    /* EFFECT_ORDER_MIGRATE needs an order in the legacy format, and EFFECT_ORDER_FIELDS needs one
+     * that has been migrated (typed). */
     if (order_typed(o) == (f->kind == EFFECT_ORDER_MIGRATE)) {
         return error_set(e, ERR_CONFLICT, "order %.*s has %s been migrated", SPAN_ARG(f->id),
                          order_typed(o) ? "already" : "not");

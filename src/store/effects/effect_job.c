@@ -258,8 +258,11 @@ int do_job(struct store *s, const struct effect *f, struct error *e)
 {
     struct job_queue change = { .owner = f->id2, .name = f->id3 };
     bool all_names = (f->code == JOB_PAUSE || f->code == JOB_RESUME) && change.name.len == 0;
+    /* To pause or resume, an empty name means all of the owner's queues. If the owner is empty
+     * too, it means every queue. */
+    bool all_owners = all_names && change.owner.len == 0;
     if (!(all_names || job_name_valid(change.name)) ||
-        !((all_names && change.owner.len == 0) || job_name_valid(change.owner))) {
+        !(all_owners || job_name_valid(change.owner))) {
         return error_set(e, ERR_BADARG, "the name of the job or of its owner is invalid");
     }
     /* Look up the owner's job counts before any other key. They are probably the most recently

@@ -61,10 +61,10 @@ static void add_booked_places(struct store *s, const struct order *o)
     }
 }
 
-/* Makes `entry` cancel the charges that the ledger has recorded for an order at its previous event,
- * `event`. A payment entry must keep the order's current event, so for a payment the cancellation
- * is left to the next entry. Always returns false, which tells the caller that the sale itself
- * needs another entry. */
+/* Called when an order has moved to another event. Turns `entry` into one that reverses the
+ * `charges` recorded at the previous event, `event`. A payment entry must keep the current event,
+ * so it records no sale and the next entry does the reversal. Always returns false, which tells the
+ * caller that another entry is needed. */
 static bool reverse_charges(struct ledger_entry *entry, struct span event, int64_t charges)
 {
     bool is_payment = entry->kind == LEDGER_PAYMENT;

@@ -69,6 +69,8 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
         return error_set(e, ERR_TOOBIG, "the request lists %u places, but the limit is %d",
                          f->places_count, ORDER_SEATS_MAX);
     }
+    /* One block holds both arrays. `kept` starts as a copy of all of the order's places, and
+     * take_part() moves places from there to `taken`. */
     uint32_t capacity = o->places_count * 2u + f->places_count;
     p->bytes = sizeof(struct place) * capacity;
     p->kept = slab_alloc(&s->slab, p->bytes);
@@ -85,6 +87,7 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
         parts_free(s, p);
         return rc;
     }
+    /* Remove the places that were taken completely. */
     for (uint32_t i = 0; i < o->places_count; i++) {
         if (p->kept[i].count > 0) {
             p->kept[p->kept_count++] = p->kept[i];

@@ -125,6 +125,7 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
     if (rc == 0 && f->until_ms != 0) {
         rc = check_expiry_time(s, f->until_ms, e);
     }
+    /* `late` means that the effect revives an expired order. confirm_late() checks that case. */
     if (rc == 0 && !f->late) {
         rc = check_new_order_id(s, f->id, e);
         if (rc == 0) {
@@ -144,6 +145,7 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
     if (rc != 0) {
         return rc;
     }
+    /* confirm_late() may change p.count, but effect_places_free() needs the original value. */
     uint32_t count = p.count;
     rc = f->late ? confirm_late(s, f, &p, e) : create_order(s, f, &p, e);
     p.count = count;

@@ -165,6 +165,8 @@ void ledger_link(struct store *s, uint32_t slot, uint32_t previous, bool owing, 
     uint32_t serial = present ? ++s->ledger.count : s->ledger.count--;
     s->sum += present ? entry_hash(s, serial) : -entry_hash(s, serial);
     set_owing(s, serial, present && owing);
+    /* Only an order's newest entry may be marked as owing, so clear or restore the previous
+     * mark. */
     if (previous != 0) {
         struct ledger_entry before;
         ledger_read(s, previous, &before);
@@ -253,6 +255,8 @@ bool ledger_next_in_period(const struct store *s, uint32_t after, uint64_t from_
 uint32_t ledger_next_owing(const struct store *s, uint32_t after)
 {
     while (after < s->ledger.count) {
+        /* Scan the bitmap of owed refunds one 64-bit word at a time. The shift puts the bit of
+         * entry `after + 1` lowest. */
         uint64_t bits = page_of(s, after + 1)->owing[after % PAGE_ENTRIES / 64] >> after % 64;
         if (bits != 0) {
             return after + 1 + (uint32_t)__builtin_ctzll(bits);

@@ -113,7 +113,7 @@ static inline struct span begin_key(struct job_key *k, const char *prefix, struc
     (void)append(k, (struct span){ prefix, strlen(prefix) });
     (void)append(k, owner);
     k->text[k->len] = '/';
-    k->len += owner.len > 0;
+    k->len += owner.len > 0; /* Keep the slash only after a non-empty part. */
     (void)append(k, name);
     k->text[k->len] = '/';
     k->len += name.len > 0;

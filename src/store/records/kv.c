@@ -115,6 +115,7 @@ void store_prefetch_keys(const struct store *s, const struct span *keys, size_t 
 void store_keys(const struct store *s, struct span prefix, struct span after,
                 bool (*cb)(void *arg, const struct kv *kv), void *arg)
 {
+    /* Start at the prefix itself (inclusive), or after `after` (exclusive) if that is later. */
     bool from_prefix = after.len == 0 || span_compare(after, prefix) < 0;
     const struct tree_node *at =
         from_prefix ? tree_after(s->kv, prefix, true) : tree_after(s->kv, after, false);

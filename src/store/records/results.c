@@ -87,6 +87,7 @@ static bool grow_directory(struct store *s)
         return false;
     }
     memset(pages, 0, sizeof(void *) * cap);
+    /* A page's position is its number modulo the array's size, so each page may have to move. */
     uint64_t first = r->keep >> RING_SHIFT;
     for (uint64_t i = first; i < first + r->pages_cap; i++) {
         pages[i & (cap - 1)] = r->pages[i & (r->pages_cap - 1)];

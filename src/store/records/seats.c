@@ -128,9 +128,9 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
 }
 
 /* Makes the standing places of the order in `slot` count as free during an availability check. Call
- * it with `out` true to subtract them from the areas' counts, and with `out` false to add them
- * back. */
-static void exclude_own_area_places(struct store *s, uint32_t slot, bool out)
+ * it with `subtract` true to subtract them from the areas' counts, and with `subtract` false to add
+ * them back. */
+static void exclude_own_area_places(struct store *s, uint32_t slot, bool subtract)
 {
     const struct order *o = slot != 0 ? record_at(s, slot)->v : NULL;
     for (uint32_t i = 0; o != NULL && order_live(o) && i < o->places_count; i++) {
@@ -138,7 +138,7 @@ static void exclude_own_area_places(struct store *s, uint32_t slot, bool out)
         if (p->number & PLACE_AREA) {
             struct area_use *use = &event_at(s, p->event)->body->areas[p->number & ~PLACE_AREA];
             uint32_t *count = o->status == ORDER_HELD ? &use->held : &use->booked;
-            *count = out ? *count - p->count : *count + p->count;
+            *count = subtract ? *count - p->count : *count + p->count;
         }
     }
 }
@@ -196,9 +196,11 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
 void places_apply(struct store *s, uint32_t slot, const struct order *o, bool take)
 {
     bool booked = o->status == ORDER_BOOKED;
+    /* The packed state of a seat that this order has taken. */
     uint32_t word = (uint32_t)(booked ? SEAT_BOOKED : SEAT_HELD) << WORD_SHIFT | slot;
     struct customer *customer = customer_of(o);
     struct event_object *ev = NULL;
+    /* The customer's count is updated once for each run of places at the same event. */
     int64_t event_delta = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
         const struct place *p = &o->places[i];

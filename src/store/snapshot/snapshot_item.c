@@ -63,7 +63,7 @@ void item_put_event(struct buf *out, const struct event_object *ev)
 {
     buf_put_u8(out, ITEM_EVENT);
     buf_put_varint(out, ev->pub.number);
-    buf_put_u8(out, (uint8_t)(ev->pub.open | ev->sold << 1));
+    buf_put_u8(out, (uint8_t)(ev->pub.open | ev->sold << 1)); /* Two flags in one byte. */
     buf_put_varint(out, ev->pub.index);
     buf_put_span(out, ev->pub.id);
     buf_put_span(out, ev->pub.chart_id);
@@ -188,7 +188,7 @@ bool item_get_order(struct reader *r, struct order_item *out)
     }
     out->places_count = get_u32(r);
     /* The top bit of the flags is unused. Exactly the held orders have an expiry time. */
-    return !r->failed && flags < 128 && order_fields_valid(out->fields, false) &&
+    return !r->failed && flags < 128 && order_fields_valid(out->fields, false /* patch */) &&
            out->status <= ORDER_EXPIRED && out->places_count <= ORDER_SEATS_MAX &&
            (out->expires_ms != 0) == (out->status == ORDER_HELD);
 }

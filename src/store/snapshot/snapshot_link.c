@@ -73,7 +73,7 @@ static int link_event(struct store_loader *l, const struct event_item *it, struc
     if (cell == NULL || it->number >= l->meta.next_event || event_at(s, it->number) != NULL ||
         !text_is_id(it->id) || event_find(s, it->id) != NULL ||
         it->attributes.len > JSON_TEXT_BYTES_MAX || it->ruleset.len > ID_BYTES_MAX ||
-        (it->currency.len != 0 && it->currency.len != 3)) {
+        (it->currency.len != 0 && it->currency.len != 3)) { /* A code such as "EUR". */
         return loader_corrupt(e, "invalid event");
     }
     struct event_object *ev = event_make(s, it->number, it->id);

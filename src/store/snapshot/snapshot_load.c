@@ -145,12 +145,12 @@ static int load_event(struct store_loader *l, struct reader *r, struct error *e)
 static int load_blocked(struct store_loader *l, struct reader *r, struct error *e)
 {
     struct reader before = *r;
-    (void)reader_varint(r);
+    (void)reader_varint(r); /* Skip the event number. */
     uint64_t count = reader_varint(r);
     if (count == 0 || count > SNAPSHOT_SEATS_PAGE) {
         return loader_corrupt(e, "malformed blocked seats");
     }
-    for (uint64_t i = 0; i < count * 2; i++) {
+    for (uint64_t i = 0; i < count * 2; i++) { /* Skip each seat's number and reason. */
         (void)reader_varint(r);
     }
     return r->failed ? loader_corrupt(e, "malformed blocked seats")
@@ -334,6 +334,7 @@ static int consume_block(struct store_loader *l, const uint8_t *p, size_t len, s
         if (len < SNAPSHOT_HEAD_BYTES) {
             return 0;
         }
+        /* The header is 8 magic bytes and the format version. */
         if (memcmp(p, SNAPSHOT_MAGIC, 8) != 0) {
             return loader_corrupt(e, "not a snapshot");
         }
@@ -346,6 +347,8 @@ static int consume_block(struct store_loader *l, const uint8_t *p, size_t len, s
         *used = SNAPSHOT_HEAD_BYTES;
         return 0;
     }
+    /* A block is a type and a length (5 bytes together), the data, and an 8-byte checksum that is
+     * chained from the previous block's. */
     uint8_t type = reader_u8(&r);
     uint32_t bytes = reader_u32(&r);
     if (!r.failed && bytes > SNAPSHOT_BLOCK_MAX) {

@@ -231,7 +231,7 @@ static bool reference_shared_objects(struct snapshot *n)
         return false;
     }
     memset(n->written, 0, sizeof(uint64_t) * words);
-    for (struct tree_node *c = tree_after(s->charts, SPAN_EMPTY, true); c != NULL;
+    for (struct tree_node *c = tree_after(s->charts, SPAN_EMPTY, true /* or equal */); c != NULL;
          c = tree_after(s->charts, c->key, false)) {
         n->charts[n->charts_len++] = (struct chart_cell *)(void *)c;
         ((struct chart_cell *)(void *)c)->refs++;
@@ -259,8 +259,8 @@ static void write_in_flight_objects(struct store *s)
 /* Writes all cluster records to the snapshot. */
 static void write_records(struct snapshot *n)
 {
-    for (struct tree_node *b = tree_after(n->store->blobs, SPAN_EMPTY, true); b != NULL;
-         b = tree_after(n->store->blobs, b->key, false)) {
+    for (struct tree_node *b = tree_after(n->store->blobs, SPAN_EMPTY, true /* or equal */);
+         b != NULL; b = tree_after(n->store->blobs, b->key, false)) {
         item_put_record(&n->items, (struct blob_object *)(void *)b);
         item_done(n, ITEM_RECORD);
     }

@@ -92,6 +92,7 @@ void tree_insert(struct tree_node **root, struct tree_node *n)
     struct tree_node *t = *root;
     *root = n;
     split_tree(t, n->key, &n->left, &n->right);
+    /* The split changed the sizes along the right edge of the left child, and vice versa. */
     n->size = 1 + recount_edge(n->left, true) + recount_edge(n->right, false);
 }
 
@@ -122,6 +123,7 @@ void tree_remove(struct tree_node **root, struct tree_node *n)
     n->left = n->right = NULL;
 }
 
+/* Puts the node `to` in the place of `from`, which must be in the tree and have the same key. */
 void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_node *to)
 {
     while (*root != from) {

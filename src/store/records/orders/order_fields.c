@@ -69,6 +69,7 @@ static struct reader reader_of(struct span bytes)
 static void read_row(struct reader *r, const struct order_field_def *def, struct order_row *row)
 {
     *row = (struct order_row){ 0 };
+    /* Bit i is set if column i is present. A bit that is left at the end is an unknown column. */
     unsigned present = reader_u8(r);
     for (unsigned i = 0; present != 0 && def->columns[i].name != NULL; i++, present >>= 1) {
         if (!(present & 1)) {
@@ -321,6 +322,7 @@ void order_fields_merge(struct buf *out, struct span fields, struct span patch)
     struct reader old = reader_of(fields), new = reader_of(patch);
     struct span old_value = SPAN_EMPTY, new_value = SPAN_EMPTY;
     unsigned old_tag = next_field(&old, &old_value), new_tag = next_field(&new, &new_value);
+    /* Both inputs are sorted by tag, so merge them. If both have a tag, the patch wins. */
     while (old_tag != ORDER_FIELDS_END || new_tag != ORDER_FIELDS_END) {
         unsigned tag = old_tag < new_tag ? old_tag : new_tag;
         struct span value = tag == new_tag ? new_value : old_value;

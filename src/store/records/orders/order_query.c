@@ -22,11 +22,12 @@ static bool is_at_event(const struct order *o, uint32_t number)
     return false;
 }
 
-/* Returns true if an order matches the filter. Status -2 selects held and booked orders, and -1
- * selects all. */
+/* Returns true if an order matches the filter. The filter's `status` is an order status, or -1 for
+ * any, or -2 for held and booked orders. */
 static bool is_order_wanted(const struct order_filter *f, const struct order *o)
 {
-    if ((f->status >= 0 && o->status != f->status) || (f->status == -2 && !order_live(o))) {
+    bool only_live = f->status == -2;
+    if ((f->status >= 0 && o->status != f->status) || (only_live && !order_live(o))) {
         return false;
     }
     return o->changed_ms >= f->since_ms &&
