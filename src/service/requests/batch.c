@@ -172,6 +172,7 @@ static void reject_out_of_memory(struct service *s, struct response_group *g)
         if (p->may_be_in_log) {
             pending_respond_unknown(p, "the leader is out of memory");
         }
+        /* A request that got UNKNOWN above gets no second response. The group only frees it. */
         response_group_reject(refused, p, &e);
     }
     response_group_free(g);

@@ -47,22 +47,23 @@ static bool is_final_result(int code)
 static int store_request_result(struct service *s, const struct batch *b, const struct pending *p,
                                 struct span id, struct error *e)
 {
-    const struct policy_response *a = b->response;
+    const struct policy_response *response = b->response;
     struct effect f = {
         .kind = EFFECT_RESULT,
         .user = p->user.name,
         .request = id,
         .args_digest = call_digest(&p->call),
-        .code = a->code,
-        .id2 = a->code == 0 ? a->order : (struct span){ "", 0 },
-        .id3 = a->code == 0 ? a->order2 : (struct span){ "", 0 },
+        .code = response->code,
+        /* The orders that a successful request affected. */
+        .id2 = response->code == 0 ? response->order : (struct span){ "", 0 },
+        .id3 = response->code == 0 ? response->order2 : (struct span){ "", 0 },
     };
     struct store *store = cluster_store(s->cluster);
     struct resend r;
-    char text[RESEND_ID_BYTES];
+    char derived_id_text[RESEND_ID_BYTES];
     int rc = store_do(store, &f, e);
-    if (rc == 0 && a->code == 0 && resend_read(id, &r)) {
-        f.request = resend_next(store, f.user, &r, f.args_digest, b->time_ms, text);
+    if (rc == 0 && response->code == 0 && resend_read(id, &r)) {
+        f.request = resend_next(store, f.user, &r, f.args_digest, b->time_ms, derived_id_text);
         rc = store_do(store, &f, e);
     }
     return rc;

@@ -47,7 +47,7 @@ static void on_ready(void *arg)
 static void on_committed(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine)
 {
     struct service *s = arg;
-    if (entry.len > 0) {
+    if (entry.len > 0) { /* Only an entry with data can change seats. */
         watch_notify_commit(s, index);
     }
     feed_notify_commit(s, index);

@@ -95,9 +95,10 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
         facts_put_text(facts, FACT_FIELDS, a->fields);
     }
     b->failed = b->failed || facts->failed;
+    /* The metadata record always has the outcome OK, even if the request failed. */
     buf_put_u8(b, OUTCOME_OK);
     buf_put_span(b, buf_span(facts));
-    buf_put_varint(b, p->number);
+    buf_put_varint(b, p->number); /* The response's own record starts here. */
     return b;
 }
 
@@ -189,12 +190,13 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
     in->number = reader_varint(r);
     in->user.name = reader_bytes(r);
     in->user.access = reader_u8(r);
-    uint64_t n = reader_varint(r);
-    if (n > FORWARD_ROLES_MAX || in->user.access > ACCESS_ADMIN) {
+    uint64_t role_count = reader_varint(r);
+    if (role_count > FORWARD_ROLES_MAX || in->user.access > ACCESS_ADMIN) {
         return false;
     }
-    for (uint64_t i = 0; i < n; i++) {
+    for (uint64_t i = 0; i < role_count; i++) {
         struct span role = reader_bytes(r);
+        /* A role is sent with its terminating NUL, so that it can be used in place. */
         if (role.len == 0 || role.data[role.len - 1] != 0) {
             return false;
         }
@@ -202,7 +204,7 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
             roles[i] = role.data;
         }
     }
-    *roles_count = (size_t)n;
+    *roles_count = (size_t)role_count;
     in->left_ms = reader_varint(r);
     in->id = reader_bytes(r);
     uint64_t argc = reader_varint(r);

@@ -129,6 +129,7 @@ void service_answer(struct service *s, struct request *r, int code, const struct
     (void)s;
     ASSERT(run != NULL && r == &run->proxy);
     struct pending *p = run->pending;
+    /* The client's later reads must see the writes that the script has made. */
     uint64_t *seen = p->r != NULL ? p->r->seen_index : NULL;
     if (seen != NULL && *seen < run->seen_index) {
         *seen = run->seen_index;

@@ -127,6 +127,7 @@ struct pending *pending_new(struct service *s, const struct pending_origin *orig
     }
     struct pending *p = pool->free;
     pool->free = p->next;
+    /* Clear everything except the last members, `id_text` and `call`, whose buffers are reused. */
     memset(p, 0, offsetof(struct pending, id_text));
     p->service = s;
     p->origin = origin;
@@ -287,6 +288,7 @@ void pending_respond(struct pending *p, const struct answer *a)
     } else {
         s->counters.refused++;
     }
+    /* For a local client, report the latency. A group of responses shares one clock reading. */
     if (p->r != NULL) {
         uint64_t now = s->responding_ns != 0 ? s->responding_ns : s->env->ops->mono_ns(s->env);
         notify_answered(s, p->parsed != 0 ? p->call.def->name : "", a->code,

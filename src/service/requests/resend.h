@@ -25,10 +25,10 @@ void resend_id(const struct resend *r, char out[RESEND_ID_BYTES]);
 /* Decodes a request ID into `out`. Returns false if resend_id() did not make the ID. */
 bool resend_read(struct span id, struct resend *out);
 
-/* The leader calls the next two functions. `args_digest` is a hash of the command and its
- * arguments. The returned ID points into `out`. */
 /* If the write `r` is a retry of an earlier write, returns the ID under which the earlier result is
- * stored. Otherwise returns an empty span. */
+ * stored. Otherwise returns an empty span. Only the leader calls this function and resend_next().
+ * For both, `args_digest` is a hash of the command and its arguments, and the returned ID points
+ * into `out`. */
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES]);
 /* Returns the ID under which to store the result of `r`, so that a later retry finds it. */

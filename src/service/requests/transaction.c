@@ -4,8 +4,8 @@
  *
  * A guard requires that an event is unchanged since the client's WATCH. If leadership is lost, the
  * whole transaction is sent to the next leader. By then, the transaction's own writes may have
- * changed the watched events. If one of its commands already has a stored result, the events
- * therefore count as unchanged. */
+ * changed the watched events. The guards are therefore ignored if its first write already has a
+ * stored result. */
 #include "service/requests/transaction.h"
 
 #include <stdio.h>
@@ -37,6 +37,7 @@ struct transaction {
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event)
 {
     const struct event *ev = store_event(store, event);
+    /* A missing event is unchanged only if it was already missing at the WATCH. */
     return ev != NULL ? ev->index <= guard.index : !guard.exists;
 }
 
@@ -194,6 +195,7 @@ static bool make_parts(struct transaction *t, const struct transaction_scan *fou
                        struct pending_list *out)
 {
     const struct pending *p = t->request;
+    /* argv[1] is the encoded transaction. Copy only its commands, which follow the guards. */
     struct shared_args *args =
         shared_args_new((const uint8_t *)p->argv[1].data + found->first_at,
                         p->argv[1].len - found->first_at, found->arg_count, 1);
@@ -206,7 +208,7 @@ static bool make_parts(struct transaction *t, const struct transaction_scan *fou
     reader_init(&r, args->bytes.data, args->bytes.len);
     for (struct pending *part;
          made < t->count && (part = pending_new(p->service, &from_transaction)) != NULL; made++) {
-        (void)reader_u8(&r);
+        (void)reader_u8(&r); /* Skip the record's kind. */
         part->argc = (size_t)reader_varint(&r);
         part->argv = argv;
         for (size_t i = 0; i < part->argc; i++) {

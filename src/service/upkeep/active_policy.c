@@ -122,6 +122,7 @@ void active_policy_report_error(struct service *s, const struct error *e)
  * compile must not be proposed. */
 static bool first_compiles(const struct active_policy *a)
 {
+    /* Load the policy into a temporary VM. It evaluates no requests, so any seed will do. */
     struct policy_options o = { .seed = { 1, 2 } };
     struct registry *r = registry_new();
     struct policy *p = NULL;

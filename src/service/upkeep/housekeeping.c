@@ -172,17 +172,18 @@ static void drop_results(struct service *s, struct store *store, uint64_t time_m
 }
 
 /* Deletes up to BATCH_EXPIRE_MAX ended orders that are past their retention time. It also deletes
- * the key-value record in which older versions stored an order's extra data. */
+ * each order's legacy note, the key-value record in which older versions stored its extra data. */
 static void drop_ended_orders(struct service *s, struct store *store, uint64_t time_ms)
 {
     for (uint32_t n = 0; n < BATCH_EXPIRE_MAX && ended_orders_due(s, store, time_ms); n++) {
         const struct order *o = store_oldest_ended(store);
         char key[ORDER_NOTE_KEY_BYTES];
-        struct span kept;
-        struct effect note = { .kind = EFFECT_KV_SET, .id = order_note_key(order_id(o), key) };
-        struct effect f = { .kind = EFFECT_ORDER_DROP, .id = order_id(o) };
-        bool noted = store_kv(store, note.id, &kept);
-        if (!add_effect(s, "drop-order", &f) || (noted && !add_effect(s, "drop-order", &note))) {
+        struct span note_text;
+        struct effect drop_note = { .kind = EFFECT_KV_SET, .id = order_note_key(order_id(o), key) };
+        struct effect drop_order = { .kind = EFFECT_ORDER_DROP, .id = order_id(o) };
+        bool has_note = store_kv(store, drop_note.id, &note_text);
+        if (!add_effect(s, "drop-order", &drop_order) ||
+            (has_note && !add_effect(s, "drop-order", &drop_note))) {
             return;
         }
     }
@@ -257,7 +258,8 @@ static void expire_holds(struct service *s, struct store *store, uint64_t index,
     }
 }
 
-/* Returns true if the policy's periodic tick is unfinished or should run again. */
+/* Returns true if the policy's periodic tick is unfinished, or if a new minute has begun and the
+ * policy has work for the tick. */
 static bool tick_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     const struct housekeeping *h = s->housekeeping;

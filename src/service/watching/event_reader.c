@@ -272,6 +272,8 @@ enum event_update_kind event_reader_next(struct event_reader *r, struct event_up
     if (is_hidden(r, out)) {
         return UPDATE_FAILED;
     }
+    /* Deliver a full state that was requested earlier, if there is one. Otherwise deliver the next
+     * change, or request the full state if a change is not enough. */
     while (update == UPDATE_NONE) {
         release_state(&r->delivered);
         if (r->state != NULL) {
@@ -284,7 +286,8 @@ enum event_update_kind event_reader_next(struct event_reader *r, struct event_up
             return deliver_change(r, out);
         }
         r->validating = need == NEED_CHECK;
-        update = request_state(r, need != NEED_STATE, out);
+        bool through_leader = need != NEED_STATE;
+        update = request_state(r, through_leader, out);
     }
     return update;
 }

@@ -253,6 +253,8 @@ struct map_reader *map_reader_open(struct service *s, struct span event,
     return r;
 }
 
+/* Gets the reader's next update from the seat map that all readers of the event share. The update
+ * reflects at least the log index `min_index`. */
 enum map_result map_reader_next(struct map_reader *r, uint64_t min_index, struct event_update *out)
 {
     struct shared_map *m = r->shared;
@@ -263,6 +265,7 @@ enum map_result map_reader_next(struct map_reader *r, uint64_t min_index, struct
         cluster_local_ready(m->service->cluster, &e) != 0) {
         return MAP_BEHIND;
     }
+    /* Bring the map up to the newest committed index (`reached`), unless it is recent enough. */
     if (m->index != reached && !is_recent_enough(r, min_index) && !update_map(m, reached)) {
         return MAP_NO_MEMORY;
     }
@@ -270,6 +273,7 @@ enum map_result map_reader_next(struct map_reader *r, uint64_t min_index, struct
     if (!m->exists || (m->draft && !r->sees_drafts)) {
         return MAP_MISSING;
     }
+    /* If the reader already has this version, arrange to wake it at the next change. */
     if (r->version == seat_map_version(m->map)) {
         if (r->cb != NULL) {
             r->waiting = true;

@@ -36,8 +36,8 @@ struct cached_text {
 };
 
 struct seat_map {
-    uint64_t version, first;
-    uint64_t chart_hash; /* Hash of the chart's ID. */
+    uint64_t version, first; /* The current version, and the version of the last rebuild. */
+    uint64_t chart_hash;     /* Hash of the chart's ID. */
     uint32_t seats_count, areas_count;
     uint32_t counts[SEAT_STATUS_COUNT];
     /* `areas` is the start of one allocation that holds all of these arrays. */
@@ -98,6 +98,8 @@ static bool needs_restart(const struct seat_map *m, const struct event *ev)
 static bool restart(struct seat_map *m, const struct event *ev)
 {
     size_t seats = chart_seats(ev->chart), areas = chart_areas(ev->chart);
+    /* One allocation holds the areas, a change stamp per seat and per block of seats, and two
+     * arrays of status bytes (`statuses` and `fresh`). */
     size_t stamps = seats + seats / BLOCK_SEATS + 1;
     struct map_area *all = mem_zalloc(areas * sizeof *all + stamps * sizeof(uint32_t) + 2 * seats);
     struct buf names = BUF_INIT;
@@ -150,11 +152,15 @@ static bool update_seats(struct seat_map *m, uint32_t stamp)
     return changed;
 }
 
+/* Reads the event's seats and standing areas into the map, and increments the map's version if
+ * anything has changed. Returns false if memory runs out. */
 bool seat_map_update(struct seat_map *m, const struct store *s, const struct event *ev)
 {
     if (needs_restart(m, ev) && !restart(m, ev)) {
         return false;
     }
+    /* A stamp is the version of a change, counted from the last rebuild so that it fits in 32
+     * bits. */
     uint32_t stamp = (uint32_t)(m->version + 1 - m->first);
     store_seats(s, ev, m->fresh);
     bool changed = update_seats(m, stamp);

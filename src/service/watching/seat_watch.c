@@ -443,13 +443,13 @@ static void publish_removal(void *arg, const struct event *ev)
                        .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
 }
 
-/* Publishes the seat changes of one event. If `count` exceeds EVENT_CHANGES_MAX and the event has
- * no watcher, the changes are not stored. The change history up to log index `index` is then
- * discarded. */
-static void publish_event_changes(struct service *s, uint64_t index, const struct seat_change *t,
-                                  size_t count)
+/* Publishes the `count` seat changes of one event, unless the event is a draft. If there are more
+ * than EVENT_CHANGES_MAX and the event has no watcher, it discards the change history up to log
+ * index `index` instead of storing them. */
+static void publish_event_changes(struct service *s, uint64_t index,
+                                  const struct seat_change *changes, size_t count)
 {
-    const struct event *ev = store_event_number(cluster_store(s->cluster), t->event);
+    const struct event *ev = store_event_number(cluster_store(s->cluster), changes->event);
     struct buf *record = &s->watching->record;
     if (ev == NULL || ev->chart == NULL) {
         return; /* The log entry that changed these seats also removed the event. */
@@ -464,7 +464,7 @@ static void publish_event_changes(struct service *s, uint64_t index, const struc
     }
     buf_clear(record);
     for (size_t i = 0; i < count; i++) {
-        put_change(record, ev->chart, &t[i]);
+        put_change(record, ev->chart, &changes[i]);
     }
     publish_change(
         s, &(struct event_change){ .event = ev->id, .index = index, .record = buf_span(record) });
