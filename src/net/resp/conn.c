@@ -76,6 +76,7 @@ size_t resp_conn_unsent(const struct resp_conn *c) { return queued_in_stream(c) 
  * changes. */
 static void update_unsent_total(struct resp_conn *c)
 {
+    /* Output counts only while the stream is still busy with an earlier write. */
     size_t unsent = c->writing && !c->closing ? resp_conn_unsent(c) : 0;
     c->server->unsent += unsent - c->counted_unsent;
     c->counted_unsent = unsent;
@@ -87,7 +88,7 @@ void resp_conn_kill(struct resp_conn *c)
     if (c->closing) {
         return;
     }
-    if (!c->eof) {
+    if (!c->eof) { /* Otherwise on_ended() has already recorded the pending writes. */
         resends_record_lost(c);
     }
     c->closing = true;
@@ -132,15 +133,15 @@ void resp_conn_schedule_flush(struct resp_conn *c)
  * responses that the client has not read yet, such as the error for the request it is sending. A
  * request that was not read was never started, so the client can safely retry it on another node.
  *
- * If a client neither reads nor closes, or a statement never finishes, the caller's deadline ends
- * the wait with resp_close().
+ * resp_drain() has no timeout. A client may neither read nor close, and a statement may never
+ * finish, so the caller must set a deadline and then call resp_close().
  *
  * Invariant: the callback of resp_drain() is called once, when no connection is left. */
 
 /* Starts a graceful close, unless one has already begun: sends a FIN and then discards the client's
- * input for CLIENT_LINGER_MS. Returns false if the client has already closed its side, in which
- * case the caller can close the connection immediately. */
-static bool drain_linger(struct resp_conn *c)
+ * input for CLIENT_LINGER_MS. Returns true if the connection must stay open for that time. Returns
+ * false if the client has already closed its side, so that the caller can close immediately. */
+static bool start_lingering(struct resp_conn *c)
 {
     if (c->eof || c->linger_ms != 0) {
         return !c->eof;
@@ -242,10 +243,13 @@ static void drop_largest_backlog(struct resp_conn *largest)
 static void write_out(struct resp_conn *c)
 {
     size_t limit = OUT_BYTES_MAX;
+    /* `failed` means that memory ran out while output was being buffered. */
     if (c->out.failed || (c->writing && c->out.len > limit)) {
         drop_slow_client(c);
         return;
     }
+    /* The lengths are equal if the buffer is empty, or if it holds only the array header of an EXEC
+     * or BATCH, which must wait for its first element. */
     if (c->writing || c->out.len == c->lone_header_len) {
         return;
     }
@@ -304,8 +308,10 @@ static void on_flush(void *arg)
     /* No more requests will come if the connection is ending, or if the client has closed its side
      * and the parser is not paused. A paused parser may still hold requests. */
     bool no_more_requests = c->ending || (c->eof && resp_conn_can_parse(c));
+    /* Once every response has been sent, close gracefully, or immediately if the client has already
+     * closed its side. */
     if (!c->closing && no_more_requests && c->pending == 0 && is_output_empty(c) &&
-        !drain_linger(c)) {
+        !start_lingering(c)) {
         resp_conn_kill(c);
     }
 }
@@ -325,6 +331,7 @@ void resp_conn_set_reading(struct resp_conn *c, bool on)
 static void on_ended(void *arg)
 {
     struct resp_conn *c = arg;
+    /* The server has already sent its FIN, so both sides are now closed. */
     if (c->linger_ms != 0) {
         resp_conn_kill(c);
         return;
@@ -415,13 +422,14 @@ static bool is_stalled(struct resp_conn *c, uint64_t now)
     size_t unsent = queued_in_stream(c);
     if (c->stalled_ms != 0 && unsent < c->stalled_bytes) {
         c->stalled_bytes = unsent;
-        c->stalled_ms = now + 1;
+        c->stalled_ms = now + 1; /* Never 0, which would mean that no output is waiting. */
     }
     return c->stalled_ms != 0 && now >= c->stalled_ms + STALLED_MS;
 }
 
-/* Returns true if an unauthenticated connection has been idle for UNAUTHENTICATED_MS and has no
- * subscriptions or pending requests. */
+/* Returns true if a connection has not authenticated and has been idle for UNAUTHENTICATED_MS.
+ * Returns false if it has subscriptions or pending requests, or if the profile has no users to log
+ * in as. */
 static bool is_idle_unauthenticated(const struct resp_conn *c, uint64_t now)
 {
     bool exempt = c->authenticated || access_count(c->server->o.access) == 0 || c->subs != NULL ||
@@ -446,8 +454,9 @@ static bool is_partitioned(const struct resp *r)
     return c != NULL && cluster_local_ready(c, &e) == 0 && cluster_check_current(c, &e) != 0;
 }
 
-/* Updates the command rate, closes connections that have timed out, and ends event subscriptions if
- * this node is partitioned. */
+/* Runs once per second. Updates the command rate, closes connections that have timed out, and sends
+ * delayed push messages. If this node has lost contact with the cluster, it also disconnects the
+ * clients that subscribe to events. */
 static void on_sweep(uv_timer_t *t)
 {
     struct resp *r = t->data;
@@ -480,6 +489,8 @@ int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
     r->o = *o;
     r->o.unsent_max = o->unsent_max != 0 ? o->unsent_max : OUT_BYTES_ALL_MAX;
     r->started_ms = uv_now(o->loop);
+    /* Start the counter at a random value, so that the request IDs generated from it differ between
+     * nodes and restarts. */
     o->env->ops->random(o->env, &r->unique, sizeof r->unique);
     (void)uv_timer_init(o->loop, &r->sweep);
     r->sweep.data = r;

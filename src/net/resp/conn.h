@@ -88,8 +88,10 @@ struct guard {
 struct multi {
     struct resp_request *first, **end; /* The queued requests. */
     size_t count, bytes;
-    bool open, failed; /* `failed` is true if a request could not be queued. */
-    bool waiting;      /* True while WATCH or EXEC waits for the leader. Parsing is paused. */
+    /* `open` is true between MULTI and EXEC or DISCARD. `failed` is true if a request could not be
+     * queued during that time. */
+    bool open, failed;
+    bool waiting; /* True while WATCH or EXEC waits for the leader. Parsing is paused. */
     struct guard *guards;
 };
 
@@ -102,7 +104,9 @@ struct resend_state {
     /* The time within which a repeated write counts as a resend (the user's `resends` setting), or
      * 0 if the user has no such setting. */
     uint64_t window_ms;
-    uint64_t *writes; /* Hashes of the writes that arrived before any write had completed. */
+    /* Hashes of the writes that may be resends: those that arrived before the connection's first
+     * write completed. */
+    uint64_t *writes;
     size_t count, cap;
     bool write_completed; /* True once a write has completed. Later writes cannot be resends. */
 };
@@ -129,7 +133,7 @@ struct resp_conn {
     struct resp_input in;
 
     QUEUE(struct resp_request) requests;
-    size_t pending;       /* Number of requests in the list. */
+    size_t pending;       /* Number of requests in the queue `requests`. */
     size_t pending_bytes; /* Total size of the queued requests' arguments. */
     /* Running totals: how many requests were ever added to the queue, and how many were removed. */
     uint64_t appended, collected;
@@ -146,7 +150,8 @@ struct resp_conn {
      * `pushed_sending` those passed to the stream (an upper bound), and `pushed_queued` those
      * queued behind pending responses. */
     size_t pushed_out, pushed_sending, pushed_queued;
-    /* True while the stream has unsent bytes. Responses accumulate in `out` until it drains. */
+    /* True while the stream has unsent bytes. Further responses accumulate in `out` until the
+     * stream has sent those bytes. */
     bool writing;
     /* The number of unsent bytes that this connection has added to the total in server->unsent. */
     size_t counted_unsent;
@@ -161,7 +166,8 @@ struct resp_conn {
     uint64_t id, accepted_ms;
     uint64_t last_request_ms; /* Time of the last request, or accepted_ms if there was none. */
     uint64_t partial_ms;      /* Time since which a request has been incomplete, or 0. */
-    /* When pending output last made progress, or 0 if no output is waiting. */
+    /* Time at which the client last read some of its pending output, or at which that output was
+     * written. It is 0 if no output is waiting. */
     uint64_t stalled_ms;
     size_t stalled_bytes; /* The stream's unsent bytes at the last check for progress. */
     struct buf name;      /* The name set by CLIENT SETNAME. */
@@ -174,7 +180,7 @@ struct resp_conn {
     struct session *session;
     struct task *task;
     struct resp_request *running;
-    bool task_paused, starting;
+    bool task_paused, starting; /* `starting` is true while start_statement() is running. */
     struct conn_backup *backup;
     /* Time at which the connection is closed after the server has sent its FIN, or 0 before the
      * FIN. Input is discarded until that time. */
@@ -292,9 +298,9 @@ void sentinel_sweep(struct resp *r);
 
 /* resend_detection.c */
 /* Adds a generated request ID to a write that has none, so that an automatic resend does not run
- * twice. This applies only if the user has the profile setting `resends`. `skip` is the position of
- * the command name in req->argv. */
-void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t skip);
+ * twice. This applies only if the user has the profile setting `resends`. `name_index` is the index
+ * of the command name in req->argv. */
+void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t name_index);
 /* Records the pending writes of a client that has disconnected. */
 void resends_record_lost(struct resp_conn *c);
 void resends_free(struct resp_conn *c);

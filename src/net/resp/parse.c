@@ -42,11 +42,12 @@ bool resp_conn_can_parse(const struct resp_conn *c)
            c->pending_bytes < PIPELINE_BYTES_MAX && resp_conn_unsent(c) < OUT_BYTES_SOFT;
 }
 
-/* Returns the maximum size of a request, which is smaller until the client has authenticated. */
+/* Returns the maximum size of a request. If the profile has users, the limit is lower until the
+ * client has authenticated. */
 static size_t request_size_limit(const struct resp_conn *c)
 {
-    bool trusted = c->authenticated || access_count(c->server->o.access) == 0;
-    return trusted ? REQUEST_BYTES_MAX : UNAUTHENTICATED_BYTES_MAX;
+    bool needs_no_login = c->authenticated || access_count(c->server->o.access) == 0;
+    return needs_no_login ? REQUEST_BYTES_MAX : UNAUTHENTICATED_BYTES_MAX;
 }
 
 /* Queues an error response, ends the connection and returns PARSE_BAD. */
@@ -136,6 +137,7 @@ static enum parsed read_header(struct input *in, char type, int64_t *out, const 
     if (p == end || (*p == '\r' && end - p == 1)) {
         return PARSE_MORE;
     }
+    /* Reject a missing number, a leading zero, and anything but CR LF after the digits. */
     if (p == digits || (*digits == '0' && p - digits > 1) || p[0] != '\r' || p[1] != '\n') {
         *problem = "a length must be a number of up to 10 digits, followed by CR LF";
         return PARSE_BAD;
@@ -168,6 +170,8 @@ static enum parsed begin_array(struct resp_conn *c, struct input *in)
     if (rc != PARSED) {
         return rc == PARSE_BAD ? protocol_error(c, problem) : rc;
     }
+    /* A count above Redis's limit closes the connection. A count that only exceeds Usher's lower
+     * limit, REQUEST_ARGS_MAX, rejects just this request. */
     if (count > COUNT_MAX) {
         return protocol_error(c, "a request can have at most 4096 arguments");
     }
@@ -196,11 +200,13 @@ static enum parsed begin_arg(struct resp_conn *c, struct input *in)
     if (rc != PARSED) {
         return rc == PARSE_BAD ? protocol_error(c, problem) : rc;
     }
+    /* A length above Redis's limit closes the connection. The message names Usher's own lower
+     * limit, which is checked below and only rejects the request. */
     if (length < 0 || length > LENGTH_MAX) {
         return protocol_error(c, "an argument must have 0 to 16777216 bytes");
     }
     r->in_arg = true;
-    r->arg_bytes_left = (size_t)length + 2;
+    r->arg_bytes_left = (size_t)length + 2; /* Include the final CR LF. */
     if (r->skipping) {
         return PARSED;
     }
@@ -220,6 +226,7 @@ static enum parsed read_arg(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
     size_t have = (size_t)(in->end - in->p);
+    /* The last 2 of the remaining bytes are the CR LF, which is not part of the argument. */
     if (r->arg_bytes_left > 2) {
         size_t n = r->arg_bytes_left - 2 < have ? r->arg_bytes_left - 2 : have;
         if (!r->skipping) {
@@ -277,6 +284,7 @@ bool parse_line(struct resp_request *req, const char *p, const char *end)
         size_t from = req->arg_bytes.len;
         char quote = *p == '"' || *p == '\'' ? *p++ : 0;
         const char *uncopied = p;
+        /* A quoted argument ends at its closing quote, and any other at a space or tab. */
         while (p < end && (quote != 0 ? *p != quote : *p != ' ' && *p != '\t')) {
             if (quote == '"' && *p == '\\' && p + 1 < end) {
                 buf_put(&req->arg_bytes, uncopied, (size_t)(p - uncopied));
@@ -285,6 +293,7 @@ bool parse_line(struct resp_request *req, const char *p, const char *end)
             p++;
         }
         buf_put(&req->arg_bytes, uncopied, (size_t)(p - uncopied));
+        /* Skip the closing quote, and fail if it is missing. */
         if (quote != 0 && p++ == end) {
             return false;
         }
@@ -307,6 +316,7 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
         return PARSE_MORE;
     }
     in->p = end + 1;
+    /* Remove the CR of a CR LF line ending. */
     end = end > p && end[-1] == '\r' ? end - 1 : end;
     struct resp_request *req = request_new(c->server);
     if (req == NULL || memchr(p, 0, (size_t)(end - p)) != NULL || !parse_line(req, p, end)) {

@@ -114,7 +114,8 @@ void resp_complete(struct resp_request *req)
 }
 
 /* Moves buffered responses to the connection's output in request order, and frees the completed
- * requests. Stops at the first request that is still running. */
+ * requests. Stops at the first unfinished request, after moving the output that it has produced so
+ * far. */
 void resp_collect_responses(struct resp_conn *c)
 {
     while (c->requests.first != NULL) {

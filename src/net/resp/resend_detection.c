@@ -46,26 +46,29 @@ static bool has_request_id(const struct resp_request *req)
 /* Adds the option `--request ID`. It goes before any `--`, after which it would be a value. */
 static void add_request_id(struct resp_request *req, const char *id)
 {
-    size_t at = options_end(req), values = req->argc - at;
+    size_t insert_at = options_end(req), tail_count = req->argc - insert_at;
     if (request_add_arg(req, span_of("--request")) && request_add_arg(req, span_of(id))) {
         request_resolve_args(req);
-        struct span option[2] = { req->argv[at + values], req->argv[at + values + 1] };
-        memmove(req->argv + at + 2, req->argv + at, values * sizeof *req->argv);
-        memcpy(req->argv + at, option, sizeof option);
+        /* The two new arguments were appended. Move them in front of `--` and what follows it. */
+        struct span option[2] = { req->argv[insert_at + tail_count],
+                                  req->argv[insert_at + tail_count + 1] };
+        memmove(req->argv + insert_at + 2, req->argv + insert_at, tail_count * sizeof *req->argv);
+        memcpy(req->argv + insert_at, option, sizeof option);
     }
 }
 
-/* Returns true if the request runs a command that changes the replicated state. `skip` is the
+/* Returns true if the request runs a command that changes the replicated state. `name_index` is the
  * position of the command name in req->argv. */
-static bool is_write(const struct resp_conn *c, const struct resp_request *req, size_t skip)
+static bool is_write(const struct resp_conn *c, const struct resp_request *req, size_t name_index)
 {
     const struct command_def *def =
-        registry_find(service_registry(c->server->o.service), req->argv[skip]);
+        registry_find(service_registry(c->server->o.service), req->argv[name_index]);
+    /* READ_NONE means that the command writes. */
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
-/* Adds a write's hash to the connection's list of possible resends. Returns how many times the list
- * now contains that hash. */
+/* Adds a write's hash to the connection's list of possible resends. Returns the number of writes
+ * with that hash, including this one. If memory runs out, the write is counted but not added. */
 static unsigned count_identical(struct resend_state *r, uint64_t hash)
 {
     unsigned n = 1;
@@ -94,7 +97,7 @@ static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, ui
     for (size_t i = 0; i < l->count && i < LOST_WRITES; i++) {
         bool same = l->list[i].hash == hash && now < l->list[i].at_ms + LOST_MS;
         if (same && c->server->o.scripts != NULL) {
-            scripts_resent(c->server->o.scripts);
+            scripts_resent(c->server->o.scripts); /* Count it for the `doctor` command. */
         }
         if (same && (l->warned_ms == 0 || now >= l->warned_ms + WARNING_INTERVAL_MS)) {
             l->warned_ms = now;
@@ -108,16 +111,19 @@ static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, ui
 
 /* Adds a generated request ID to a write that has none, so that the leader can recognize an
  * automatic resend. This applies only if the user has the profile setting `resends`. For other
- * users, the function only warns if the write repeats one from a lost connection. `skip` is the
- * position of the command name in argv. */
-void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t skip)
+ * users, the function only warns if the write repeats one from a lost connection. `name_index` is
+ * the position of the command name in argv. */
+void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t name_index)
 {
     struct resend_state *r = &c->resends;
     uint64_t now = uv_now(c->server->o.loop);
+    /* A client library resends right after it reconnects, before any write has completed. */
     bool may_be_resend =
         !r->write_completed && now <= c->accepted_ms + (r->window_ms != 0 ? r->window_ms : LOST_MS);
+    /* window_ms is 0 for a user without `resends`. Such a user's write needs a check only if it may
+     * be a resend and some write was pending on a lost connection. */
     if ((r->window_ms == 0 && (!may_be_resend || c->server->lost.count == 0)) ||
-        !is_write(c, req, skip) || has_request_id(req)) {
+        !is_write(c, req, name_index) || has_request_id(req)) {
         return;
     }
     uint64_t hash = hash64(req->arg_bytes.data, req->arg_bytes.len);
@@ -127,6 +133,8 @@ void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t ski
         return;
     }
     char id_text[RESEND_ID_BYTES];
+    /* `back` is N if this write may repeat the Nth most recent identical write, and 0 if it is
+     * certainly new. */
     struct resend id = { .window_ms = r->window_ms,
                          .back = may_be_resend ? count_identical(r, hash) : 0,
                          .name = hash64(c->name.data, c->name.len),
@@ -141,6 +149,7 @@ void resends_record_lost(struct resp_conn *c)
 {
     struct lost_writes *l = &c->server->lost;
     for (const struct resp_request *req = c->requests.first; req != NULL; req = req->next) {
+        /* `impl` is set while the service is processing the request. */
         if (req->state == REQUEST_SERVICE && req->request.impl != NULL && is_write(c, req, 0) &&
             !has_request_id(req)) {
             l->list[l->count % LOST_WRITES].hash = hash64(req->arg_bytes.data, req->arg_bytes.len);

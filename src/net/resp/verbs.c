@@ -198,6 +198,7 @@ static int verb_check_access(const struct resp_conn *c, const char *name, int ac
     if (c->user.access >= access) {
         return 0;
     }
+    /* A user without a name has not logged in. */
     (void)error_set(e, c->user.name.len == 0 ? ERR_NOAUTH : ERR_NOPERM, "`%s` needs access `%s`",
                     name, access_name(access));
     error_hint(e, "AUTH as a user with this access");
@@ -212,9 +213,11 @@ int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struc
     if (verb_check_access(c, v->name, v->access, e) != 0) {
         return e->code;
     }
+    /* An argc_max of 0 means no limit. */
     if (req->argc < v->argc_min || (v->argc_max != 0 && req->argc > v->argc_max)) {
         char name[32];
         size_t n = 0;
+        /* Copy the name in lower case. Setting the bit 0x20 converts a letter. */
         for (; v->name[n] != 0 && n + 1 < sizeof name; n++) {
             name[n] = (char)(v->name[n] == '.' ? '.' : v->name[n] | 0x20);
         }

@@ -9,7 +9,7 @@ enum verb_flags {
     /* This protocol-level command is allowed inside MULTI and BATCH. It must return exactly one
      * response, immediately. */
     VERB_QUEUED = 1,
-    VERB_IMMEDIATE = 2,  /* Runs immediately inside MULTI instead of being queued. */
+    VERB_IMMEDIATE = 2,  /* Between MULTI and EXEC, this command runs instead of being queued. */
     VERB_SUBSCRIBED = 4, /* Allowed on a RESP2 connection that has subscriptions. */
     VERB_YIELDS = 8,     /* A policy command with the same name takes precedence. */
     /* The RESP server handles this command itself only if the first argument has the form

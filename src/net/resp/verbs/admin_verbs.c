@@ -46,6 +46,7 @@ static size_t command_count(const struct registry *r)
 {
     size_t n = registry_count(r);
     for (size_t i = 0; verb_at(i) != NULL; i++) {
+        /* A name that is also a registered command has already been counted. */
         n += is_listed(verb_at(i)) && registry_find(r, span_of(verb_at(i)->name)) == NULL;
     }
     return n;
@@ -56,6 +57,7 @@ static size_t command_count(const struct registry *r)
 static int64_t arity(const struct command_def *def)
 {
     int64_t required = 1;
+    /* A command that declares no arguments is not reported with an exact number either. */
     bool variadic = def->args_count == 0;
     for (size_t i = 0; i < def->args_count; i++) {
         const struct arg_def *a = &def->args[i];
@@ -69,26 +71,28 @@ static int64_t arity(const struct command_def *def)
     return variadic ? -required : required;
 }
 
-/* Writes one COMMAND entry with the ten fields of Redis 7. `n` is the command's arity, and `reads`
- * is true for a read-only command. */
-static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int64_t n, bool reads)
+/* Writes one COMMAND entry with the ten fields of Redis 7. `arg_count` is the command's arity (see
+ * arity()). */
+static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int64_t arg_count,
+                      bool read_only)
 {
     char lower[ID_BYTES_MAX + 1];
     size_t len = 0;
     for (; name[len] != 0 && len < ID_BYTES_MAX; len++) {
-        lower[len] = (char)(name[len] >= 'A' && name[len] <= 'Z' ? name[len] + 32 : name[len]);
+        lower[len] =
+            (char)(name[len] >= 'A' && name[len] <= 'Z' ? name[len] + ('a' - 'A') : name[len]);
     }
     put_array(b, 10);
     put_bulk(b, span_make(lower, len));
-    put_int(b, n);
+    put_int(b, arg_count);
     put_set(b, c->resp3, 1);
-    put_simple(b, reads ? "readonly" : "write");
+    put_simple(b, read_only ? "readonly" : "write");
     /* First key, last key and key step are 0, because commands have no keys to route by. */
     put_int(b, 0);
     put_int(b, 0);
     put_int(b, 0);
     put_set(b, c->resp3, 1);
-    put_simple(b, reads ? "@read" : "@write");
+    put_simple(b, read_only ? "@read" : "@write");
     /* The last three fields (tips, key specifications and subcommands) are empty. */
     put_array(b, 0);
     put_array(b, 0);
@@ -118,6 +122,7 @@ static void command_list(struct resp_conn *c, struct resp_request *req, bool nam
     put_array(b, command_count(r));
     for (size_t i = 0; verb_at(i) != NULL; i++) {
         const struct resp_verb *v = verb_at(i);
+        /* A name that is also a registered command is listed by the second loop. */
         if (!is_listed(v) || registry_find(r, span_of(v->name)) != NULL) {
             continue;
         }
@@ -152,7 +157,7 @@ static void command_info(struct resp_conn *c, struct resp_request *req)
         } else if (v != NULL) {
             put_verb(c, b, v);
         } else {
-            buf_put_str(b, c->resp3 ? "_\r\n" : "*-1\r\n");
+            buf_put_str(b, c->resp3 ? "_\r\n" : "*-1\r\n"); /* A null array. */
         }
     }
     resp_complete(req);
@@ -182,7 +187,7 @@ static void command_docs(struct resp_conn *c, struct resp_request *req)
     const struct registry *r = service_registry(c->server->o.service);
     struct buf *b = resp_output(req);
     size_t known = 0;
-    if (req->argc == 2) {
+    if (req->argc == 2) { /* No command is named. */
         put_map(b, c->resp3, registry_count(r));
         for (size_t i = 0; i < registry_count(r); i++) {
             put_doc(c, b, registry_at(r, i));
@@ -208,9 +213,9 @@ void admin_command(struct resp_conn *c, struct resp_request *req)
 {
     struct span sub = req->argc > 1 ? req->argv[1] : span_of("");
     if (req->argc == 1 || (req->argc == 2 && text_ieq(sub, span_of("INFO")))) {
-        command_list(c, req, false);
+        command_list(c, req, false); /* Full entries. */
     } else if (req->argc == 2 && text_ieq(sub, span_of("LIST"))) {
-        command_list(c, req, true);
+        command_list(c, req, true); /* Only the names. */
     } else if (text_ieq(sub, span_of("INFO"))) {
         command_info(c, req);
     } else if (text_ieq(sub, span_of("COUNT")) && req->argc == 2) {

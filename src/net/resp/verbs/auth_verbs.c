@@ -139,10 +139,12 @@ static void job_done(uv_work_t *w, int status)
     struct resp *r = j->server;
     struct policy_user user = { .name = { "", 0 } };
     (void)status;
-    enum access_result v =
+    enum access_result result =
         access_attempt_end(r->o.access, &j->attempt, non_null_span(&j->password), &user);
-    if (v != ACCESS_SLOW) {
-        job_finish(j, v == ACCESS_GRANTED ? &user : NULL);
+    /* ACCESS_SLOW means that a reload changed the account during the check. The job then stays
+     * first in the queue and runs again. */
+    if (result != ACCESS_SLOW) {
+        job_finish(j, result == ACCESS_GRANTED ? &user : NULL);
     }
     start_next_job(r);
     resp_free_when_closed(r);
@@ -155,14 +157,18 @@ static void start_next_job(struct resp *r)
     while (r->auth_jobs.first != NULL) {
         struct auth_job *j = r->auth_jobs.first;
         struct policy_user user = { .name = { "", 0 } };
-        enum access_result v = j->conn == NULL ? ACCESS_DENIED
-                                               : access_check(r->o.access, non_null_span(&j->name),
-                                                              non_null_span(&j->password), &user);
+        /* If the client has disconnected, its password is not checked. */
+        enum access_result result = j->conn == NULL
+                                        ? ACCESS_DENIED
+                                        : access_check(r->o.access, non_null_span(&j->name),
+                                                       non_null_span(&j->password), &user);
         access_attempt_begin(r->o.access, non_null_span(&j->name), &j->attempt);
-        if (v == ACCESS_SLOW && uv_queue_work(r->o.loop, &j->work, job_run, job_done) == 0) {
+        /* ACCESS_SLOW means that the password must be hashed on a background thread. If that work
+         * cannot be queued, the login fails. */
+        if (result == ACCESS_SLOW && uv_queue_work(r->o.loop, &j->work, job_run, job_done) == 0) {
             return;
         }
-        job_finish(j, v == ACCESS_GRANTED ? &user : NULL);
+        job_finish(j, result == ACCESS_GRANTED ? &user : NULL);
     }
 }
 
@@ -228,6 +234,7 @@ void auth_verb(struct resp_conn *c, struct resp_request *req)
     struct login l = { .request = req,
                        .name = span_of("default"),
                        .password = req->argv[req->argc - 1] };
+    /* The user name is optional and comes before the password. */
     if (req->argc == 3) {
         l.name = req->argv[1];
     }
@@ -284,6 +291,7 @@ void auth_hello(struct resp_conn *c, struct resp_request *req)
     if (!read_hello(req, &l)) {
         return;
     }
+    /* Check the password only if HELLO has an AUTH option and the profile has users. */
     if (l.name.data != NULL && access_count(c->server->o.access) > 0) {
         check_password(c, &l);
     } else {

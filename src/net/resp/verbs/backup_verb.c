@@ -55,7 +55,7 @@ static void end_backup(struct conn_backup *x, const struct error *e)
     }
     put_array(b, 4);
     put_text(b, "done");
-    put_int(b, e != NULL ? 1 : 0);
+    put_int(b, e != NULL ? 1 : 0); /* The exit status. */
     put_text(b, line);
     put_bulk(b, span_make((const char *)facts.data, facts.len));
     buf_free(&facts);
@@ -94,7 +94,7 @@ void backup_pump(struct resp_conn *c)
     if (x == NULL || x->chunk_pending || c->closing) {
         return;
     }
-    if (c->eof) {
+    if (c->eof) { /* The client has closed its side, which cancels the backup. */
         resp_conn_kill(c);
         return;
     }
@@ -122,9 +122,9 @@ void backup_free(struct resp_conn *c)
 /* Implements USHER.BACKUP [--stale]. It only starts the backup; backup_pump() sends the chunks. */
 void backup_verb(struct resp_conn *c, struct resp_request *req)
 {
-    bool local = req->argc == 2 && span_is(req->argv[1], "--stale");
+    bool allow_stale = req->argc == 2 && span_is(req->argv[1], "--stale");
     struct cluster *cluster = service_cluster(c->server->o.service);
-    if (req->argc == 2 && !local) {
+    if (req->argc == 2 && !allow_stale) {
         verb_fail(req, ERR_BADARG, "USHER.BACKUP [--stale]", "unknown option for USHER.BACKUP");
     } else if (cluster == NULL) {
         verb_fail(req, ERR_NOTREADY, "try again in a moment", "this node is starting");
@@ -133,7 +133,7 @@ void backup_verb(struct resp_conn *c, struct resp_request *req)
                   "a backup is already running on this connection");
     } else {
         struct conn_backup *backup = mem_zalloc(sizeof *backup);
-        if (backup != NULL && (backup->backup = cluster_backup_new(cluster, local)) != NULL) {
+        if (backup != NULL && (backup->backup = cluster_backup_new(cluster, allow_stale)) != NULL) {
             backup->conn = c;
             backup->request = req;
             req->state = REQUEST_RUNNING;

@@ -22,6 +22,8 @@ void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_requ
 {
     bool header_is_only_output = c->requests.first == req && c->out.len == 0 && count > 0;
     put_array(resp_output(req), count);
+    /* If nothing else is waiting to be sent, hold the header back until its first element is
+     * ready. */
     c->lone_header_len = header_is_only_output ? c->out.len : c->lone_header_len;
     resp_complete(req);
     while (list != NULL) {
@@ -59,6 +61,7 @@ static bool is_write(const struct resp_conn *c, const struct resp_request *req,
 {
     const struct command_def *def =
         v == NULL ? registry_find(service_registry(c->server->o.service), req->argv[0]) : NULL;
+    /* READ_NONE means that the command writes. */
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
@@ -73,6 +76,7 @@ void parts_run(struct resp_conn *c)
         if (c->parts_running > 0 && !(write && c->parts_write)) {
             return; /* This function is called again when the running commands have completed. */
         }
+        /* Advance to the next request that has not started yet. */
         do {
             c->next_part = c->next_part->next;
         } while (c->next_part != NULL && c->next_part->state != REQUEST_DEFERRED);
@@ -118,6 +122,7 @@ static int parse_list(struct resp_request *req, struct span text, struct error *
             *e = s.error;
         }
     }
+    /* Nothing may follow the closing bracket. */
     if (rc == 0 && json_next(&s) != JSON_DONE) {
         *e = s.error;
         rc = e->code;
@@ -164,7 +169,7 @@ void batch_verb(struct resp_conn *c, struct resp_request *req)
         if (parse_request(part, *text, &e) != 0) {
             error_hint(&e, "give each request as a line or a JSON list: BATCH 'hold 1 ann A1' "
                            "'[\"hold\",\"1\",\"bob\",\"A2\"]'");
-            part->argc = 0;
+            part->argc = 0; /* Tells parts_begin() not to run this request. */
             buf_clear(&part->arg_bytes);
             put_error(&part->response, &e);
         }

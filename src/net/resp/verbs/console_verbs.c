@@ -37,11 +37,12 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     struct resp_conn *c = arg;
     ASSERT(c->running != NULL);
     struct buf *b = resp_output(c->running);
-    bool value = strcmp(kind, "value") == 0;
-    put_array(b, value ? 3 : 2);
+    /* The message is [kind, text]. Output of the kind "value" has `columns` as a third element. */
+    bool is_value = strcmp(kind, "value") == 0;
+    put_array(b, is_value ? 3 : 2);
     put_text(b, kind);
     put_bulk(b, text);
-    if (value) {
+    if (is_value) {
         put_bulk(b, columns);
     }
     if (!c->task_paused && stream_bytes(c) > STREAM_BYTES_SOFT) {
@@ -83,6 +84,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     c->task_paused = false;
     sync_seen_index(c);
     resp_complete(req);
+    /* If the statement ended inside start_statement(), the loop in console_pump() is already
+     * running and starts the next one. */
     if (!c->starting) {
         console_pump(c);
     }
@@ -115,6 +118,8 @@ static void start_statement(struct resp_conn *c, struct resp_request *req)
     req->state = REQUEST_RUNNING;
     sync_seen_index(c);
     if (text_ieq(req->argv[0], span_of("USHER.LINE"))) {
+        /* The arguments are the line, an optional request ID, and an optional flag that marks the
+         * line as resent after a lost connection. */
         t = scripts_statement(c->session, req->argv[1], req->argc > 2 ? req->argv[2] : span_of(""),
                               req->argc > 3, &events, c);
     } else if (text_ieq(req->argv[0], span_of("USHER.COMPLETE"))) {
@@ -126,7 +131,7 @@ static void start_statement(struct resp_conn *c, struct resp_request *req)
         struct error e;
         (void)error_set(&e, ERR_BUSY, "too many scripts are running on this node");
         error_hint(&e, "try again in a moment; `ps` lists them, and `kill ID` stops one");
-        on_done(c, 1, &e, span_of(""));
+        on_done(c, 1, &e, span_of("")); /* Exit status 1, and no traceback. */
     }
     c->starting = false;
     if (c->running == req) { /* The statement may have finished already. */
@@ -147,6 +152,7 @@ void console_pump(struct resp_conn *c)
     }
     /* Without a session, no statement can be waiting. */
     struct resp_request *req = c->session != NULL ? c->requests.first : NULL;
+    /* While start_statement() is running (`starting`), no other statement may start. */
     while (c->running == NULL && !c->starting && !c->closing && req != NULL) {
         if (req->state == REQUEST_WAITING) {
             start_statement(c, req);
@@ -255,7 +261,7 @@ void console_call(struct resp_conn *c, struct resp_request *req)
                   "the connection broke while `%s` ran: it may have happened", def->name);
         return;
     }
-    verb_prepare(c, req, 1);
+    verb_prepare(c, req, 1); /* Leave out the first word, USHER.CALL or USHER.AGAIN. */
     if (is_node_command && !req->part) {
         /* Announce with a ["node", ""] message that this command runs on the node itself, outside
          * the replicated log. The client must not retry such a command after an error. */

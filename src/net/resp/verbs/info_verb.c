@@ -2,8 +2,9 @@
  * libraries, `redis-cli --stat` and exporters. Redis fields that have no meaning in Usher are
  * omitted.
  *
- * The replication section must come last. Clients that merge all sections into one table then see
- * its `role:master` (any node accepts writes) instead of the node's Raft role. */
+ * Two sections have a `role` field: the cluster section gives the node's Raft role, and the
+ * replication section always gives `master`. The replication section must come last, so that a
+ * client that merges all sections into one table sees `master` and sends its writes here. */
 #include <inttypes.h>
 #include <unistd.h>
 
@@ -120,8 +121,9 @@ static void put_cluster(struct resp_conn *c, struct buf *b)
     put_field(b, "cluster_enabled", 0);
 }
 
-/* Writes INFO's keyspace section. Each order is reported as a Redis key. Ended orders count as
- * expiring keys, because they are deleted automatically after some time. */
+/* Writes INFO's keyspace section, in which each order counts as one Redis key. Orders that have
+ * ended also count as keys with an expiry, because they are deleted automatically after some
+ * time. */
 static void put_keyspace(struct resp_conn *c, struct buf *b)
 {
     struct store_stats n;
@@ -149,7 +151,7 @@ static void put_replication(struct resp_conn *c, struct buf *b)
  * previous call. It also starts a new measurement. */
 static void put_stages(struct resp_conn *c, struct buf *b)
 {
-    enum { MEASURED_MS = 5 * 60 * 1000 };
+    enum { MEASURED_MS = 5 * 60 * 1000 }; /* The new measurement stops after this time. */
     static const char *const stages[] = {
 #define X(name, text) text,
         STAGES(X)
@@ -222,6 +224,7 @@ static bool is_requested(const struct resp_request *req, const char *name)
             }
         }
     }
+    /* INFO without arguments asks for all sections. */
     return req->argc == 1;
 }
 
@@ -231,10 +234,12 @@ static bool is_requested(const struct resp_request *req, const char *name)
 void info_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct buf text = BUF_INIT;
-    bool cluster = service_cluster(c->server->o.service) != NULL;
+    bool has_cluster = service_cluster(c->server->o.service) != NULL;
     for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
         section_fn put = sections[i].put;
-        if (c->user.access < sections[i].access || (sections[i].cluster && !cluster)) {
+        /* The section cannot be shown if the user lacks access, or if it needs the cluster module,
+         * which has not started yet. */
+        if (c->user.access < sections[i].access || (sections[i].cluster && !has_cluster)) {
             put = put == put_replication ? put_role : NULL;
         }
         if (put != NULL && is_requested(req, sections[i].name)) {

@@ -135,6 +135,7 @@ void multi_queue(struct resp_conn *c, struct resp_request *req, const struct res
     struct error e;
     struct resp_request *queued = NULL;
     if (check_queueable(c, req, v, &e) != 0 || (queued = request_new(c->server)) == NULL) {
+        /* If the check passed, it was request_new() that failed. */
         if (e.code == 0) {
             (void)error_set(&e, ERR_NOMEM, "out of memory");
         }
@@ -194,15 +195,16 @@ static void on_watched(struct request *r, const struct answer *a)
     struct resp_request *req = r->arg;
     struct resp_conn *c = req->conn;
     bool old_leader = transaction_is_unsupported(a->code);
-    size_t at = 1;
-    for (struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next, at++) {
+    size_t byte_index = 1; /* Skip the status byte. */
+    /* The newly watched (`fresh`) events are at the front of the list. */
+    for (struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next, byte_index++) {
         g->fresh = false;
         if (old_leader) {
             uint64_t index = store_index(local_store(c));
             g->known.index = index > c->seen_index ? index : c->seen_index;
             g->known.exists = store_event(local_store(c), event_of(g)) != NULL;
-        } else if (a->code == 0 && at < a->json.len) {
-            g->known = (struct event_guard){ a->index, a->json.data[at] != 0 };
+        } else if (a->code == 0 && byte_index < a->json.len) {
+            g->known = (struct event_guard){ a->index, a->json.data[byte_index] != 0 };
         }
     }
     c->multi.waiting = false;
@@ -220,6 +222,7 @@ static bool add_guard(struct resp_conn *c, struct span event)
     if (g == NULL) {
         return false;
     }
+    /* Until the leader responds, `known` has values that make the event count as changed. */
     *g = (struct guard){ .next = c->multi.guards,
                          .known = { .index = 0, .exists = true },
                          .fresh = true,
@@ -258,6 +261,7 @@ void multi_watch(struct resp_conn *c, struct resp_request *req)
         (void)push_parse_channel(req->argv[i], &event);
         encoded.failed = encoded.failed || !add_guard(c, event);
     }
+    /* Ask the leader whether each newly watched event exists. The transaction has no commands. */
     for (const struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next) {
         transaction_put_guard(&encoded, event_of(g), EVENT_GUARD_NONE);
     }
@@ -288,20 +292,22 @@ static bool is_unchanged_locally(const struct resp_conn *c)
 static void copy_results(struct resp_request *req, struct span results)
 {
     struct reader r;
+    /* Skip the outcome byte. Each command then has a success byte, followed by its JSON result or
+     * its error message. */
     reader_init(&r, results.data + 1, results.len - 1);
-    for (struct resp_request *part = req->next; part != NULL; part = part->next) {
-        if (!part->part || !part->at_leader) {
+    for (struct resp_request *queued = req->next; queued != NULL; queued = queued->next) {
+        if (!queued->part || !queued->at_leader) {
             continue;
         }
         bool ok = reader_u8(&r) != 0;
         struct span text = reader_bytes(&r);
         if (ok) {
-            put_bulk(&part->response, text);
+            put_bulk(&queued->response, text);
         } else {
-            buf_printf(&part->response, "-%.*s\r\n", SPAN_ARG(text));
+            buf_printf(&queued->response, "-%.*s\r\n", SPAN_ARG(text));
         }
-        part->state = REQUEST_DONE;
-        req->conn->resends.write_completed = req->conn->resends.write_completed || part->write;
+        queued->state = REQUEST_DONE;
+        req->conn->resends.write_completed = req->conn->resends.write_completed || queued->write;
     }
 }
 
@@ -314,6 +320,8 @@ static void on_executed(struct request *r, const struct answer *a)
     struct resp_request *req = r->arg;
     struct resp_conn *c = req->conn;
     bool old_leader = transaction_is_unsupported(a->code);
+    /* The first byte of the response is the outcome. TRANSACTION_BROKEN means that a watched event
+     * has changed, and is also used here after an error. */
     int outcome = a->code == 0 && a->json.len > 0 ? a->json.data[0] : TRANSACTION_BROKEN;
     bool unchanged = old_leader ? is_unchanged_locally(c) : outcome != TRANSACTION_BROKEN;
     size_t count = 0;
@@ -321,18 +329,18 @@ static void on_executed(struct request *r, const struct answer *a)
     if (outcome == TRANSACTION_RAN) {
         copy_results(req, a->json);
     }
-    for (struct resp_request *part = req->next; part != NULL; part = part->next) {
-        count += part->part;
-        if (part->part && !unchanged) {
-            part->state = REQUEST_DONE; /* Drop this queued command without a response. */
-        } else if (part->state == REQUEST_DEFERRED && c->next_part == NULL) {
-            c->next_part = part;
+    for (struct resp_request *queued = req->next; queued != NULL; queued = queued->next) {
+        count += queued->part; /* `part` is true for a command of the MULTI block. */
+        if (queued->part && !unchanged) {
+            queued->state = REQUEST_DONE; /* Drop this queued command without a response. */
+        } else if (queued->state == REQUEST_DEFERRED && c->next_part == NULL) {
+            c->next_part = queued;
         }
     }
     if (unchanged) {
         put_array(resp_output(req), count);
     } else if (a->code == 0 || old_leader) {
-        buf_put_str(resp_output(req), c->resp3 ? "_\r\n" : "*-1\r\n");
+        buf_put_str(resp_output(req), c->resp3 ? "_\r\n" : "*-1\r\n"); /* A null array. */
     } else {
         put_error(resp_output(req), a->error);
     }
@@ -346,14 +354,14 @@ static void encode_part(struct resp_conn *c, struct resp_request *part, struct b
 {
     const struct resp_verb *v = verb_find(c, part);
     /* In USHER.CALL, the command name is the second argument. */
-    size_t skip = v != NULL && v->run == console_call ? 1 : 0;
+    size_t name_index = v != NULL && v->run == console_call ? 1 : 0;
     const struct command_def *def =
-        v == NULL || skip > 0
-            ? registry_find(service_registry(c->server->o.service), part->argv[skip])
+        v == NULL || name_index > 0
+            ? registry_find(service_registry(c->server->o.service), part->argv[name_index])
             : NULL;
     part->at_leader = def != NULL && def->kind == COMMAND_TRANSACTION;
     if (part->at_leader) {
-        verb_prepare(c, part, skip);
+        verb_prepare(c, part, name_index);
         service_report_request(c->server->o.service, &part->request);
         transaction_put_command(encoded, part->request.argv, part->request.argc);
     }

@@ -45,8 +45,8 @@ static void put_change(struct resp_conn *c, struct buf *b, const char *channel, 
     put_bulk(b, json);
 }
 
-/* Sends a change to a subscriber. The message is written directly if possible, and otherwise queued
- * after the pending responses. */
+/* Sends a message to a subscriber. It is written directly to the output if possible. Otherwise it
+ * is queued after the pending responses, as a request that is already complete. */
 static void push(struct subscription *s, struct span json)
 {
     struct resp_conn *c = s->conn;
@@ -84,6 +84,7 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
         return;
     }
     push(s, json);
+    /* The sum is the size of all push messages that are still unsent. */
     if (c->pushed_queued + c->pushed_out + c->pushed_sending > PUSH_BYTES_MAX) {
         resp_conn_kill(c);
     } else {
@@ -109,9 +110,9 @@ static void on_reader_update(void *arg)
             resp_conn_kill(c); /* Disconnect, because a push message cannot carry an error. */
             return;
         }
+        /* Stop if there is nothing to send yet (UPDATE_NONE or UPDATE_LATER), or if the event does
+         * not exist. The subscription stays, because the event may be created later. */
         if (update <= UPDATE_LATER || update == UPDATE_FAILED) {
-            /* Keep the subscription even if the event does not exist, because it may be created
-             * later. */
             return;
         }
         push(s, item.json);
@@ -139,6 +140,7 @@ void push_resume(struct resp_conn *c)
 bool push_follows_event(const struct resp_conn *c)
 {
     const struct subscription *s = c->subs;
+    /* Skip the Sentinel subscriptions, which have neither a watch nor a reader. */
     while (s != NULL && s->watch == NULL && s->reader == NULL) {
         s = s->next;
     }
@@ -207,14 +209,17 @@ bool push_parse_channel(struct span channel, struct span *event)
 static bool parse_resume_channel(struct span channel, struct span *event, uint64_t *after)
 {
     const char *colon = memrchr(channel.data, ':', channel.len);
-    size_t n = colon != NULL ? (size_t)(colon - channel.data) : 0;
+    size_t prefix_len = colon != NULL ? (size_t)(colon - channel.data) : 0;
     int64_t index = -1;
-    if (n == 0 || n + 1 == channel.len || colon[1] == '-' ||
-        !text_int64(span_make(colon + 1, channel.len - n - 1), &index)) {
+    /* The last colon must have text before it and a non-negative integer after it. */
+    if (prefix_len == 0 || prefix_len + 1 == channel.len || colon[1] == '-' ||
+        !text_int64(span_make(colon + 1, channel.len - prefix_len - 1), &index)) {
         return false;
     }
     *after = (uint64_t)index;
-    return channel.len < ID_BYTES_MAX + 32 && push_parse_channel(span_make(channel.data, n), event);
+    /* The whole name must fit in the `channel` field of struct subscription. */
+    return channel.len < ID_BYTES_MAX + 32 &&
+           push_parse_channel(span_make(channel.data, prefix_len), event);
 }
 
 /* Returns true for a Sentinel channel such as `+switch-master`. Clients may subscribe to any name
@@ -247,7 +252,7 @@ static void put_confirmation(struct resp_conn *c, struct resp_request *req, cons
 static bool subscribe_one(struct resp_conn *c, struct span channel)
 {
     struct span event;
-    uint64_t after;
+    uint64_t resume_index;
     if (*find_subscription(c, channel) != NULL) {
         return true;
     }
@@ -257,14 +262,15 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     }
     ASSERT(channel.len < sizeof s->channel);
     s->conn = c;
-    s->after = c->appended;
+    s->after = c->appended; /* The sequence number of this SUBSCRIBE request. */
     memcpy(s->channel, channel.data, channel.len);
     if (push_parse_channel(channel, &event)) {
         s->watch = service_watch(c->server->o.service, event, on_change, s);
-    } else if (parse_resume_channel(channel, &event, &after)) {
-        s->reader =
-            event_reader_open(c->server->o.service, event, after, &c->user, on_reader_update, s);
+    } else if (parse_resume_channel(channel, &event, &resume_index)) {
+        s->reader = event_reader_open(c->server->o.service, event, resume_index, &c->user,
+                                      on_reader_update, s);
     }
+    /* An event channel needs a watch or a reader, so creating it must have failed. */
     if (s->watch == NULL && s->reader == NULL && !is_sentinel_channel(channel)) {
         mem_free(s);
         return false;
@@ -302,7 +308,7 @@ void push_subscribe(struct resp_conn *c, struct resp_request *req)
         put_confirmation(c, req, "subscribe", req->argv[i]);
     }
     resp_complete(req);
-    push_resume(c);
+    push_resume(c); /* A subscriber to event:ID:INDEX now gets the changes after INDEX. */
 }
 
 /* Implements UNSUBSCRIBE. Without arguments, it ends all of the connection's subscriptions. */

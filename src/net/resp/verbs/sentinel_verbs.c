@@ -103,36 +103,37 @@ static void put_others(struct resp_conn *c, struct buf *b, const struct cluster_
     }
 }
 
-static bool is_subcommand(struct resp_request *req, const char *subcommand, size_t argc)
+static bool is_subcommand(struct resp_request *req, const char *subcommand, size_t expected_argc)
 {
-    return req->argc == argc && text_ieq(req->argv[1], span_of(subcommand));
+    return req->argc == expected_argc && text_ieq(req->argv[1], span_of(subcommand));
 }
 
 /* Responds to a SENTINEL subcommand. `address` is the node to report as the master, or empty if
  * there is none. */
 static void run_subcommand(struct resp_conn *c, struct resp_request *req,
-                           const struct cluster_status *st, const char *address)
+                           const struct cluster_status *st, const char *master)
 {
     struct buf *b = resp_output(req);
     struct span name = req->argc > 2 ? req->argv[2] : span_of("usher");
     struct endpoint at;
+    /* Each number is the required argument count, including SENTINEL and the subcommand. */
     if (is_subcommand(req, "GET-MASTER-ADDR-BY-NAME", 3)) {
-        if (address[0] != 0 && endpoint_of(address, &at)) {
+        if (master[0] != 0 && endpoint_of(master, &at)) {
             put_array(b, 2);
             put_text(b, at.host);
             put_text(b, at.port);
         } else {
-            buf_put_str(b, c->resp3 ? "_\r\n" : "*-1\r\n");
+            buf_put_str(b, c->resp3 ? "_\r\n" : "*-1\r\n"); /* A null array. */
         }
     } else if (is_subcommand(req, "MASTERS", 2)) {
-        put_array(b, address[0] != 0 ? 1 : 0);
-        if (address[0] != 0) {
-            put_node(c, b, name, address, "master", count_others(st, address));
+        put_array(b, master[0] != 0 ? 1 : 0);
+        if (master[0] != 0) {
+            put_node(c, b, name, master, "master", count_others(st, master));
         }
-    } else if (is_subcommand(req, "MASTER", 3) && address[0] != 0) {
-        put_node(c, b, name, address, "master", count_others(st, address));
+    } else if (is_subcommand(req, "MASTER", 3) && master[0] != 0) {
+        put_node(c, b, name, master, "master", count_others(st, master));
     } else if (is_subcommand(req, "REPLICAS", 3) || is_subcommand(req, "SLAVES", 3)) {
-        put_others(c, b, st, address, "slave");
+        put_others(c, b, st, master, "slave");
     } else if (is_subcommand(req, "SENTINELS", 3)) {
         put_others(c, b, st, st->address, "sentinel");
     } else {
@@ -175,8 +176,9 @@ void sentinel_sweep(struct resp *r)
         return;
     }
     cluster_status(cluster, &st);
-    size_t up = count_others(&st, st.address);
-    if (up < r->others_up && !can_serve(cluster, &st)) {
+    size_t reachable = count_others(&st, st.address);
+    /* Fewer reachable nodes than at the last sweep means that a node has failed. */
+    if (reachable < r->others_up && !can_serve(cluster, &st)) {
         return; /* Wait until a leader has been elected. */
     }
     /* Find an unreachable member to report as the old master. If there is none, because the node
@@ -185,13 +187,13 @@ void sentinel_sweep(struct resp *r)
     for (size_t i = 0; i < st.members_count; i++) {
         gone = is_reachable_except(&st.members[i], "") ? gone : st.members[i].address;
     }
-    if (up < r->others_up && endpoint_of(gone, &from) && endpoint_of(st.address, &to)) {
+    if (reachable < r->others_up && endpoint_of(gone, &from) && endpoint_of(st.address, &to)) {
         char text[2 * sizeof from + 16];
         (void)snprintf(text, sizeof text, "usher %s %s %s %s", from.host, from.port, to.host,
                        to.port);
         push_publish(r, "+switch-master", span_of(text));
     }
-    r->others_up = up;
+    r->others_up = reachable;
 }
 
 /* Implements ROLE. Every node reports "master", with its commit index as the replication offset. */
@@ -206,6 +208,6 @@ void sentinel_role(struct resp_conn *c, struct resp_request *req)
     put_array(b, 3);
     put_text(b, "master");
     put_int(b, (int64_t)st.commit);
-    put_array(b, 0);
+    put_array(b, 0); /* The list of replicas. */
     resp_complete(req);
 }
