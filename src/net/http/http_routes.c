@@ -72,11 +72,11 @@ static void run_plain(struct http_exchange *x, const struct route *r, const stru
  * arguments. */
 static void run_read(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
-    size_t count = 0;
+    size_t wildcard_count = 0;
     for (const char *star = r->path; (star = strchr(star, '*')) != NULL; star++) {
-        count++;
+        wildcard_count++;
     }
-    if (args_from_query(x, r->command, parts, count)) {
+    if (args_from_query(x, r->command, parts, wildcard_count)) {
         exchange_submit(x, r->on_result != NULL ? r->on_result : on_read_result);
     }
 }
@@ -95,6 +95,7 @@ static void on_report_result(struct http_exchange *x, const struct answer *a)
         response_add_header(x, "Content-Disposition", "attachment");
         respond(x, 200, "text/csv; charset=utf-8", scan.text);
     } else {
+        /* The result is always a JSON string, so scanning it can only have run out of memory. */
         respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
     }
     json_scan_free(&scan);
@@ -180,6 +181,7 @@ static void run(struct http_exchange *x, const struct route *r,
     struct buf decoded[PATH_WILDCARDS_MAX] = { BUF_INIT, BUF_INIT };
     bool ok = true;
     for (size_t i = 0; i < PATH_WILDCARDS_MAX; i++) {
+        /* `false`: in a path, a plus sign does not stand for a space. */
         ok = ok && percent_decode(parts[i], false, &decoded[i]);
         parts[i] =
             span_make(decoded[i].data != NULL ? (const char *)decoded[i].data : "", decoded[i].len);
@@ -199,14 +201,14 @@ static void run(struct http_exchange *x, const struct route *r,
 static void respond_unmatched(struct http_exchange *x)
 {
     struct span parts[PATH_WILDCARDS_MAX];
-    bool reads = false, writes = false;
+    bool has_get = false, has_post = false;
     for (size_t i = 0; i < ROUTES_COUNT; i++) {
         if (path_matches(routes[i].path, x->in.path, parts)) {
-            reads = reads || strcmp(routes[i].method, "GET") == 0;
-            writes = writes || strcmp(routes[i].method, "POST") == 0;
+            has_get = has_get || strcmp(routes[i].method, "GET") == 0;
+            has_post = has_post || strcmp(routes[i].method, "POST") == 0;
         }
     }
-    respond_no_route(x, reads, writes);
+    respond_no_route(x, has_get, has_post);
 }
 
 void route_dispatch(struct http_exchange *x)

@@ -165,7 +165,7 @@ void http_close(struct http *h, void (*cb)(void *arg), void *arg)
     h->cb = cb;
     h->arg = arg;
     h->o.env->ops->timer_free(h->sweep);
-    paging_drop(h, UINT64_MAX);
+    paging_drop(h, UINT64_MAX); /* At that time, every cached page has expired. */
     for (struct http_conn *c = h->conns; c != NULL; c = c->next) {
         http_conn_kill(c);
     }

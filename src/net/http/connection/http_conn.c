@@ -54,6 +54,7 @@ static void reject_and_close(struct http_conn *c, int status, int code, const ch
     struct http_exchange *x = c->reading;
     c->reading = NULL;
     c->ending = true;
+    /* The request is in the pipeline only if its headers were complete. */
     if (c->pipeline.last != x) {
         exchange_queue(x);
     }
@@ -64,6 +65,8 @@ static void reject_and_close(struct http_conn *c, int status, int code, const ch
 static void reject_malformed(struct http_conn *c)
 {
     int status = c->reader.status;
+    /* 413, 414 and 431 mean that the body, the URL or the headers are too large. The parser reports
+     * 503 if memory has run out. */
     int code = status == 413 || status == 414 || status == 431 ? ERR_TOOBIG : ERR_BADARG;
     reject_and_close(c, status, status == 503 ? ERR_NOMEM : code, c->reader.reason);
 }
@@ -87,9 +90,12 @@ static bool check_scheme(struct http_exchange *x)
 static void on_head_complete(struct http_conn *c)
 {
     struct http_exchange *x = c->reading;
+    /* If the request is rejected, its body is never read, so no later request could be parsed.
+     * `last` means that the client has asked to close the connection. */
     bool must_close = x->in.has_body || x->in.last;
     exchange_queue(x);
     if (!check_scheme(x) || !guard_accepts(x)) {
+        /* If `login` is set, the request was not rejected: its password is still being checked. */
         if (c->login == NULL) {
             exchange_rejected(c, must_close);
         }
@@ -130,8 +136,9 @@ static bool begin_request(struct http_conn *c)
     return true;
 }
 
-/* Returns true if the requests in progress use too much memory to continue reading this one. A
- * small request may use a reserve, so that large ones cannot crowd out buyers. */
+/* Returns true if the requests in progress use too much memory to continue reading this one. For a
+ * small request, the limit is a quarter higher, so that large requests cannot crowd out the small
+ * ones that ticket buyers send. */
 static bool exceeds_memory(const struct http_conn *c)
 {
     size_t reserve = c->reading->held <= HTTP_HEAD_BYTES_MAX ? HTTP_HELD_BYTES_MAX / 4 : 0;
@@ -142,8 +149,9 @@ static bool exceeds_memory(const struct http_conn *c)
 static size_t parse_input(struct http_conn *c, const uint8_t *bytes, size_t len)
 {
     size_t at = 0, used;
-    enum http_step step = HTTP_REQUEST;
+    enum http_step step = HTTP_REQUEST; /* Any value but HTTP_MORE lets the loop start. */
     while (!c->closing && c->login == NULL && step != HTTP_MORE) {
+        /* Between requests, start the next one if there is input and the limits allow it. */
         if (c->reading == NULL && (at == len || !can_start_request(c) || !begin_request(c))) {
             break;
         }
@@ -198,6 +206,7 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     if (c->ending || c->closing) {
         return;
     }
+    /* If earlier input is still buffered, the new bytes must wait behind it. */
     size_t used = c->in.len == 0 ? parse_input(c, bytes, len) : 0;
     if (used < len && !c->ending && !c->closing) {
         buf_put(&c->in, bytes + used, len - used);
@@ -266,8 +275,9 @@ static void write_out(struct http_conn *c)
     }
 }
 
-/* Starts closing a connection whose responses have all been written: sends a FIN, or closes it
- * outright if the client has already closed its side. */
+/* Starts closing a connection whose responses have all been written, by sending a FIN. If the
+ * client has already closed its side, no FIN is sent, and the connection closes as soon as no
+ * output is queued. */
 static void finish_stream(struct http_conn *c)
 {
     if (c->eof && c->queued == 0) {
@@ -276,7 +286,7 @@ static void finish_stream(struct http_conn *c)
         c->finished = true;
         c->idle_ms = now_ms(c->server);
         c->server->o.env->ops->stream_finish(c->stream);
-        pause_stream(c, false);
+        pause_stream(c, false); /* Keep reading, to notice when the client closes. */
     }
 }
 
@@ -289,17 +299,20 @@ static void on_flush(void *arg)
     if (c->login == NULL) {
         resume_reading(c);
     }
+    /* The client has closed its side in the middle of a request. */
     if (!c->closing && c->eof && c->in.len == 0 && c->reading != NULL && c->login == NULL) {
         reject_and_close(c, 400, ERR_BADARG, "the request is incomplete");
     }
     if (!c->closing) {
         write_out(c);
     }
+    /* A response that was cut off closes the connection once its partial output has been sent. */
     if (c->pipeline.first != NULL && c->pipeline.first->cut_off && c->queued == 0) {
         http_conn_kill(c);
     } else if (c->pipeline.first != NULL) {
         plugin_resume_stream(c->pipeline.first);
     }
+    /* The connection is idle. After the FIN (`finished`), its timeout is no longer restarted. */
     if (!c->closing && c->pipeline.first == NULL && c->reading == NULL) {
         c->idle_ms = c->finished ? c->idle_ms : now_ms(c->server);
         if (c->ending || (c->eof && c->in.len == 0)) {
@@ -333,6 +346,7 @@ static void on_closed(void *arg, int status)
     h->o.env->ops->undefer(h->o.env, &c->flush);
     login_detach(c);
     update_queued_total(c);
+    /* A request whose headers are incomplete is not in the pipeline yet, so free it here. */
     if (c->reading != NULL && c->pipeline.last != c->reading) {
         exchange_free(c->reading);
     }
@@ -346,7 +360,7 @@ static void on_closed(void *arg, int status)
     buf_free(&c->in);
     buf_free(&c->out);
     mem_free(c);
-    h->o.env->ops->defer(h->o.env, &h->end);
+    h->o.env->ops->defer(h->o.env, &h->end); /* A shutdown may be waiting for this connection. */
 }
 
 static const struct env_stream_events events = {
@@ -400,13 +414,15 @@ static bool is_stalled(struct http_conn *c, uint64_t now)
 void http_conn_sweep(struct http_conn *c, uint64_t now)
 {
     bool idle = c->pipeline.first == NULL && c->reading == NULL;
+    /* A whole request must arrive within PARTIAL_MS, and its headers within HTTP_HEAD_MS. */
     bool request_timed_out = c->request_start_ms != 0 && now >= c->request_start_ms + PARTIAL_MS;
     request_timed_out = request_timed_out || (c->request_start_ms != 0 && c->head_start_ms != 0 &&
                                               now >= c->head_start_ms + HTTP_HEAD_MS);
     bool has_open_stream =
         is_streaming(c) || (c->pipeline.first != NULL && c->pipeline.first->route_streams);
-    bool abandoned =
-        has_open_stream && c->eof; /* The client has closed its side of the connection. */
+    /* `eof` means that the client has closed its side of the connection. */
+    bool abandoned = has_open_stream && c->eof;
+    /* An idle connection may stay open for HTTP_IDLE_MS, or for HTTP_END_MS after the FIN. */
     if (is_stalled(c, now) || abandoned ||
         (idle && now >= c->idle_ms + (c->finished ? HTTP_END_MS : HTTP_IDLE_MS))) {
         http_conn_kill(c);
@@ -421,6 +437,7 @@ void http_conn_sweep(struct http_conn *c, uint64_t now)
  * closes the connection after the remaining responses. */
 void http_conn_stop(struct http_conn *c)
 {
+    /* A request whose password is being checked (`login`) is not rejected here. */
     if (c->reading != NULL && c->login == NULL) {
         reject_and_close(c, 0, ERR_NOTREADY, "this node is stopping; nothing was done");
     }

@@ -164,8 +164,8 @@ struct http {
      * when they were built. They are rebuilt when that count changes. */
     struct buf openapi[2];
     uint64_t openapi_of;
-    struct cached_page_file
-        *page;           /* One cache entry for each element of page_files (http_page.c). */
+    /* One cache entry for each element of page_files (http_page.c). */
+    struct cached_page_file *page;
     size_t jobs_running; /* Number of background jobs in progress. */
     struct layout_cache *layouts;
     struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
@@ -178,14 +178,14 @@ struct http {
     struct proxies *proxies;
     struct route_rates *route_rates; /* Rate counters of plugin routes, or NULL until first used. */
     struct buf route_text;           /* Scratch space for passing a request to a plugin. */
-    struct login_throttle *throttle; /* NULL until the first login. */
+    struct login_throttle *throttle; /* Counts failed logins. NULL until the first login. */
     /* The second, on the monotonic clock, of the most recent failed login. */
     uint64_t failures_second;
-    /* The number of failed logins during the one-second interval stored in `failures_second`. It
-     * limits how many of them are logged. */
+    /* The number of failed logins in the second `failures_second`. It is used to limit how many
+     * failures are logged per second. */
     unsigned failures_logged;
-    void (*exchange_cleanup)(
-        struct http_exchange *x); /* Called just before an exchange is freed. */
+    /* Called just before an exchange is freed, to free the state that endpoints attached to it. */
+    void (*exchange_cleanup)(struct http_exchange *x);
     /* A deferred call that is scheduled whenever a connection or a background job ends, because
      * http_drain() or http_close() may be waiting for the last one to end. */
     struct env_defer end;
@@ -299,7 +299,7 @@ bool proxy_detected(const struct http_exchange *x);
 void proxy_client(const struct http_exchange *x, uint8_t out[16]);
 /* Returns true if the client uses HTTPS. */
 bool proxy_secure(const struct http_exchange *x);
-/* Returns the public host and port. */
+/* Returns the host name and port that the client used to reach this node or its proxy. */
 struct span proxy_host(const struct http_exchange *x);
 /* Returns the path prefix that precedes the node's own paths in links, such as "/tickets". It is
  * empty if the node is at the root or does not know its prefix. */
@@ -323,10 +323,10 @@ void http_work_detach(struct http_exchange *x);
 bool path_matches(const char *form, struct span path, struct span parts[PATH_WILDCARDS_MAX]);
 /* Returns true if the request uses `method`. HEAD also counts as GET. */
 bool method_matches(const struct http_exchange *x, const char *method);
-/* Responds to a request that matched no route. `reads` is true if the path has a GET route, and
- * `writes` if it has a POST route. If it has neither, the status is 404. Otherwise the response
- * lists the allowed methods. */
-void respond_no_route(struct http_exchange *x, bool reads, bool writes);
+/* Responds to a request that matched no route. `has_get` and `has_post` tell whether the path has a
+ * GET route and a POST route. If it has neither, the status is 404. Otherwise the response lists
+ * the allowed methods. */
+void respond_no_route(struct http_exchange *x, bool has_get, bool has_post);
 
 /* http_paging.c */
 /* Returns true if the URL's query is a pagination cursor instead of command arguments. */
@@ -391,9 +391,9 @@ void http_batch_run(struct http_exchange *x);
 /* Frees the batch of an exchange that is being freed. */
 void http_batch_free(struct http_exchange *x);
 
-/* Applies the guest limits from the server's options to the quota table, if that table exists. */
+/* Handles a request under /shop/, on behalf of the guest who sent it. */
 void shop_serve(struct http_exchange *x);
-/* Applies the limits in the server's options to its table of quotas, if it has one. */
+/* Applies the server's guest limits to its table of guest quotas, if that table exists yet. */
 void shop_update_limits(struct http *h);
 /* Frees the shop state of an exchange that is being freed. */
 void shop_free(struct http_exchange *x);

@@ -140,7 +140,8 @@ void exchange_cut_off(struct http_exchange *x)
 }
 
 /* Moves buffered responses to the connection's output in request order, and frees the completed
- * exchanges. */
+ * exchanges. Stops at the first unfinished exchange, after moving the output that it has produced
+ * so far. */
 void exchanges_collect(struct http_conn *c)
 {
     while (c->pipeline.first != NULL) {
@@ -223,7 +224,7 @@ static void on_work_done(struct env_job *job)
     buf_free(&w->compressed);
     mem_free(w);
     h->jobs_running--;
-    h->o.env->ops->defer(h->o.env, &h->end);
+    h->o.env->ops->defer(h->o.env, &h->end); /* A shutdown may be waiting for this job. */
 }
 
 /* Creates a job that runs `work` on a background thread and then `done` on the event loop. If out

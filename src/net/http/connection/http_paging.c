@@ -65,13 +65,15 @@ static bool read_hex(const char *text, size_t digits, uint64_t *out)
     return true;
 }
 
-#define CURSOR_NAME  "cursor="
-#define CURSOR_AT    (sizeof CURSOR_NAME - 1)
-#define CURSOR_ID_AT (CURSOR_AT + 32)
+#define CURSOR_NAME     "cursor="
+#define CURSOR_NAME_LEN (sizeof CURSOR_NAME - 1)
+/* The offset of the ID in the query. It follows two log indices of 16 hexadecimal digits each. */
+#define CURSOR_ID_AT    (CURSOR_NAME_LEN + 32)
 
 bool paging_has_cursor(const struct http_exchange *x)
 {
-    return x->in.query.len >= CURSOR_AT && memcmp(x->in.query.data, CURSOR_NAME, CURSOR_AT) == 0;
+    return x->in.query.len >= CURSOR_NAME_LEN &&
+           memcmp(x->in.query.data, CURSOR_NAME, CURSOR_NAME_LEN) == 0;
 }
 
 /* Decodes the pagination cursor in the query string. It is in hexadecimal: two log indices of 16
@@ -79,13 +81,14 @@ bool paging_has_cursor(const struct http_exchange *x)
 static bool read_cursor(const struct http_exchange *x, struct list_cursor *c)
 {
     struct span q = x->in.query;
+    /* The ID has two hexadecimal digits per byte, and must fit in c->after. */
     if (!paging_has_cursor(x) || q.len < CURSOR_ID_AT || (q.len - CURSOR_ID_AT) % 2 != 0 ||
         (q.len - CURSOR_ID_AT) / 2 > sizeof c->after) {
         return false;
     }
     c->after_len = (q.len - CURSOR_ID_AT) / 2;
-    bool ok = read_hex(q.data + CURSOR_AT, 16, &c->first_index) &&
-              read_hex(q.data + CURSOR_AT + 16, 16, &c->index);
+    bool ok = read_hex(q.data + CURSOR_NAME_LEN, 16, &c->first_index) &&
+              read_hex(q.data + CURSOR_NAME_LEN + 16, 16, &c->index);
     for (size_t i = 0; ok && i < c->after_len; i++) {
         uint64_t byte;
         ok = read_hex(q.data + CURSOR_ID_AT + 2 * i, 2, &byte);
@@ -118,14 +121,15 @@ bool paging_put_args(struct http_exchange *x, const char *command)
  * taken from there. Returns false if `a` carries no such command. */
 static bool read_continuation(const struct answer *a, struct list_cursor *c)
 {
-    static const char args[] = LIST_COMMAND " --after ";
+    static const char prefix[] = LIST_COMMAND " --after ";
     struct span next = facts_read(a->facts).next;
-    size_t n = sizeof args - 1;
-    if (next.len <= n || next.len - n > sizeof c->after || memcmp(next.data, args, n) != 0) {
+    size_t prefix_len = sizeof prefix - 1;
+    if (next.len <= prefix_len || next.len - prefix_len > sizeof c->after ||
+        memcmp(next.data, prefix, prefix_len) != 0) {
         return false;
     }
-    c->after_len = next.len - n;
-    memcpy(c->after, next.data + n, c->after_len);
+    c->after_len = next.len - prefix_len;
+    memcpy(c->after, next.data + prefix_len, c->after_len);
     return true;
 }
 
@@ -184,6 +188,7 @@ static void on_page(struct request *r, const struct answer *a)
  * `number` is the page number, starting at 1. */
 static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned number)
 {
+    /* Do nothing if the server is closing, the page is already cached or memory runs out. */
     struct cached_page *p = h->closing || find_page(h, c) != NULL ? NULL : mem_zalloc(sizeof *p);
     if (p == NULL) {
         return;
@@ -218,7 +223,7 @@ static void prefetch_list(struct http *h, const struct list_cursor *c)
         }
     }
     paging_drop(h, now);
-    prefetch_page(h, c, 2);
+    prefetch_page(h, c, 2); /* 2 is the page number. */
 }
 
 /* ---- Responses ------------------------------------------------------------------------------- */
@@ -233,6 +238,7 @@ struct answer paging_cached_result(const struct http_exchange *x, const struct a
     bool may_use_cache = a->code == 0 || a->code == ERR_NOTFOUND;
     const struct cached_page *p =
         may_use_cache && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
+    /* A cached page is unusable if it has not been read yet, or could not be read or stored. */
     if (p == NULL || p->json.len == 0 || p->facts.failed) {
         return *a;
     }
@@ -256,8 +262,8 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
 {
     uint64_t index = a->index;
     struct list_cursor c;
-    bool first = !read_cursor(x, &c);
-    c.first_index = first ? index : c.first_index;
+    bool is_first_page = !read_cursor(x, &c);
+    c.first_index = is_first_page ? index : c.first_index;
     c.index = index;
     if (c.first_index != index) {
         response_add_header(x, "Usher-Changed-Since", "%" PRIu64, c.first_index);
@@ -272,7 +278,7 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
     response_add_header(
         x, "Link", "<%.*s%.*s?" CURSOR_NAME "%016" PRIx64 "%016" PRIx64 "%s>; rel=\"next\"",
         SPAN_ARG(proxy_prefix(x)), SPAN_ARG(x->in.path), c.first_index, c.index, id);
-    if (first && !pages_with_after(x->in.query)) {
+    if (is_first_page && !pages_with_after(x->in.query)) {
         prefetch_list(x->conn->server, &c);
     }
 }
@@ -301,8 +307,9 @@ void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
     }
 }
 
-/* Sends the result of a read command. The ETag leaves out the final "index" member, which changes
- * with every log entry. */
+/* Sends the result of a read command, or the page of a list that was cached for the request's
+ * cursor. The ETag does not cover the final "index" member of the JSON, which changes with every
+ * log entry. */
 void on_read_result(struct http_exchange *x, const struct answer *a)
 {
     struct answer page = paging_cached_result(x, a);

@@ -69,6 +69,7 @@ static const char *date_now(struct http *h)
         time_t t = (time_t)s;
         struct tm tm;
         (void)gmtime_r(&t, &tm);
+        /* Each `%` operation only shows the compiler that the number fits in the buffer. */
         (void)snprintf(h->date, sizeof h->date, "%.3s, %02u %.3s %04u %02u:%02u:%02u GMT",
                        days + 3 * tm.tm_wday, (unsigned)tm.tm_mday % 100, months + 3 * tm.tm_mon,
                        (unsigned)(tm.tm_year + 1900) % 10000, (unsigned)tm.tm_hour % 100,
@@ -117,6 +118,8 @@ static void put_headers(struct buf *b, struct http_exchange *x)
 static bool is_last_response(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
+    /* It closes if no later request is pending, and the server is ending the connection, the client
+     * asked to close it, or this request's body has not been read. */
     return x->next == NULL && (c->ending || x->in.last || (c->reading == x && x->in.has_body));
 }
 
@@ -257,14 +260,14 @@ bool accepts_encoding(const struct http_exchange *x, const char *coding)
         const char *end = list.data + list.len;
         for (const char *p = list.data; p < end;) {
             const char *comma = memchr(p, ',', (size_t)(end - p));
-            const char *next = comma != NULL ? comma : end;
+            const char *item_end = comma != NULL ? comma : end;
             p += strspn(p, " \t");
-            size_t n = strcspn(p, " \t;,\r\n");
-            const char *q = memmem(p, (size_t)(next - p), "q=", 2);
-            if (text_ieq(span_make(p, n), span_of(coding))) {
-                return q == NULL || strtod(q + 2, NULL) > 0;
+            size_t name_len = strcspn(p, " \t;,\r\n");
+            const char *weight = memmem(p, (size_t)(item_end - p), "q=", 2);
+            if (text_ieq(span_make(p, name_len), span_of(coding))) {
+                return weight == NULL || strtod(weight + 2, NULL) > 0;
             }
-            p = next + 1;
+            p = item_end + 1;
         }
     }
     return false;
@@ -286,7 +289,7 @@ static void put_title(struct buf *b, const char *text)
 {
     char title[64];
     (void)snprintf(title, sizeof title, "%s", text);
-    title[0] = (char)(title[0] >= 'a' && title[0] <= 'z' ? title[0] - 32 : title[0]);
+    title[0] = (char)(title[0] >= 'a' && title[0] <= 'z' ? title[0] - ('a' - 'A') : title[0]);
     json_field_string(b, "title", span_of(title));
 }
 
@@ -364,6 +367,7 @@ void respond_error(struct http_exchange *x, int status, int code, const char *hi
 void gzip_put(struct buf *out, struct span text)
 {
     z_stream z = { .next_in = (Bytef *)(uintptr_t)text.data, .avail_in = (uInt)text.len };
+    /* Compression level 6 and memory level 8 are zlib's defaults. */
     if (deflateInit2(&z, 6, Z_DEFLATED, GZIP_WINDOW, 8, Z_DEFAULT_STRATEGY) != Z_OK) {
         out->failed = true;
         return;

@@ -159,17 +159,17 @@ static int read_members(struct json_scan *s, struct part_text *t, struct error *
         if (token != JSON_KEY) {
             break;
         }
-        bool command = span_is(s->text, "command"), key = span_is(s->text, "key");
-        bool arguments = span_is(s->text, "arguments");
+        bool is_command = span_is(s->text, "command"), is_key = span_is(s->text, "key");
+        bool is_arguments = span_is(s->text, "arguments");
         const char *from = s->p;
         token = json_next(s);
-        if ((command || key) && token == JSON_STRING) {
-            struct buf *to = command ? &t->command : &t->key;
+        if ((is_command || is_key) && token == JSON_STRING) {
+            struct buf *to = is_command ? &t->command : &t->key;
             buf_clear(to);
             buf_put(to, s->text.data, s->text.len);
-        } else if (!arguments || token != JSON_OBJECT ||
+        } else if (!is_arguments || token != JSON_OBJECT ||
                    !json_skip(s, token, from, &t->arguments)) {
-            break;
+            break; /* The only other valid member is "arguments", whose text json_skip() stores. */
         }
     }
     if (s->error.code != 0) {
@@ -192,6 +192,7 @@ static void add_part(struct batch_job *j, struct part_text *t, struct span batch
         buf_printf(&t->key, "%.*s.%zu", SPAN_ARG(batch_key), j->count + 1);
     }
     arg_list_add(&p.args, buf_span(&t->command));
+    /* `def` is NULL for an unknown command, which the service reports later. */
     if (def != NULL) {
         (void)named_arguments_json(def, t->arguments, buf_span(&t->key), &p.args, &p.error);
     }
@@ -228,6 +229,7 @@ static int read_list(struct batch_job *j, struct span json, struct span key, str
     }
     if (rc == 0 && (token != JSON_LIST_END || json_next(&s) != JSON_DONE)) {
         (void)error_set(e, ERR_BADARG, "a batch must be a JSON list of requests");
+        /* A JSON syntax error is more specific, so it takes precedence. */
         *e = s.error.code != 0 ? s.error : *e;
         rc = e->code;
     }

@@ -56,6 +56,7 @@ static void send_map(struct http_exchange *x, const struct event_update *map)
     if (respond_if_not_modified(x, tag)) {
         return;
     }
+    /* map->json lacks the log index and the closing brace, which need at most 32 bytes. */
     (void)buf_reserve(&body, map->json.len + 32);
     buf_put(&body, map->json.data, map->json.len);
     json_field_int(&body, "index", (int64_t)map->index);
@@ -108,6 +109,7 @@ static bool read_min_index(struct http_exchange *x, uint64_t *min_index)
     struct span query = x->in.query;
     struct span name = span_make(query.data, strlen("min_index="));
     int64_t index = 0;
+    /* A query must be min_index= or min-index=, followed by a non-negative integer. */
     if (query.len > 0 &&
         (query.len < name.len || !(span_is(name, "min_index=") || span_is(name, "min-index=")) ||
          !text_int64(span_make(query.data + name.len, query.len - name.len), &index) ||
@@ -123,7 +125,7 @@ static bool read_min_index(struct http_exchange *x, uint64_t *min_index)
 
 void http_map_serve(struct http_exchange *x, struct span event)
 {
-    uint64_t min_index, seen = map_reader_responded_index(x->conn->server->o.service);
+    uint64_t min_index, newest_seen = map_reader_responded_index(x->conn->server->o.service);
     if (!text_is_id(event)) {
         respond_error(x, 0, ERR_BADARG, "", "this is not a valid event id");
         return;
@@ -131,8 +133,11 @@ void http_map_serve(struct http_exchange *x, struct span event)
     if (!http_map_check_access(x) || !read_min_index(x, &min_index)) {
         return;
     }
-    seen = x->conn->seen_index > seen ? x->conn->seen_index : seen;
-    enum map_result result = try_to_send(x, event, min_index > seen ? min_index : seen);
+    /* The map must be at least as new as every response that this node or this connection has
+     * already given, so that clients see their own writes. */
+    newest_seen = x->conn->seen_index > newest_seen ? x->conn->seen_index : newest_seen;
+    enum map_result result =
+        try_to_send(x, event, min_index > newest_seen ? min_index : newest_seen);
     if (result == MAP_BEHIND || result == MAP_MISSING) {
         http_map_look_up(x, event, min_index, on_event_result);
     }

@@ -50,6 +50,7 @@ void monitoring_ready(struct http_exchange *x)
     } else {
         struct cluster_status st;
         cluster_status(c, &st);
+        /* `waiting` and `leader` are strings, which are empty if there is nothing to report. */
         if (st.waiting[0] != 0) {
             put_reason(&reasons, st.waiting);
         } else if (cluster_local_ready(c, &e) != 0 ||
@@ -63,7 +64,7 @@ void monitoring_ready(struct http_exchange *x)
         }
     }
     buf_put_u8(&reasons, ']');
-    bool ready = reasons.len == 2;
+    bool ready = reasons.len == 2; /* The list is just "[]". */
     buf_printf(&body, "{\"ready\":%s,\"reasons\":", ready ? "true" : "false");
     buf_put(&body, reasons.data, reasons.len);
     buf_put_u8(&body, '}');
@@ -109,7 +110,7 @@ static void put_seats(struct buf *b, const struct store *s)
             put_label(b, ev->id);
             buf_printf(b, "\",state=\"%s\"} %u\n", seat_status_name(status), ev->counts[status]);
         }
-        left -= ev->open;
+        left -= ev->open; /* Only an open event counts toward the limit. */
     }
 }
 
@@ -168,6 +169,7 @@ static void put_members(struct buf *b, const struct cluster_status *st)
              "Log entries that the member is missing. Only the leader exports this.");
     for (size_t i = 0; st->role == ROLE_LEADER && i < st->members_count; i++) {
         const struct cluster_member *m = &st->members[i];
+        /* `last` is the leader's last log index, and `match` the last one that the member has. */
         uint64_t lag = m->self || m->match > st->last ? 0 : st->last - m->match;
         buf_printf(b, "usher_member_lag_entries{member=\"%s\"} %llu\n", m->address,
                    (unsigned long long)lag);
@@ -264,6 +266,7 @@ void monitoring_metrics(struct http_exchange *x)
     struct service_counters counters;
     struct buf b = BUF_INIT;
     if (x->user.access < ACCESS_OPERATOR && !x->metrics_only) {
+        /* A user without a name has not logged in. */
         respond_error(x, 0, x->user.name.len > 0 ? ERR_NOPERM : ERR_NOAUTH, "",
                       "/metrics needs access `operator` or a key with access `metrics`");
         return;

@@ -43,6 +43,7 @@ static void document_built(struct http_work *w, struct http_exchange *x)
     }
     struct document_key key;
     memcpy(&key, w->in.data, sizeof key);
+    /* Do not cache the document if the cache has meanwhile moved on to a newer set of commands. */
     if (key.registry_changes == w->server->openapi_of) {
         struct buf *cached = &w->server->openapi[key.streams];
         buf_free(cached);
@@ -57,6 +58,7 @@ void openapi_serve(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
     const struct registry *r = service_registry(h->o.service);
+    /* key.streams is true for OpenAPI 3.2, and is also the index of the cached document. */
     const struct document_key key = { registry_changes(r), span_is(x->in.query, "version=3.2") };
     if (!key.streams && x->in.query.len > 0 && !span_is(x->in.query, "version=3.1")) {
         respond_error(x, 0, ERR_BADARG, "use ?version=3.1 or ?version=3.2",
@@ -110,6 +112,7 @@ void llms_serve(struct http_exchange *x)
         buf_printf(&b, "- `%s`", def->name);
         for (size_t k = 0; k < def->args_count; k++) {
             const struct arg_def *a = &def->args[k];
+            /* The suffix "[]" marks a repeating argument, and "?" an optional one. */
             bool needed = !a->option && !a->optional && a->dflt == NULL;
             buf_printf(&b, " %s%s%s", a->name, a->many ? "[]" : "", needed ? "" : "?");
         }

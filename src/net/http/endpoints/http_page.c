@@ -54,10 +54,10 @@ static bool is_html(struct span name)
  * so an order page is never cached and its URL is never sent as a referrer. */
 static void put_headers(struct http_exchange *x, struct span name)
 {
-    bool order = x->in.path.len > 8 && memcmp(x->in.path.data, "/orders/", 8) == 0;
+    bool is_order_page = x->in.path.len > 8 && memcmp(x->in.path.data, "/orders/", 8) == 0;
     put_content_security_policy(x, name);
-    response_add_header(x, "Referrer-Policy", order ? "no-referrer" : "same-origin");
-    if (!order) {
+    response_add_header(x, "Referrer-Policy", is_order_page ? "no-referrer" : "same-origin");
+    if (!is_order_page) {
         x->cache = is_html(name) ? CACHE_PRIVATE : CACHE_SHARED;
     }
     response_add_header(x, "Vary", "Accept-Encoding");
@@ -74,6 +74,7 @@ static void put_root(const struct http_exchange *x, struct buf *out)
         return;
     }
     size_t depth = 0;
+    /* Go up one level for each slash after the first. At the top level, the URL is ".". */
     for (size_t i = 1; i < x->in.path.len; i++) {
         if (x->in.path.data[i] == '/') {
             buf_put_str(out, depth++ > 0 ? "/.." : "..");
@@ -100,7 +101,7 @@ static void put_html(const struct http_exchange *x, struct span html, struct buf
     static const char link[] = "=\"/page/";
     const char *at;
     while (html.len > 0 && (at = memmem(html.data, html.len, link, sizeof link - 1)) != NULL) {
-        size_t n = (size_t)(at - html.data) + 2;
+        size_t n = (size_t)(at - html.data) + 2; /* Up to and including the opening `="`. */
         buf_put(out, html.data, n);
         put_root(x, out);
         html = span_make(html.data + n, html.len - n);
@@ -224,24 +225,27 @@ static void send_bundled_shop(struct http_exchange *x, struct span name)
  * unbundled file instead. */
 static bool send_bundle(struct http_exchange *x, struct span name)
 {
-    struct span q = x->in.query;
-    const char *dot = q.len > 2 && memcmp(q.data, "v=", 2) == 0 ? memchr(q.data, '.', q.len) : NULL;
-    size_t n = dot != NULL ? (size_t)(dot - q.data) : 0;
-    const struct page_bundle *b =
-        dot != NULL ? page_bundle_find(name, span_make(q.data + 2, n - 2)) : NULL;
-    bool brotli = b != NULL && accepts_encoding(x, "br");
-    if (b == NULL || !(brotli || accepts_gzip(x))) {
+    struct span query = x->in.query;
+    /* `dot` separates LANGUAGE from HASH. It is NULL if the query has another form. */
+    const char *dot = query.len > 2 && memcmp(query.data, "v=", 2) == 0
+                          ? memchr(query.data, '.', query.len)
+                          : NULL;
+    size_t dot_at = dot != NULL ? (size_t)(dot - query.data) : 0;
+    const struct page_bundle *bundle =
+        dot != NULL ? page_bundle_find(name, span_make(query.data + 2, dot_at - 2)) : NULL;
+    bool brotli = bundle != NULL && accepts_encoding(x, "br");
+    if (bundle == NULL || !(brotli || accepts_gzip(x))) {
         return false;
     }
     put_headers(x, name);
     /* Allow caching only if the URL has this bundle's hash. A link from a node of another version
      * may have a different hash. */
-    if (span_is(span_make(dot + 1, q.len - n - 1), b->hash)) {
+    if (span_is(span_make(dot + 1, query.len - dot_at - 1), bundle->hash)) {
         x->cache = CACHE_CUSTOM;
         response_add_header(x, "Cache-Control", "public, max-age=31536000, immutable");
     }
     response_add_header(x, "Content-Encoding", brotli ? "br" : "gzip");
-    respond(x, 200, page_file_type(name), brotli ? b->brotli : b->gzip);
+    respond(x, 200, page_file_type(name), brotli ? bundle->brotli : bundle->gzip);
     return true;
 }
 
@@ -280,6 +284,7 @@ static void on_file_read(struct http_work *w, struct http_exchange *x)
     if (x == NULL) {
         return;
     }
+    /* `run` is read_shop if the requested file is the shop's HTML. */
     if (w->error.code == ERR_NOTFOUND && w->run == read_shop) {
         send_bundled_shop(x, name);
     } else if (w->error.code == ERR_NOTFOUND) {
@@ -318,15 +323,20 @@ void page_serve_login(struct http_exchange *x)
 void page_serve(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;
-    bool shop = span_is(name, "shop.html") && shop_is_open(x->conn->server);
+    bool is_shop = span_is(name, "shop.html") && shop_is_open(x->conn->server);
     if (send_bundle(x, name)) {
         return;
     }
+    /* Without a `web.files` folder, or for an unknown file type, only a built-in file can match. */
     if (web == NULL || web->files == NULL || page_file_type(name) == NULL) {
-        (shop ? send_bundled_shop : send_built_in)(x, name);
+        if (is_shop) {
+            send_bundled_shop(x, name);
+        } else {
+            send_built_in(x, name);
+        }
         return;
     }
-    struct http_work *w = http_work_new(x, shop ? read_shop : read_file, on_file_read);
+    struct http_work *w = http_work_new(x, is_shop ? read_shop : read_file, on_file_read);
     if (w != NULL) {
         buf_put(&w->in, name.data, name.len);
         http_work_start(w);

@@ -45,6 +45,7 @@ static struct rate_counter *find_counter(struct route_rates *rates, uint64_t key
     struct rate_counter *lowest = NULL;
     for (size_t i = 0; i < RATE_WAYS; i++) {
         struct rate_counter *c = &rates->slots[(key + i) % RATE_SLOTS];
+        /* A counter whose time window has ended is reset, which makes its slot free. */
         c->count = now_ms < c->ends_ms ? c->count : 0;
         if (c->key == key && c->count > 0) {
             return c;
@@ -66,13 +67,14 @@ static unsigned count_request(struct http_exchange *x, const struct route_terms 
         h->o.env->ops->random(h->o.env, &h->route_rates->seed, sizeof h->route_rates->seed);
     }
     proxy_client(x, address);
-    /* One IPv6 client usually has a whole /64 network. */
+    /* Hash only the first 8 bytes of an IPv6 address, because one client usually has a whole /64
+     * network. */
     uint64_t key =
         hash64_seed(address, ip_is_v4(address) ? 16 : 8, h->route_rates->seed ^ terms->key);
     uint64_t now_ms = h->o.env->ops->mono_ms(h->o.env);
     struct rate_counter *c = find_counter(h->route_rates, key, now_ms);
     if (c->count >= terms->rate) {
-        return (unsigned)((c->ends_ms - now_ms + 999) / 1000);
+        return (unsigned)((c->ends_ms - now_ms + 999) / 1000); /* Round up to whole seconds. */
     }
     c->count++;
     return 0;
@@ -157,9 +159,10 @@ const struct route_terms *plugin_find_route(struct http_exchange *x)
         return NULL;
     }
     const struct route_terms *terms = route_call_terms(x->route);
-    unsigned wait = terms->rate != 0 ? count_request(x, terms) : 0;
-    if (wait > 0) {
-        response_add_header(x, "Retry-After", "%u", wait);
+    /* A rate of 0 means no limit. */
+    unsigned wait_s = terms->rate != 0 ? count_request(x, terms) : 0;
+    if (wait_s > 0) {
+        response_add_header(x, "Retry-After", "%u", wait_s);
         reject(x, 429, ERR_BUSY, "too many requests from this address");
         return NULL;
     }
@@ -186,9 +189,10 @@ static void on_respond(void *arg, const struct route_response *r)
 }
 
 /* Returns true if the client is keeping up, so that the route may write more of its stream. */
-static bool has_room(const struct http_exchange *x)
+static bool client_keeps_up(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
+    /* A response that waits behind an earlier one is still in its own buffer. */
     size_t unread = c->pipeline.first == x ? c->out.len + c->queued : x->response.len;
     return unread < STREAM_BUFFER_BYTES && !c->closing;
 }
@@ -198,7 +202,7 @@ static bool has_room(const struct http_exchange *x)
 static bool on_write(void *arg, struct span text)
 {
     respond_chunk(arg, text);
-    return has_room(arg);
+    return client_keeps_up(arg);
 }
 
 /* Completes a streamed response with the final empty chunk. */
@@ -219,6 +223,7 @@ static void on_fail(void *arg, int status)
     } else if (status == 503) {
         respond_error(x, status, ERR_BUSY, "try again", "the plugin cannot serve the request now");
     } else {
+        /* After a timeout (504), it is unknown whether the request took effect. */
         respond_error(x, status, status == 504 ? ERR_UNKNOWN : ERR_INTERNAL, "",
                       status == 504 ? "the request timed out" : "the request failed");
     }
@@ -226,7 +231,7 @@ static void on_fail(void *arg, int status)
 
 void plugin_resume_stream(struct http_exchange *x)
 {
-    if (x->route_streams && has_room(x)) {
+    if (x->route_streams && client_keeps_up(x)) {
         route_call_resume(x->route);
     }
 }
@@ -265,7 +270,7 @@ static void put_cookies(struct buf *out, struct span list)
         if (!is_guest_cookie(cookie)) {
             buf_printf(out, "cookie:%.*s\n", SPAN_ARG(cookie));
         }
-        p += cookie.len - 1;
+        p += cookie.len - 1; /* The loop's p++ then moves past the cookie. */
     }
 }
 
@@ -273,6 +278,7 @@ static void put_cookies(struct buf *out, struct span list)
  * has logged in this way, the browser may add the credentials to any request automatically. */
 static bool is_basic_from_browser(const struct http_exchange *x, struct span value)
 {
+    /* Only browsers send the header Sec-Fetch-Site. */
     return http_request_field(&x->in, "sec-fetch-site", 0).data != NULL && value.len > 6 &&
            text_ieq(span_make(value.data, 6), span_of("Basic "));
 }
@@ -280,7 +286,7 @@ static bool is_basic_from_browser(const struct http_exchange *x, struct span val
 /* Appends the request's headers as "name:value" lines for a plugin. Guest cookies and staff
  * credentials are left out. `logged_in` is true if the node used the Authorization header to
  * authenticate the request. */
-static void put_request_headers(const struct http_exchange *x, bool logged_in, struct buf *out)
+static void put_request_headers(const struct http_exchange *x, bool used_for_login, struct buf *out)
 {
     const char *head = (const char *)x->in.head.data;
     for (size_t i = 0; i < x->in.fields_count; i++) {
@@ -291,14 +297,14 @@ static void put_request_headers(const struct http_exchange *x, bool logged_in, s
             put_cookies(out, value);
             continue;
         }
-        bool login = text_ieq(name, span_of("authorization")) &&
-                     (logged_in || is_basic_from_browser(x, value));
-        if (login || !buf_reserve(out, name.len + value.len + 2)) {
+        bool is_staff_login = text_ieq(name, span_of("authorization")) &&
+                              (used_for_login || is_basic_from_browser(x, value));
+        if (is_staff_login || !buf_reserve(out, name.len + value.len + 2)) {
             continue;
         }
         for (size_t k = 0; k < name.len; k++) {
             char c = name.data[k];
-            out->data[out->len++] = (uint8_t)(c >= 'A' && c <= 'Z' ? c + 32 : c);
+            out->data[out->len++] = (uint8_t)(c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c);
         }
         buf_put_u8(out, ':');
         buf_put(out, value.data, value.len);
@@ -317,6 +323,7 @@ static bool check_user(struct http_exchange *x, const struct route_terms *terms)
     struct span accept = http_request_field(&x->in, "accept", 0);
     is_page_load = is_page_load || (accept.len >= 9 && memcmp(accept.data, "text/html", 9) == 0);
     route_call_count(x->route, 401);
+    /* A browser that opens the page without having logged in gets the login page. */
     if (x->user.name.len == 0 && is_page_load && span_is(x->in.method, "GET")) {
         page_serve_login(x);
     } else {
@@ -348,7 +355,7 @@ void plugin_serve(struct http_exchange *x)
 {
     static const struct route_output output = { on_respond, on_write, on_end, on_fail };
     const struct route_terms *terms = route_call_terms(x->route);
-    bool logged_in = terms->access > ACCESS_PUBLIC;
+    bool needs_login = terms->access > ACCESS_PUBLIC;
     if (!check_user(x, terms) || (terms->guest && !identify_guest(x))) {
         return;
     }
@@ -359,7 +366,8 @@ void plugin_serve(struct http_exchange *x)
     buf_clear(text);
     proxy_client(x, address);
     ip_format(address, address_text);
-    put_request_headers(x, logged_in, text);
+    /* `text` gets the request's headers, followed by the public URL of this node. */
+    put_request_headers(x, needs_login, text);
     size_t headers_len = text->len;
     proxy_put_url(x, text);
     if (text->failed) {
@@ -375,7 +383,7 @@ void plugin_serve(struct http_exchange *x)
         .headers = span_make((const char *)text->data, headers_len),
         .site = span_make((const char *)text->data + headers_len, text->len - headers_len),
         .address = span_of(address_text),
-        .user = logged_in ? &x->user : NULL,
+        .user = needs_login ? &x->user : NULL,
         .guest = terms->guest ? x->shop->guest.customer : NULL,
         .reserve = route_call_needs_reserve(x->route) ? admission_plugin_reserve(x) : 0,
     };

@@ -18,9 +18,9 @@
  * drains.
  *
  * GET /v1/events/ID/map/stream sends the compact seat map instead. After each message, such a
- * stream rests for MAP_PERIOD_MS, and its next message combines all changes since then. Each stream
- * has its own schedule and gets the state as of its own turn, so the time that it takes to serve
- * all streams does not add to the delay.
+ * stream pauses ("rests") for MAP_PERIOD_MS, and its next message combines all changes since then.
+ * Each stream has its own schedule and gets the state that is current when it is served, so the
+ * time that it takes to serve all streams does not add to the delay.
  *
  * The stream and its connection end when the event is removed, the node stops or the client
  * disconnects. A browser then reconnects automatically with the last ID it received. */
@@ -58,7 +58,7 @@ struct http_stream {
      * It stops waiting at the time `min_index_ms`, because the index may be from another
      * cluster. */
     uint64_t min_index, min_index_ms;
-    uint64_t rest_end_ms;
+    uint64_t rest_end_ms;   /* Time at which a map stream's pause between two messages ends. */
     uint64_t last_write_ms; /* Time of the last write. */
     /* True if heartbeats are sent as server-sent events. By default they are comment lines, which
      * JavaScript cannot see. */
@@ -74,7 +74,7 @@ struct http_stream {
 struct http_streams {
     struct http *server;
     DEQUE(struct http_stream) ready;   /* The streams that may have something to send. */
-    DEQUE(struct http_stream) resting; /* Map streams, in the order of `rest_end_ms`. */
+    DEQUE(struct http_stream) resting; /* Paused map streams, ordered by the end of the pause. */
     struct env_timer *timer, *rest_timer;
     uint64_t round_ms;  /* When serve_ready_streams() last ran. */
     size_t round_bytes; /* Bytes written in the current call of serve_ready_streams(). */
@@ -119,7 +119,7 @@ static void make_unready(struct http_stream *s)
 }
 
 /* Makes a map stream wait for MAP_PERIOD_MS before it is served again. */
-static void start_rest(struct http_stream *s)
+static void pause_map_stream(struct http_stream *s)
 {
     struct http *h = s->exchange->conn->server;
     if (h->streams->resting.first == NULL) {
@@ -131,7 +131,7 @@ static void start_rest(struct http_stream *s)
 }
 
 /* Queues the map streams whose pause between two messages has ended. */
-static void end_rests(void *arg)
+static void resume_paused_streams(void *arg)
 {
     struct http_streams *streams = arg;
     uint64_t now = now_ms(streams->server);
@@ -160,7 +160,8 @@ static void record_write(struct http_stream *s)
 static bool is_head(const struct http_exchange *x) { return span_is(x->in.method, "HEAD"); }
 
 /* Returns true if status 503 may be sent to this client. Returns false for a browser's EventSource,
- * which never reconnects after an error status and is recognized by its Accept header. */
+ * which never reconnects after an error status. An EventSource is recognized by the header `Accept:
+ * text/event-stream` on a request other than HEAD. */
 static bool tolerates_503(const struct http_exchange *x)
 {
     static const char type[] = "text/event-stream";
@@ -181,6 +182,8 @@ static void begin_stream(struct http_stream *s)
         response_add_header(x, "X-Accel-Buffering", "no");
         respond_stream(x, "text/event-stream");
         if (!is_head(x)) {
+            /* The delay is 1 to 3 seconds. The prime 977 spreads consecutive IDs over that
+             * range. */
             buf_printf(exchange_out(x), "retry: %u\n\n",
                        1000 + (unsigned)(x->conn->id * 977 % 2000));
         }
@@ -198,7 +201,7 @@ static void put_data(struct buf *b, struct span text)
         buf_put_str(b, "data: ");
         buf_put(b, text.data, n);
         buf_put_u8(b, '\n');
-        n += lf != NULL;
+        n += lf != NULL; /* Also skip the line feed. */
         text = span_make(text.data + n, text.len - n);
     }
 }
@@ -264,7 +267,7 @@ static void put_map_event(struct http_stream *s, const struct event_update *item
 {
     begin_stream(s);
     struct buf *b = exchange_out(s->exchange);
-    (void)buf_reserve(b, item->json.len + 80);
+    (void)buf_reserve(b, item->json.len + 80); /* 80 bytes cover the text around the JSON. */
     buf_put_str(b, "id: ");
     json_put_int(b, (int64_t)item->index);
     buf_put_str(b, "\ndata: ");
@@ -301,10 +304,10 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
     if (a->code == 0) {
         s->confirmed = true;
         s->min_index = a->index;
-        s->min_index_ms = UINT64_MAX;
+        s->min_index_ms = UINT64_MAX; /* This index is from our cluster, so wait without limit. */
         make_ready(s);
     } else if (error_http(a->code) >= 500 && !tolerates_503(x)) {
-        end_stream(x);
+        end_stream(x); /* After a temporary error, a normal end makes the browser reconnect. */
     } else {
         fail_stream(s, a->error);
     }
@@ -313,6 +316,8 @@ static void on_event_result(struct http_exchange *x, const struct answer *a)
 /* Handles a map stream whose event is missing on this node at log index `index`. May free `s`. */
 static void handle_missing(struct http_stream *s, uint64_t index)
 {
+    /* If the event is known to have existed, it has been removed. Otherwise this node may just be
+     * behind, so a command looks the event up. */
     if (s->map_sent || s->confirmed) {
         end_removed(s, index);
     } else {
@@ -327,16 +332,17 @@ static bool serve_map_stream(struct http_stream *s)
     struct event_update item;
     /* Add no message while earlier output is unsent, so a slow client skips to the newest state. */
     s->full = x->conn->closing || x->conn->queued + x->response.len > 0;
+    /* `submitted` is true while a command is looking up the stream's event. */
     if (s->full || x->submitted) {
         return false;
     }
-    bool waits = !s->map_sent && now_ms(x->conn->server) < s->min_index_ms;
-    switch (map_reader_next(s->map, waits ? s->min_index : 0, &item)) {
+    bool waits_for_index = !s->map_sent && now_ms(x->conn->server) < s->min_index_ms;
+    switch (map_reader_next(s->map, waits_for_index ? s->min_index : 0, &item)) {
     case MAP_UPDATED: break;
     case MAP_UNCHANGED: return false;
     case MAP_MISSING: handle_missing(s, item.index); return true;
     case MAP_BEHIND:
-    case MAP_NO_MEMORY: start_rest(s); return false;
+    case MAP_NO_MEMORY: pause_map_stream(s); return false;
     }
     if (is_head(x)) {
         end_stream(x);
@@ -344,19 +350,19 @@ static bool serve_map_stream(struct http_stream *s)
     }
     put_map_event(s, &item);
     s->map_sent = true;
-    start_rest(s);
+    pause_map_stream(s);
     return true;
 }
 
-/* Writes the available changes to one stream. Returns false if the stream had nothing to send. May
- * free `s`. */
+/* Writes the available changes to one stream. Returns false only if the stream is already open and
+ * had nothing to send. May free `s`. */
 static bool serve_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
     struct event_update item;
     enum event_update_kind update = UPDATE_LATER;
     struct error e;
-    bool wrote_any = !s->headers_sent;
+    bool did_work = !s->headers_sent;
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
         /* This node is not up to date, so end the stream. But if the client is a browser and no
          * headers have been sent yet, keep waiting. The node then has up to BEGIN_MS to catch
@@ -369,8 +375,10 @@ static bool serve_stream(struct http_stream *s)
     if (s->map != NULL) {
         return serve_map_stream(s);
     }
+    /* The values above UPDATE_LATER are real updates or a failure. For a HEAD request, the first
+     * update only ends the stream. */
     while (has_buffer_space(x) && (update = event_reader_next(s->reader, &item)) > UPDATE_LATER) {
-        wrote_any = true;
+        did_work = true;
         if (update == UPDATE_FAILED) {
             fail_stream(s, item.error);
             return true;
@@ -384,12 +392,13 @@ static bool serve_stream(struct http_stream *s)
         }
     }
     s->full = !has_buffer_space(x);
+    /* UPDATE_NONE means that the client is up to date, so the headers can be sent now. */
     if (update == UPDATE_NONE && is_head(x)) {
         end_stream(x);
     } else if (update == UPDATE_NONE) {
         begin_stream(s);
     }
-    return wrote_any;
+    return did_work;
 }
 
 /* Sends updates to the queued streams, up to the limits for one event loop iteration, and schedules
@@ -397,12 +406,17 @@ static bool serve_stream(struct http_stream *s)
 static void serve_ready_streams(void *arg)
 {
     struct http_streams *streams = arg;
-    uint64_t now = now_ms(streams->server), factor = (now - streams->round_ms) / HTTP_STREAMS_MS;
+    uint64_t now = now_ms(streams->server);
+    /* `factor` is the number of intervals since the previous call, from 1 to CATCH_UP_MAX. The
+     * budget grows by this factor. So does the cost of an ordinary stream, so only map streams
+     * are served in greater numbers after a delay. */
+    uint64_t factor = (now - streams->round_ms) / HTTP_STREAMS_MS;
     factor = factor < 1 ? 1 : factor > CATCH_UP_MAX ? CATCH_UP_MAX : factor;
     uint64_t budget = HTTP_STREAMS_TURN * factor, spent = 0, visited = 0;
     streams->scheduled = false;
     streams->round_ms = now;
     streams->round_bytes = 0;
+    /* A stream with nothing to send costs nothing, so `visited` has its own limit. */
     while (streams->ready.first != NULL && streams->round_bytes < HTTP_STREAMS_BYTES &&
            spent < budget && visited < 8 * HTTP_STREAMS_TURN) {
         struct http_stream *s = streams->ready.first;
@@ -428,9 +442,11 @@ void http_stream_drained(struct http_exchange *x)
 void http_stream_tick(struct http_exchange *x, uint64_t now)
 {
     struct http_stream *s = x->stream;
+    /* A client that does not tolerate status 503 is a browser. */
     if (now >= s->last_write_ms + BEGIN_MS && !tolerates_503(x)) {
         begin_stream(s);
     }
+    /* The heartbeat is an event if the client asked for that, and otherwise an empty comment. */
     if (s->headers_sent &&
         now >= s->last_write_ms + (s->heartbeat ? HEARTBEAT_MS : HTTP_COMMENT_MS) &&
         has_buffer_space(x)) {
@@ -453,7 +469,7 @@ static struct http_streams *streams_of(struct http *h)
         }
         streams->server = h;
         streams->timer = h->o.env->ops->timer_new(h->o.env, serve_ready_streams, streams);
-        streams->rest_timer = h->o.env->ops->timer_new(h->o.env, end_rests, streams);
+        streams->rest_timer = h->o.env->ops->timer_new(h->o.env, resume_paused_streams, streams);
         h->streams = streams;
         if (streams->timer == NULL || streams->rest_timer == NULL) {
             http_streams_free(h);
@@ -482,18 +498,18 @@ void http_streams_free(struct http *h)
 static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *heartbeat)
 {
     struct span index_text = http_request_field(&x->in, "last-event-id", 0), query = x->in.query;
-    bool resumes = index_text.len > 0, has_index = resumes;
+    bool has_last_event_id = index_text.len > 0, has_index = has_last_event_id;
     int64_t index;
     while (query.len > 0) {
         const char *end = memchr(query.data, '&', query.len);
         struct span pair =
             span_make(query.data, end != NULL ? (size_t)(end - query.data) : query.len);
         if (pair.len >= 6 && memcmp(pair.data, "after=", 6) == 0) {
-            index_text = resumes ? index_text : span_make(pair.data + 6, pair.len - 6);
+            index_text = has_last_event_id ? index_text : span_make(pair.data + 6, pair.len - 6);
             has_index = true;
         } else if (span_is(pair, "heartbeat=true") || span_is(pair, "heartbeat=false")) {
             *heartbeat = span_is(pair, "heartbeat=true");
-        } else if (!resumes) {
+        } else if (!has_last_event_id) {
             /* An unknown parameter is an error on the first request, but not on a reconnect, where
              * an error would make the browser stop reconnecting. */
             respond_error(x, 0, ERR_BADARG, "use after=INDEX and heartbeat=true",
@@ -501,7 +517,7 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
                           SPAN_ARG(text_beginning(pair, 60)));
             return false;
         }
-        size_t used = pair.len + (end != NULL);
+        size_t used = pair.len + (end != NULL); /* Also skip the "&". */
         query = span_make(query.data + used, query.len - used);
     }
     *after = EVENT_READER_NEW;
@@ -520,7 +536,7 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
 
 /* Starts a response that streams an event's seat changes as server-sent events. If `compact` is
  * true, it is a map stream. */
-static void open_stream(struct http_exchange *x, struct span event, bool compact)
+static void open_stream(struct http_exchange *x, struct span event, bool is_map_stream)
 {
     struct http *h = x->conn->server;
     uint64_t after;
@@ -533,7 +549,7 @@ static void open_stream(struct http_exchange *x, struct span event, bool compact
         return;
     }
     struct http_stream *s = streams_of(h) != NULL ? mem_zalloc(sizeof *s) : NULL;
-    if (s != NULL && compact) {
+    if (s != NULL && is_map_stream) {
         s->map = map_reader_open(h->o.service, event, &x->user, on_changes, s);
     } else if (s != NULL) {
         s->reader = event_reader_open(h->o.service, event, after, &x->user, on_changes, s);

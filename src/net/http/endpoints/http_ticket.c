@@ -1,8 +1,8 @@
-/* Serves /t/CODE/qr.svg, the QR code of one ticket. It contains the URL /t/CODE, which a phone at
- * the door opens to check the ticket in.
+/* Serves /t/CODE/qr.svg, a QR image for the ticket with the code CODE. The image contains the URL
+ * /t/CODE, which a phone at the door opens to check the ticket in.
  *
- * The code is not looked up, so the route needs no credentials and does not reveal whether a code
- * is valid. */
+ * Only the format of CODE is checked, so the route needs no credentials and does not reveal whether
+ * the ticket exists. */
 #include "net/http/endpoints/http_ticket.h"
 
 #include "base/ticket_cipher.h"
@@ -18,6 +18,7 @@ void ticket_image_serve(struct http_exchange *x, struct span code)
     struct buf url = BUF_INIT, svg = BUF_INIT;
     proxy_put_url(x, &url);
     buf_put_str(&url, "/t/");
+    /* Append the code without its dashes and spaces. */
     for (size_t i = 0; i < code.len; i++) {
         if (code.data[i] != '-' && code.data[i] != ' ') {
             buf_put(&url, code.data + i, 1);

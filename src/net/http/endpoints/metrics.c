@@ -60,6 +60,7 @@ static struct command_metric *find(struct metrics *m, const char *name)
         i = (i + 1) & mask;
     }
     if (m->commands[i].name[0] == 0) {
+        /* The last free entry is reserved for "other", which an empty name selects. */
         if (m->count >= METRICS_COMMANDS_MAX - 1 && strcmp(name, "other") != 0) {
             return find(m, "");
         }
@@ -89,6 +90,7 @@ static void on_request_completed(void *arg, const char *command, int code, uint6
     if (c == NULL || strcmp(c->name, command) != 0) {
         c = m->last = find(m, command);
     }
+    /* Element 0 counts the successful requests. */
     c->outcomes[code > 0 && code < ERR_COUNT_ ? code : 0]++;
     observe(&c->took, took_ns);
 }
@@ -104,6 +106,7 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     struct metrics *m = arg;
     (void)role;
     (void)leader;
+    /* The first term that this node sees is not a change. */
     m->term_changes += m->term != 0 && term != m->term;
     m->term = term;
 }
@@ -123,6 +126,7 @@ static void write_outcomes(const struct command_metric *c, struct buf *out)
         const char *name = code == 0 ? "OK" : error_wire(code);
         uint64_t count = c->outcomes[code];
         bool first_with_name = true;
+        /* Add up all codes with this name. Only the lowest of them writes the total. */
         for (int other = 1; code > 0 && other < ERR_COUNT_; other++) {
             bool same_name = other != code && strcmp(error_wire(other), name) == 0;
             first_with_name = first_with_name && !(same_name && other < code);
@@ -168,6 +172,7 @@ void metrics_write(const struct metrics *m, struct buf *out)
     }
     buf_put_str(out, "# HELP usher_requests_total Completed requests, by command and outcome.\n"
                      "# TYPE usher_requests_total counter\n");
+    /* The hash table has twice as many slots as commands. Unused slots write nothing. */
     for (size_t i = 0; i < METRICS_COMMANDS_MAX * 2; i++) {
         write_outcomes(&m->commands[i], out);
     }

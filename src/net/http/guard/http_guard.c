@@ -29,6 +29,7 @@ static bool has_header(const struct http_exchange *x, const char *name)
 
 /* ---- The host ----------------------------------------------------------------------------- */
 
+/* Removes ":port" from a host. The brackets of an IPv6 address such as [::1] are kept. */
 static struct span without_port(struct span host)
 {
     const char *end = host.len > 0 && host.data[0] == '[' ? memchr(host.data, ']', host.len)
@@ -43,11 +44,13 @@ static struct span without_port(struct span host)
  * rebinding cannot affect such a host. */
 static bool is_ip_address(struct span host)
 {
-    bool digits = host.len > 0;
+    bool only_digits_and_dots = host.len > 0;
     for (size_t i = 0; i < host.len; i++) {
-        digits = digits && ((host.data[i] >= '0' && host.data[i] <= '9') || host.data[i] == '.');
+        only_digits_and_dots =
+            only_digits_and_dots &&
+            ((host.data[i] >= '0' && host.data[i] <= '9') || host.data[i] == '.');
     }
-    return digits || host.data[0] == '[';
+    return only_digits_and_dots || host.data[0] == '[';
 }
 
 /* Returns true if the Host header is an IP address or a name of this node, which rules out DNS
@@ -195,6 +198,7 @@ static bool needs_login(const struct http_exchange *x)
  * is safe if a page of another site cannot have sent the request. */
 static bool is_safe_for_plugin(const struct http_exchange *x)
 {
+    /* Without one of these headers, the origin of the request cannot be checked. */
     bool origin_known = has_header(x, "sec-fetch-site") || has_header(x, "origin");
     /* Another site's form can only POST. For other methods, browsers first send a CORS
      * preflight. */
@@ -247,9 +251,12 @@ bool guard_accepts(struct http_exchange *x)
     if (plugin_has_path(x) && (route = plugin_find_route(x)) == NULL) {
         return false;
     }
+    /* `route` is NULL unless the request is for a plugin. A plugin route with neither a login nor a
+     * guest acts for no user, so other sites may write to it. */
     bool uses_login = route != NULL ? route->access > ACCESS_PUBLIC : needs_login(x);
     bool open_to_all = route != NULL && !uses_login && !route->guest;
     x->user = access_anonymous(o->access);
+    /* On a node without users, the anonymous user is admin. Only a local client keeps that. */
     if (cross_origin || !uses_login || !is_local_admin(x)) {
         x->user.access = ACCESS_PUBLIC;
     }

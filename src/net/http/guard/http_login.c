@@ -113,6 +113,7 @@ static void accept_login(struct http_exchange *x, const struct policy_user *user
     struct http_conn *c = x->conn;
     x->user = *user;
     c->failures = 0;
+    /* `attempt.user` is 0 for an API key, whose success the throttle does not record. */
     if (c->attempt.user != 0) {
         throttle_success(c->server->throttle, &c->attempt, now_ms(c->server));
     }
@@ -126,8 +127,10 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
     static const struct error stopping = { .code = ERR_NOTREADY,
                                            .message = "this node is stopping; nothing was done" };
     struct http_exchange *x = c->reading;
+    /* After a rejection, close the connection if a body is unread or the client asked for that. */
     bool must_close = x->in.has_body || x->in.last;
     c->login = NULL;
+    /* A node that is stopping rejects the request, whatever the result of the check. */
     e = c->server->draining ? &stopping : e;
     if (e != NULL) {
         respond_problem(x, 0, e, SPAN_EMPTY);
@@ -172,13 +175,15 @@ static void job_done(struct env_job *work)
     struct login_job *j = work->arg;
     struct http *h = j->server;
     struct policy_user user;
-    enum access_result v =
+    enum access_result result =
         access_attempt_end(h->o.access, &j->attempt, non_null_span(&j->password), &user);
-    if (v != ACCESS_SLOW) {
-        job_finish(j, v == ACCESS_GRANTED ? &user : NULL);
+    /* ACCESS_SLOW means that a reload changed the account during the check. The job then stays
+     * first in the queue and runs again. */
+    if (result != ACCESS_SLOW) {
+        job_finish(j, result == ACCESS_GRANTED ? &user : NULL);
     }
     start_next_job(h);
-    h->o.env->ops->defer(h->o.env, &h->end);
+    h->o.env->ops->defer(h->o.env, &h->end); /* A shutdown may be waiting for this job. */
 }
 
 /* Starts the next queued password check. A job whose password has been cached in the meantime
@@ -188,16 +193,17 @@ static void start_next_job(struct http *h)
     while (h->login_jobs.first != NULL) {
         struct login_job *j = h->login_jobs.first;
         struct policy_user user;
-        enum access_result v = j->conn == NULL || seconds_blocked(j->conn) > 0
-                                   ? ACCESS_DENIED
-                                   : access_check(h->o.access, non_null_span(&j->name),
-                                                  non_null_span(&j->password), &user);
-        if (v == ACCESS_SLOW) {
+        /* The password is not checked if the client has disconnected or is now throttled. */
+        enum access_result result = j->conn == NULL || seconds_blocked(j->conn) > 0
+                                        ? ACCESS_DENIED
+                                        : access_check(h->o.access, non_null_span(&j->name),
+                                                       non_null_span(&j->password), &user);
+        if (result == ACCESS_SLOW) { /* The password must be hashed on a background thread. */
             access_attempt_begin(h->o.access, non_null_span(&j->name), &j->attempt);
             h->o.env->ops->job(h->o.env, &j->work);
             return;
         }
-        job_finish(j, v == ACCESS_GRANTED ? &user : NULL);
+        job_finish(j, result == ACCESS_GRANTED ? &user : NULL);
     }
 }
 
@@ -254,15 +260,17 @@ static bool read_basic(struct span text, struct buf *name, struct buf *password)
     bool ok = false;
     if (text.len > 0 && text.len <= 4 * PASSWORD_BYTES_MAX && text.len % 4 == 0 &&
         buf_reserve(&plain, text.len)) {
-        int n = EVP_DecodeBlock(plain.data, (const unsigned char *)text.data, (int)text.len);
+        int decoded_len =
+            EVP_DecodeBlock(plain.data, (const unsigned char *)text.data, (int)text.len);
+        /* EVP_DecodeBlock() counts one extra byte for each "=" of padding. */
         size_t padding =
             (size_t)(text.data[text.len - 1] == '=') + (size_t)(text.data[text.len - 2] == '=');
-        plain.len = n > 0 ? (size_t)n - padding : 0;
+        plain.len = decoded_len > 0 ? (size_t)decoded_len - padding : 0;
         const uint8_t *colon = plain.len > 0 ? memchr(plain.data, ':', plain.len) : NULL;
         if (colon != NULL) {
-            size_t at = (size_t)(colon - plain.data);
-            buf_put(name, plain.data, at);
-            buf_put(password, colon + 1, plain.len - at - 1);
+            size_t name_len = (size_t)(colon - plain.data);
+            buf_put(name, plain.data, name_len);
+            buf_put(password, colon + 1, plain.len - name_len - 1);
             ok = !name->failed && !password->failed;
         }
     }
@@ -284,6 +292,7 @@ static bool check_basic(struct http_exchange *x, struct span text)
         return false;
     }
     if (read_basic(text, &name, &password)) {
+        /* The lowest bit is set because a hash of 0 would mean that there is no user name. */
         x->conn->attempt.user = hash64(non_null_span(&name).data, name.len) | 1;
         if (seconds_blocked(x->conn) == 0) {
             result =
@@ -308,32 +317,34 @@ static bool read_key_value(struct http_exchange *x, struct span value)
 {
     struct json_scan s;
     enum json_token token;
-    size_t len = 0;
+    size_t name_len = 0;
     int access = -1, staff_role = STAFF_UNSET;
     json_scan_init(&s, value);
     do {
         token = json_next(&s);
-        bool name = token == JSON_KEY && span_is(s.text, "name");
-        bool level = token == JSON_KEY && span_is(s.text, "access");
-        bool role = token == JSON_KEY && span_is(s.text, "staff_role");
-        if ((name || level || role) && json_next(&s) != JSON_STRING) {
+        bool is_name = token == JSON_KEY && span_is(s.text, "name");
+        bool is_access = token == JSON_KEY && span_is(s.text, "access");
+        bool is_role = token == JSON_KEY && span_is(s.text, "staff_role");
+        if ((is_name || is_access || is_role) && json_next(&s) != JSON_STRING) {
             break;
         }
-        if (name) {
+        if (is_name) {
             int n = snprintf(x->key_name, sizeof x->key_name, "key:%.*s", SPAN_ARG(s.text));
-            len = n > 0 && n < (int)sizeof x->key_name ? (size_t)n : 0;
-        } else if (level) {
+            name_len = n > 0 && n < (int)sizeof x->key_name ? (size_t)n : 0;
+        } else if (is_access) {
             x->metrics_only = span_is(s.text, "metrics");
             access = x->metrics_only ? ACCESS_PUBLIC : access_parse(s.text);
-        } else if (role) {
+        } else if (is_role) {
             staff_role = staff_role_parse(s.text);
         }
     } while (token != JSON_DONE && token != JSON_FAILED);
     json_scan_free(&s);
-    x->user = (struct policy_user){ .name = span_make(x->key_name, len),
+    x->user = (struct policy_user){ .name = span_make(x->key_name, name_len),
                                     .access = access,
                                     .staff_role = staff_role };
-    return len > 0 && access >= 0 && staff_role >= 0 && staff_role != STAFF_NONE;
+    /* A negative value means that the member was missing or invalid. STAFF_NONE is not a role that
+     * a user can have. */
+    return name_len > 0 && access >= 0 && staff_role >= 0 && staff_role != STAFF_NONE;
 }
 
 /* Looks up an API key in the local store and makes its owner the request's user. Returns false if
@@ -364,8 +375,8 @@ static void on_caught_up(void *arg, int status, uint64_t index)
     if (c != NULL && status != 0) {
         resume_request(c, NULL, &no_leader);
     } else if (c != NULL) {
-        resume_request(c, find_key(c->reading, non_null_span(&j->name)) ? &c->reading->user : NULL,
-                       NULL);
+        bool found = find_key(c->reading, non_null_span(&j->name)); /* Sets the request's user. */
+        resume_request(c, found ? &c->reading->user : NULL, NULL);
     }
     job_free(j);
 }
@@ -380,9 +391,12 @@ static bool check_bearer(struct http_exchange *x, struct span key)
     char store_key[sizeof KEY_PREFIX + SHA256_HEX_BYTES] = KEY_PREFIX;
     struct error e;
     hash_sha256_hex(key.data, key.len, store_key + sizeof KEY_PREFIX - 1);
+    /* The lowest bit is set because a hash of 0 would mean that there is no API key. */
     x->conn->attempt.key = hash64(key.data, key.len) | 1;
     bool up_to_date = service_check_current(s, &e) == 0;
     bool store_readable = up_to_date || (c != NULL && cluster_local_ready(c, &e) == 0);
+    /* Trust the local store only if it includes every admin command that this node has responded
+     * to, because one of them may have revoked the key. */
     if (store_readable && store_index(cluster_store(c)) >= service_admin_index(s) &&
         find_key(x, span_of(store_key))) {
         x->conn->failures = 0;
@@ -392,6 +406,7 @@ static bool check_bearer(struct http_exchange *x, struct span key)
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
+    /* The key may be new, so catch up with the leader and look again. */
     struct login_job *j = mem_must_alloc(sizeof *j);
     *j = (struct login_job){ .conn = x->conn };
     buf_put_str(&j->name, store_key);

@@ -90,7 +90,7 @@ struct span proxy_configured_host(const struct http *h) { return h->proxies->hos
 
 /* ---- Forwarding headers --------------------------------------------------------------------- */
 
-static bool starts_with(struct span text, const char *start)
+static bool starts_with_ignoring_case(struct span text, const char *start)
 {
     size_t n = strlen(start);
     return text.len >= n && strncasecmp(text.data, start, n) == 0;
@@ -107,7 +107,8 @@ static bool is_forwarding_header(struct span name)
             return true;
         }
     }
-    return starts_with(name, "x-forwarded") || starts_with(name, "x-original-");
+    return starts_with_ignoring_case(name, "x-forwarded") ||
+           starts_with_ignoring_case(name, "x-original-");
 }
 
 /* Returns true if the request seems to have come through a proxy: it has a forwarding header, comes
@@ -179,7 +180,7 @@ static struct span parameter(struct span element, const char *name)
 {
     while (element.len > 0) {
         struct span pair = pop_item(&element, ';');
-        if (starts_with(pair, name)) {
+        if (starts_with_ignoring_case(pair, name)) {
             struct span v = span_make(pair.data + strlen(name), pair.len - strlen(name));
             bool quoted = v.len >= 2 && v.data[0] == '"' && v.data[v.len - 1] == '"';
             return quoted ? span_make(v.data + 1, v.len - 2) : v;
@@ -238,6 +239,8 @@ static struct span forwarded_value(const struct http_exchange *x, const char *he
     struct hops hops = hops_of(x, header);
     struct span value = name != NULL ? parameter(chain.element, name) : SPAN_EMPTY;
     size_t items_read = 0;
+    /* Each trusted proxy has appended one item, so read that many from the right. `value` keeps the
+     * last item that was read. */
     while (hops_next(&hops, &value) && ++items_read < chain.proxies) {
     }
     return value;
@@ -248,6 +251,7 @@ static struct span forwarded_value(const struct http_exchange *x, const char *he
 static bool is_plain(struct span text, const char *punctuation)
 {
     for (size_t i = 0; i < text.len; i++) {
+        /* Setting the bit 0x20 converts a letter to lower case. */
         char c = text.data[i], low = (char)(c | 0x20);
         if ((low < 'a' || low > 'z') && (c < '0' || c > '9') && strchr(punctuation, c) == NULL) {
             return false;
@@ -264,6 +268,7 @@ void proxy_client(const struct http_exchange *x, uint8_t out[16])
 {
     struct http *h = x->conn->server;
     memcpy(out, follow_hops(x).address, 16);
+    /* proxy_detected() is true for any HTTP/1.0 request, which is too weak a sign for a warning. */
     if (!x->in.version_1_0 && !peer_is_trusted(x) && proxy_detected(x) &&
         log_allowed(&h->proxies->untrusted_warning, h->o.env->ops->mono_ms(h->o.env), WARN_MS)) {
         char text[INET6_ADDRSTRLEN];
@@ -277,7 +282,8 @@ void proxy_client(const struct http_exchange *x, uint8_t out[16])
 /* Returns true if the client uses HTTPS, either directly or to a reverse proxy. */
 bool proxy_secure(const struct http_exchange *x)
 {
-    return x->conn->peer.secure || starts_with(x->conn->server->proxies->origin, "https:") ||
+    return x->conn->peer.secure ||
+           starts_with_ignoring_case(x->conn->server->proxies->origin, "https:") ||
            text_ieq(forwarded_value(x, "x-forwarded-proto", "proto="), span_of("https"));
 }
 
@@ -327,14 +333,17 @@ static struct span public_prefix(const struct http_exchange *x)
         return p->prefix;
     }
     struct span prefix = forwarded_value(x, "x-forwarded-prefix", NULL);
-    prefix.len -= prefix.len > 0 && prefix.data[prefix.len - 1] == '/';
+    if (prefix.len > 0 && prefix.data[prefix.len - 1] == '/') {
+        prefix.len--;
+    }
     bool valid = is_plain(prefix, "/.-_~%") && prefix.data[0] == '/' &&
                  memmem(prefix.data, prefix.len, "//", 2) == NULL && prefix.len > 1;
     return valid ? prefix : SPAN_EMPTY;
 }
 
-/* Returns the path prefix to put before this node's paths in links. If the prefix equals one of the
- * node's own paths, such as /shop, it is used only for requests that came through a proxy. */
+/* Returns the path prefix to put before this node's paths in links. If the prefix is or starts with
+ * one of the node's own paths, such as /shop, it is used only for requests that came through a
+ * proxy. */
 struct span proxy_prefix(const struct http_exchange *x)
 {
     struct span prefix = public_prefix(x);

@@ -39,7 +39,7 @@ bool ip_parse(struct span text, uint8_t out[16])
         const char *end = memchr(text.data, ']', text.len);
         text = span_make(text.data + 1, end != NULL ? (size_t)(end - text.data) - 1 : 0);
     } else if (colon != NULL && colon == memrchr(text.data, ':', text.len)) {
-        text.len = (size_t)(colon - text.data);
+        text.len = (size_t)(colon - text.data); /* A single colon means IPv4 with a port. */
     }
     return parse_bare(text, out) != 0;
 }
@@ -62,6 +62,7 @@ bool ip_range_parse(struct span text, struct ip_range *out)
         bits < 0 || bits > width) {
         return false;
     }
+    /* An IPv4 address is stored behind a 96-bit prefix, which counts toward the range's length. */
     out->bits = 128 - width + (unsigned)bits;
     return true;
 }
@@ -70,10 +71,12 @@ bool ip_range_parse(struct span text, struct ip_range *out)
  * IPv4 addresses. */
 bool ip_range_contains(const struct ip_range *range, const uint8_t address[16])
 {
-    unsigned bytes = range->bits / 8, rest = range->bits % 8;
+    unsigned bytes = range->bits / 8, extra_bits = range->bits % 8;
+    /* A range with a prefix of less than 96 bits is an IPv6 range. */
     if (ip_is_v4(address) && bytes < V4_PREFIX_BYTES) {
         return false;
     }
+    /* Compare the whole bytes of the prefix, and then its remaining bits. */
     return memcmp(range->address, address, bytes) == 0 &&
-           (rest == 0 || (range->address[bytes] ^ address[bytes]) >> (8 - rest) == 0);
+           (extra_bits == 0 || (range->address[bytes] ^ address[bytes]) >> (8 - extra_bits) == 0);
 }

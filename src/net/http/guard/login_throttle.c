@@ -9,8 +9,10 @@
 #define WAYS 4
 
 struct counter {
-    uint64_t id;         /* Hash of the network, and of the user name for a per-user counter. */
-    uint64_t expires_ms; /* Time at which this entry expires. */
+    /* A hash of the client's IPv4 address or IPv6 /64 prefix. If the counter belongs to one user,
+     * the hash also covers the user name. */
+    uint64_t id;
+    uint64_t expires_ms; /* Time at which this counter is forgotten. */
     uint64_t resets_ms;  /* Time at which `failures` resets to 0. */
     uint64_t last_key;
     unsigned failures;
@@ -34,6 +36,7 @@ struct login_throttle *throttle_new(uint64_t seed)
  * `user` is 0, returns the ID of the network's shared counter. */
 static uint64_t id_of(const struct login_throttle *t, const uint8_t address[16], uint64_t user)
 {
+    /* An IPv4 address needs all 16 bytes. The first 8 bytes of an IPv6 address are its /64. */
     return hash64_seed(address, ip_is_v4(address) ? 16 : 8, t->seed ^ user);
 }
 
@@ -71,6 +74,7 @@ unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, 
 {
     const struct counter *c = counter_of(t, a, false, now_ms);
     bool blocked = c != NULL && c->resets_ms > now_ms && c->failures >= AUTH_GUESSES_MAX;
+    /* Round up to whole seconds. */
     return blocked ? (unsigned)((c->resets_ms - now_ms + 999) / 1000) : 0;
 }
 
@@ -78,6 +82,7 @@ unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, 
  * counts only once. */
 bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
 {
+    /* `true` creates the counter if it does not exist. */
     struct counter *c = counter_of(t, a, true, now_ms);
     if (c->resets_ms <= now_ms) {
         c->resets_ms = now_ms + AUTH_GUESSES_MS;

@@ -19,6 +19,7 @@
 /* The prefix of the keys that hold the expiry times of waiting room passes. The customer ID follows
  * it. */
 #define PASS_PREFIX "\1room-pass:"
+/* A level above every load level, for requests that are never rejected. */
 #define NEVER       (LOAD_DOUBLE + 1)
 
 /* ---- Requests -------------------------------------------------------------------------------- */
@@ -29,7 +30,7 @@
 static const struct gate {
     const char *path;
     int level;        /* The lowest enum load_level that rejects the request, or NEVER. */
-    bool page;        /* True for a page of the shop. */
+    bool page;        /* True if the path is an HTML page of the shop. */
     bool names_order; /* True if the first wildcard is an order's ID. */
 } gates[] = {
     { "/", .level = LOAD_CROWDED, .page = true },
@@ -80,6 +81,7 @@ static const struct gate *find_gate(const struct http_exchange *x, struct span *
     for (size_t i = 0; i < sizeof gates / sizeof gates[0]; i++) {
         struct span parts[PATH_WILDCARDS_MAX] = { SPAN_EMPTY, SPAN_EMPTY };
         if (path_matches(gates[i].path, path, parts)) {
+            /* After a rewrite, parts[0] points into the local array `plain`, so omit it. */
             *id = path.data != plain ? parts[0] : SPAN_EMPTY;
             return &gates[i];
         }
@@ -111,6 +113,7 @@ static bool check_order(void *arg, const struct order *o)
     return !search->found;
 }
 
+/* Returns true if the guest has a waiting room pass that has not expired. */
 static bool has_pass(const struct store *store, const struct guest *g, uint64_t now_ms)
 {
     char key[sizeof PASS_PREFIX + GUEST_CUSTOMER_BYTES] = PASS_PREFIX;
@@ -125,6 +128,7 @@ static bool has_pass(const struct store *store, const struct guest *g, uint64_t 
 static bool is_buying(const struct store *store, const struct guest *g, uint64_t now_ms)
 {
     struct order_search search = { .store = store, .now_ms = now_ms };
+    /* The status -2 selects the live orders, which are those that are held or booked. */
     const struct order_filter live = { .customer = span_of(g->customer), .status = -2 };
     store_orders(store, &live, check_order, &search);
     return search.found || has_pass(store, g, now_ms);
@@ -144,9 +148,10 @@ static bool is_from_buyer(const struct http_exchange *x)
     const struct store *store = store_of(x);
     struct env *env = x->conn->server->o.env;
     struct guest guests[1 + EARLIER_GUESTS_MAX];
-    size_t count = store != NULL && shop_read_guest(x, &guests[0])
-                       ? 1 + shop_read_earlier_guests(x, guests + 1)
-                       : 0;
+    size_t count = 0;
+    if (store != NULL && shop_read_guest(x, &guests[0])) {
+        count = 1 + shop_read_earlier_guests(x, guests + 1);
+    }
     for (size_t i = 0; i < count; i++) {
         if (is_buying(store, &guests[i], env->ops->wall_ms(env))) {
             return true;
@@ -199,8 +204,9 @@ bool admission_allows(struct http_exchange *x)
     }
     int level = (int)capacity_level(h, &limit);
     const struct gate *gate = level != LOAD_NORMAL ? find_gate(x, &id) : NULL;
-    /* A POST to a page is a return from a payment provider, and is only redirected. Browsers send
-     * it without the guest's cookie. */
+    /* Allow the request if its path is not restricted at this load level, if it names a live order,
+     * or if it comes from a buyer. Also allow a POST to a page: it is a return from a payment
+     * provider, which browsers send without the guest's cookie, and it is only redirected. */
     if (gate == NULL || level < gate->level || (gate->page && !method_matches(x, "GET")) ||
         (gate->names_order && is_live_order(x, id)) || is_from_buyer(x)) {
         return true;
@@ -212,7 +218,8 @@ bool admission_allows(struct http_exchange *x)
 
 unsigned admission_plugin_reserve(const struct http_exchange *x)
 {
-    /* Anyone can call a public priority route, so it gets only half of the reserve. */
+    /* Logged-in users and buyers get the whole reserve. Other callers get half of it on a priority
+     * route, because anyone can call such a route. */
     if (exchange_is_authenticated(x) || is_from_buyer(x)) {
         return PLUGIN_REQUESTS_RESERVE;
     }

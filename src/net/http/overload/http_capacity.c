@@ -60,6 +60,7 @@ static enum conn_use use_of(const struct http_conn *c)
         return CONN_CLOSED;
     }
     if (x != NULL && (x->stream != NULL || x->route_streams)) {
+        /* A stream belongs to a guest if it was requested through the shop or without a login. */
         return x->shop != NULL || !exchange_is_authenticated(x) ? CONN_GUEST_STREAM : CONN_KEPT;
     }
     if (x != NULL && x != c->reading) {
@@ -68,6 +69,8 @@ static enum conn_use use_of(const struct http_conn *c)
     if (c->out.len > 0 || c->login != NULL) {
         return CONN_KEPT;
     }
+    /* The node is waiting for the client if a request is incomplete, a response is unread, or the
+     * first request has not arrived (nothing was ever written). */
     return c->reading != NULL || c->queued > 0 || c->written == 0 ? CONN_SLOW : CONN_IDLE;
 }
 
@@ -103,6 +106,8 @@ static size_t connections_max(const struct capacity *cap)
                                                    : cap->descriptors;
 }
 
+/* Closes the oldest idle connection, or else the oldest guest stream, or else the oldest slow
+ * connection if its grace period is over. Returns false if there is no such connection. */
 bool http_evict(struct http *h)
 {
     struct capacity *cap = h->capacity;
@@ -118,6 +123,8 @@ bool http_evict(struct http *h)
     return c != NULL;
 }
 
+/* Returns true if one more connection fits, either below the limit or after another connection has
+ * been evicted. `descriptors` is the most connections that the file descriptors allow. */
 bool http_make_room(struct http *h, size_t descriptors)
 {
     struct capacity *cap = h->capacity;
@@ -148,6 +155,7 @@ static void on_probe(void *arg)
         cap->late_since_ms = due;
     }
     bool lasting = cap->late_probes >= LAG_PROBES && now >= cap->late_since_ms + LAG_ONSET_MS;
+    /* Record the lag if it has lasted long enough, or if it returns soon after an earlier lag. */
     if (lasting || (cap->lag_until_ms != 0 && due < cap->lag_until_ms + LAG_RELAPSE_MS)) {
         cap->lag_ms = now - due;
         cap->lag_until_ms = now + LAG_HOLD_MS;
@@ -180,6 +188,7 @@ static void measure(struct http *h, uint64_t now, enum load_level levels[CAPACIT
     uint64_t waiting_max = max / 3 < cap->max.requests ? max / 3 + 1 : cap->max.requests;
     enum load_level commands = level_of(counters.queue, cap->max.requests);
     enum load_level responses = level_of(waiting, waiting_max);
+    /* The node is crowded once 90% of its connections are in use. */
     levels[CAPACITY_CONNECTIONS] =
         connections_in_use(cap) >= max - max / 10 ? LOAD_CROWDED : LOAD_NORMAL;
     levels[CAPACITY_REQUESTS] = commands > responses ? commands : responses;
@@ -190,10 +199,12 @@ enum load_level capacity_level(struct http *h, enum capacity_limit *limit)
 {
     enum load_level levels[CAPACITY_LIMITS];
     uint64_t now = now_ms(h);
+    /* Start the timer that measures the event loop's lag, unless it is running. */
     if (h->capacity->probe_due_ms == 0) {
         start_probe(h, now);
     }
     measure(h, now, levels);
+    /* Find the limit with the highest load level. */
     *limit = CAPACITY_CONNECTIONS;
     for (enum capacity_limit i = 0; i < CAPACITY_LIMITS; i++) {
         *limit = levels[i] > levels[*limit] ? i : *limit;
@@ -206,7 +217,7 @@ enum load_level capacity_level(struct http *h, enum capacity_limit *limit)
 void capacity_count_rejection(struct http *h, enum capacity_limit limit)
 {
     h->capacity->rejected[limit]++;
-    if (log_allowed(&h->capacity->warning, now_ms(h), 60000)) {
+    if (log_allowed(&h->capacity->warning, now_ms(h), 60000)) { /* At most once per minute. */
         log_warn("this node is full (`web.capacity.%s`); newcomers get the waiting page",
                  limit_names[limit]);
     }
@@ -249,6 +260,7 @@ bool capacity_new(struct http *h)
         mem_free(cap);
         return false;
     }
+    /* A limit of 0 connections means that no capacity settings were given. */
     bool configured = h->o.web != NULL && h->o.web->capacity.connections != 0;
     cap->max = configured ? h->o.web->capacity : defaults;
     cap->descriptors = SIZE_MAX;

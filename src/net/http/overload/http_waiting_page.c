@@ -69,6 +69,7 @@ void waiting_page_serve(struct http_exchange *x, unsigned seconds)
                words->language, seconds, words->title);
     put_escaped(&b, web != NULL && web->shop.name != NULL ? web->shop.name : "");
     buf_printf(&b, "</p><h1>%s</h1><p>%s</p></main>\n", words->title, words->text);
+    /* The refresh in the meta tag does not reload a URL that has a fragment, so a script does. */
     buf_printf(&b,
                "<script>if(location.href.includes('#'))setTimeout(()=>location.reload(),%u)"
                "</script></html>\n",

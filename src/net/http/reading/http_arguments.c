@@ -13,9 +13,9 @@ static bool parse_idempotency_key(struct span value, char out[ID_BYTES_MAX + 1],
     bool quoted = value.len >= 2 && value.data[0] == '"' && value.data[value.len - 1] == '"';
     size_t end = quoted ? value.len - 1 : value.len;
     *len = 0;
-    for (size_t i = quoted; i < end; i++) {
+    for (size_t i = quoted ? 1 : 0; i < end; i++) {
         if (quoted && value.data[i] == '\\') {
-            i++;
+            i++; /* Skip the backslash, and copy the character after it. */
         }
         if (i == end || *len == ID_BYTES_MAX) {
             return false;
@@ -32,6 +32,7 @@ bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], s
     if (value.data == NULL) {
         return true;
     }
+    /* There must be no second header with this name. */
     if (http_request_field(&x->in, "idempotency-key", 1).data == NULL &&
         parse_idempotency_key(value, out, len)) {
         return true;
@@ -47,10 +48,12 @@ bool read_json_body(struct http_exchange *x, struct span *json)
 {
     *json = buf_span(&x->in.body);
     const char *p = json->data;
-    if (json->len >= 3 &&
-        memcmp(p, "\xef\xbb\xbf", 3) == 0) { /* Some editors write a byte order mark. */
+    /* Skip the UTF-8 byte order mark that some editors write. */
+    if (json->len >= 3 && memcmp(p, "\xef\xbb\xbf", 3) == 0) {
         *json = span_make(p + 3, json->len - 3);
     }
+    /* UTF-16 text starts with its own byte order mark, or has a zero byte in its first
+     * character. */
     bool utf16 = json->len >= 2 && (memcmp(p, "\xff\xfe", 2) == 0 ||
                                     memcmp(p, "\xfe\xff", 2) == 0 || p[0] == 0 || p[1] == 0);
     if (utf16) {
@@ -76,6 +79,7 @@ bool args_from_json(struct http_exchange *x, struct span command, struct span js
     const struct command_def *def = begin_args(x, command);
     struct error e;
     error_clear(&e);
+    /* `def` is NULL for an unknown command, which the service reports later. */
     if (def != NULL && named_arguments_json(def, json, key, &x->args, &e) != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
@@ -83,8 +87,9 @@ bool args_from_json(struct http_exchange *x, struct span command, struct span js
     return true;
 }
 
-/* Builds the arguments of `command` from the path segments in `parts` and from the query string.
- * Returns false if it has responded with an error instead. */
+/* Builds the arguments of `command` from the `count` path segments in `parts` and from the query
+ * string. If the query is a pagination cursor, the arguments come from that cursor instead. Returns
+ * false after responding with an error. */
 bool args_from_query(struct http_exchange *x, const char *command, const struct span *parts,
                      size_t count)
 {
@@ -94,6 +99,7 @@ bool args_from_query(struct http_exchange *x, const char *command, const struct 
     if (paging_has_cursor(x)) {
         return paging_put_args(x, command);
     }
+    /* `def` is NULL for an unknown command, which the service reports later. */
     if (def != NULL && named_arguments_query(def, parts, count, x->in.query, &x->args, &e) != 0) {
         respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;

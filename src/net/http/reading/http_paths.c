@@ -11,16 +11,16 @@ bool path_matches(const char *pattern, struct span path, struct span parts[PATH_
     size_t i = 0, wildcards = 0;
     for (; *pattern != 0; pattern++) {
         if (*pattern == '*') {
-            bool rest = pattern[1] == '*';
+            bool matches_rest = pattern[1] == '*';
             const char *slash =
-                i < path.len && !rest ? memchr(path.data + i, '/', path.len - i) : NULL;
-            size_t n = (slash != NULL ? (size_t)(slash - path.data) : path.len) - i;
-            if (n == 0) {
+                i < path.len && !matches_rest ? memchr(path.data + i, '/', path.len - i) : NULL;
+            size_t match_len = (slash != NULL ? (size_t)(slash - path.data) : path.len) - i;
+            if (match_len == 0) {
                 return false;
             }
-            parts[wildcards++] = span_make(path.data + i, n);
-            i += n;
-            pattern += rest;
+            parts[wildcards++] = span_make(path.data + i, match_len);
+            i += match_len;
+            pattern += matches_rest; /* Skip the second star of `**`. */
         } else if (i == path.len || path.data[i++] != *pattern) {
             return false;
         }
@@ -34,23 +34,25 @@ bool method_matches(const struct http_exchange *x, const char *method)
            (span_is(x->in.method, "HEAD") && strcmp(method, "GET") == 0);
 }
 
-/* Responds to a request that matched no route. `reads` is true if the path has a GET route, and
- * `writes` if it has a POST route. If it has neither, the status is 404. Otherwise the response
+/* Responds to a request that matched no route. `has_get` is true if the path has a GET route, and
+ * `has_post` if it has a POST route. If it has neither, the status is 404. Otherwise the response
  * lists the allowed methods. */
-void respond_no_route(struct http_exchange *x, bool reads, bool writes)
+void respond_no_route(struct http_exchange *x, bool has_get, bool has_post)
 {
-    if (!reads && !writes && !span_is(x->in.path, "*")) {
+    /* The path "*" of `OPTIONS *` stands for the whole server, so it is never unknown. The messages
+     * below quote at most 100 bytes of the path and 20 bytes of the method. */
+    if (!has_get && !has_post && !span_is(x->in.path, "*")) {
         respond_error(x, 404, ERR_NOTFOUND, "commands are at /v1/COMMAND",
                       "there is nothing at %.*s",
                       (int)(x->in.path.len < 100 ? x->in.path.len : 100), x->in.path.data);
         return;
     }
-    response_add_header(x, "Allow", "%s%sOPTIONS", reads ? "GET, HEAD, " : "",
-                        writes ? "POST, " : "");
+    response_add_header(x, "Allow", "%s%sOPTIONS", has_get ? "GET, HEAD, " : "",
+                        has_post ? "POST, " : "");
     if (span_is(x->in.method, "OPTIONS")) {
         respond(x, 204, NULL, span_make("", 0));
     } else {
-        respond_error(x, 405, ERR_BADARG, reads ? "use GET" : "use POST with a JSON object",
+        respond_error(x, 405, ERR_BADARG, has_get ? "use GET" : "use POST with a JSON object",
                       "the method %.*s is not allowed for this path",
                       (int)(x->in.method.len < 20 ? x->in.method.len : 20), x->in.method.data);
     }

@@ -187,6 +187,7 @@ struct span http_request_field(const struct http_request *q, const char *name, s
     struct span wanted = span_of(name);
     for (uint16_t k = 0; k < q->fields_count; k++) {
         const struct http_field *f = &q->fields[k];
+        /* `i` counts down the matching headers that must still be skipped. */
         if (f->name_len == wanted.len && text_ieq(head_span(q, f->name, f->name_len), wanted) &&
             i-- == 0) {
             return head_span(q, f->value, f->value_len);
@@ -216,7 +217,8 @@ static bool check_version(struct http_reader *r, struct span version)
     if (q->version_1_0 || span_is(version, "HTTP/1.1")) {
         return true;
     }
-    bool other_version = version.len == 8 && memcmp(version.data, "HTTP/", 5) == 0;
+    bool other_version =
+        version.len == sizeof "HTTP/1.1" - 1 && memcmp(version.data, "HTTP/", 5) == 0;
     (void)fail(r, other_version ? 505 : 400,
                other_version ? "only HTTP/1.0 and HTTP/1.1 are supported"
                              : "the first line does not end with the version and CR LF");
@@ -256,24 +258,26 @@ static bool split_target(struct http_reader *r, struct span target)
     struct http_request *q = r->request;
     q->https = skip_prefix(&target, "https://");
     if (q->https || skip_prefix(&target, "http://")) {
-        size_t n = 0;
-        while (n < target.len && target.data[n] != '/' && target.data[n] != '?') {
-            n++;
+        size_t host_len = 0;
+        while (host_len < target.len && target.data[host_len] != '/' &&
+               target.data[host_len] != '?') {
+            host_len++;
         }
-        q->host = span_make(target.data, n);
+        q->host = span_make(target.data, host_len);
         if (!is_valid_host(q->host)) {
             (void)fail(r, 400, "the host in the request target is not valid");
             return false;
         }
-        target = span_make(target.data + n, target.len - n);
+        target = span_make(target.data + host_len, target.len - host_len);
     } else if (target.data[0] != '/' && !(span_is(target, "*") && span_is(q->method, "OPTIONS"))) {
         (void)fail(r, 400, "the target does not begin with a slash");
         return false;
     }
-    const char *mark = memchr(target.data, '?', target.len);
-    size_t path_len = mark != NULL ? (size_t)(mark - target.data) : target.len;
+    const char *question_mark = memchr(target.data, '?', target.len);
+    size_t path_len = question_mark != NULL ? (size_t)(question_mark - target.data) : target.len;
     q->path = path_len > 0 ? span_make(target.data, path_len) : span_of("/");
-    q->query = mark != NULL ? span_make(mark + 1, target.len - path_len - 1) : span_make("", 0);
+    q->query = question_mark != NULL ? span_make(question_mark + 1, target.len - path_len - 1)
+                                     : span_make("", 0);
     /* Browsers and some proxies convert a backslash to a slash, so they would see a different path
      * than this node. */
     if (memchr(q->path.data, '\\', q->path.len) != NULL) {
@@ -289,14 +293,15 @@ static bool parse_host(struct http_reader *r)
 {
     struct http_request *q = r->request;
     q->host = http_request_field(q, "host", 0);
-    bool twice = http_request_field(q, "host", 1).data != NULL;
+    bool has_second_host = http_request_field(q, "host", 1).data != NULL;
     if (q->host.data == NULL && q->version_1_0) {
         q->host = span_make("", 0);
         return true;
     }
-    if (q->host.data == NULL || twice || !is_valid_host(q->host)) {
+    if (q->host.data == NULL || has_second_host || !is_valid_host(q->host)) {
         (void)fail(r, 400,
-                   twice ? "there are two Host headers" : "the Host header is missing or invalid");
+                   has_second_host ? "there are two Host headers"
+                                   : "the Host header is missing or invalid");
         return false;
     }
     return true;
@@ -310,18 +315,18 @@ static bool list_has(const struct http_request *q, const char *name, const char 
         const char *p = list.data, *end = list.data + list.len;
         while (p < end) {
             const char *comma = memchr(p, ',', (size_t)(end - p));
-            const char *stop = comma != NULL ? comma : end;
-            const char *last = stop;
-            while (p < last && (*p == ' ' || *p == '\t')) {
+            const char *item_end = comma != NULL ? comma : end;
+            const char *trimmed_end = item_end;
+            while (p < trimmed_end && (*p == ' ' || *p == '\t')) {
                 p++;
             }
-            while (last > p && (last[-1] == ' ' || last[-1] == '\t')) {
-                last--;
+            while (trimmed_end > p && (trimmed_end[-1] == ' ' || trimmed_end[-1] == '\t')) {
+                trimmed_end--;
             }
-            if (text_ieq(span_make(p, (size_t)(last - p)), span_of(token))) {
+            if (text_ieq(span_make(p, (size_t)(trimmed_end - p)), span_of(token))) {
                 return true;
             }
-            p = stop + 1;
+            p = item_end + 1;
         }
     }
     return false;
@@ -361,6 +366,7 @@ static bool is_followed_by_tab(struct span value)
 static bool parse_framing(struct http_reader *r)
 {
     struct http_request *q = r->request;
+    /* The last argument selects the first (0) or the second (1) header with that name. */
     struct span length = http_request_field(q, "content-length", 0);
     struct span coding = http_request_field(q, "transfer-encoding", 0);
     const char *problem = NULL;
@@ -415,6 +421,7 @@ static enum http_step head_complete(struct http_reader *r)
         !parse_expect(r)) {
         return HTTP_INVALID;
     }
+    /* HTTP/1.1 keeps the connection open by default, and HTTP/1.0 closes it by default. */
     q->last = list_has(q, "connection", "close") ||
               (q->version_1_0 && !list_has(q, "connection", "keep-alive"));
     r->state = r->chunked ? S_SIZE : S_BODY;
@@ -444,6 +451,7 @@ static bool field_begin(struct http_reader *r, uint16_t at)
 static bool on_transition(struct http_reader *r, uint8_t next, uint16_t at)
 {
     struct http_request *q = r->request;
+    /* `f` is the header that is being read. It is not used before the first header starts. */
     struct http_field *f = &q->fields[q->fields_count > 0 ? q->fields_count - 1 : 0];
     bool is_header = !r->trailers;
     switch (next) {
@@ -539,6 +547,7 @@ static enum http_step read_frame(struct http_reader *r, uint8_t c)
         return fail(r, 400, reasons[r->state]);
     }
     if (next == S_DIGITS) {
+        /* Add a hexadecimal digit to the chunk size. With at most 15 digits it cannot overflow. */
         r->digits = r->state == S_DIGITS ? r->digits + 1 : 1;
         r->body_left = (r->state == S_DIGITS ? r->body_left * 16 : 0) + (uint64_t)hex_digit(c);
         if (r->digits > 15) {
@@ -547,6 +556,7 @@ static enum http_step read_frame(struct http_reader *r, uint8_t c)
     } else if ((in_extension(r->state) || r->trailers) && ++r->extra > HTTP_EXTRA_BYTES_MAX) {
         return fail(r, 431, "the chunk extensions and trailers are too long");
     }
+    /* A chunk of size 0 ends the body. Only trailers may follow it. */
     if (next == S_CHUNK && r->body_left == 0) {
         r->trailers = true;
         next = S_FIELD;
@@ -563,15 +573,16 @@ static enum http_step read_body(struct http_reader *r, const uint8_t *p, size_t 
     size_t i = 0;
     enum http_step step = HTTP_MORE;
     while (step == HTTP_MORE && r->state != S_DONE) {
-        bool data = r->state == S_BODY || r->state == S_CHUNK;
-        if (data && r->body_left > r->body_max - q->body.len) {
+        bool in_data = r->state == S_BODY || r->state == S_CHUNK;
+        if (in_data && r->body_left > r->body_max - q->body.len) {
             return too_large(r);
         }
-        if (data) {
+        if (in_data) {
             i += read_data(r, p + i, len - i);
             if (r->body_left > 0) {
                 break;
             }
+            /* A plain body is now complete, whereas a chunk is followed by CR LF. */
             r->state = r->state == S_BODY ? S_DONE : S_DATA_CR;
         } else if (i < len) {
             step = read_frame(r, p[i++]);
@@ -595,8 +606,10 @@ enum http_step http_reader_feed(struct http_reader *r, const void *bytes, size_t
     if (r->state == S_FAILED) {
         return HTTP_INVALID;
     }
-    bool head = r->state <= S_HEAD_LF && !r->trailers;
-    return head ? read_head(r, bytes, len, used) : read_body(r, bytes, len, used);
+    /* The states up to S_HEAD_LF parse the request line and the headers. The same states also parse
+     * trailers, which belong to the body. */
+    bool in_head = r->state <= S_HEAD_LF && !r->trailers;
+    return in_head ? read_head(r, bytes, len, used) : read_body(r, bytes, len, used);
 }
 
 void http_reader_begin(struct http_reader *r, struct http_request *request)

@@ -33,8 +33,8 @@ struct http_request {
     bool last;  /* True if the client wants to close the connection after this request. */
     /* True if the request has Content-Length or is chunked, even with an empty body. */
     bool has_body;
-    bool expects_continue; /* True if the client waits for "100 Continue" before it sends the body.
-                            */
+    /* True if the client waits for "100 Continue" before it sends the body. */
+    bool expects_continue;
 };
 
 enum http_step {

@@ -67,6 +67,7 @@ static const struct arg_def *find_argument(const struct command_def *command, st
 static int unknown_argument(struct collector *g, struct span name)
 {
     const char *best = NULL;
+    /* A suggestion may differ by one edit, plus one for every three bytes of the name. */
     unsigned best_distance = 1 + (unsigned)(name.len / 3);
     (void)error_set(g->e, ERR_BADARG, "%s has no argument '%.*s'", g->command->name,
                     TRUNCATED(name));
@@ -134,6 +135,7 @@ static void put_values(const struct collector *g, const struct arg_def *def, str
             arg_list_add(out,
                          span_make(name, (size_t)n < sizeof name ? (size_t)n : sizeof name - 1));
         }
+        /* A boolean option is just --NAME, without a value. */
         if (!def->option || def->type != ARG_BOOL) {
             arg_list_add(out, text);
         }
@@ -198,6 +200,7 @@ static int collect_json_value(struct collector *g, const struct arg_def *def, st
         }
         return error_set(g->e, ERR_BADARG, "%s: expected true or false", def->name);
     }
+    /* Only these three types accept a list or an object, which they receive as JSON text. */
     if (nested && def->type != ARG_JSON && def->type != ARG_SEAT && def->type != ARG_STRING) {
         return error_set(g->e, ERR_BADARG, "%s: expected a single value", def->name);
     }
@@ -222,6 +225,7 @@ static int collect_comma_list(struct collector *g, const struct arg_def *def, st
     struct buf joined = BUF_INIT;
     enum json_token token;
     int rc = 0;
+    /* Continue while the element is an integer, or a non-empty string without a comma. */
     while ((token = json_next(s)) == JSON_INT || (token == JSON_STRING && s->text.len > 0 &&
                                                   memchr(s->text.data, ',', s->text.len) == NULL)) {
         buf_put_str(&joined, joined.len > 0 ? "," : "");
@@ -250,7 +254,7 @@ static int collect_comma_list(struct collector *g, const struct arg_def *def, st
  * one value. */
 static int collect_member(struct collector *g, const struct arg_def *def, struct json_scan *s)
 {
-    const char *from = s->p;
+    const char *value_start = s->p;
     enum json_token token = json_next(s);
     if (token == JSON_NULL && def->type != ARG_JSON) {
         return 0; /* A null value is treated as absent. */
@@ -259,11 +263,14 @@ static int collect_member(struct collector *g, const struct arg_def *def, struct
         return collect_comma_list(g, def, s);
     }
     if (token != JSON_LIST || !def->many) {
-        return token == JSON_FAILED ? (*g->e = s->error, g->e->code)
-                                    : collect_json_value(g, def, s, token, from);
+        if (token == JSON_FAILED) {
+            *g->e = s->error;
+            return g->e->code;
+        }
+        return collect_json_value(g, def, s, token, value_start);
     }
     while (true) {
-        from = s->p;
+        value_start = s->p;
         token = json_next(s);
         if (token == JSON_LIST_END) {
             return 0;
@@ -272,10 +279,11 @@ static int collect_member(struct collector *g, const struct arg_def *def, struct
             *g->e = s->error;
             return g->e->code;
         }
-        while (*from == ' ' || *from == '\t' || *from == '\n' || *from == '\r' || *from == ',') {
-            from++; /* Skip the separator before the element. */
+        while (*value_start == ' ' || *value_start == '\t' || *value_start == '\n' ||
+               *value_start == '\r' || *value_start == ',') {
+            value_start++; /* Skip the separator before the element. */
         }
-        int rc = collect_json_value(g, def, s, token, from);
+        int rc = collect_json_value(g, def, s, token, value_start);
         if (rc != 0) {
             return rc;
         }
@@ -292,6 +300,7 @@ static int collect_object(struct collector *g, struct json_scan *s)
     }
     while (token != JSON_FAILED) {
         token = json_next(s);
+        /* After the closing brace, the next token must be JSON_DONE, the end of the text. */
         if (token == JSON_OBJECT_END) {
             token = json_next(s);
         }
@@ -319,7 +328,7 @@ int named_arguments_json(const struct command_def *def, struct span json, struct
     struct json_scan s;
     int rc = 0;
     if (request.len > 0) {
-        rc = collect(&g, &common_options[0], request);
+        rc = collect(&g, &common_options[0], request); /* Element 0 is the option --request. */
     }
     if (rc == 0 && json.len > 0) {
         json_scan_init(&s, json);
@@ -335,6 +344,7 @@ bool percent_decode(struct span text, bool plus_is_space, struct buf *out)
 {
     for (size_t i = 0; i < text.len; i++) {
         char c = text.data[i];
+        /* `high` and `low` are the two digits of a %XX escape, or -1 if there is no such digit. */
         int high = c == '%' && i + 2 < text.len ? text_hex_digit(text.data[i + 1]) : -1;
         int low = high >= 0 ? text_hex_digit(text.data[i + 2]) : -1;
         if (low >= 0) {
@@ -354,6 +364,7 @@ static int collect_query_pair(struct collector *g, struct span pair, struct buf 
     const char *equal = memchr(pair.data, '=', pair.len);
     size_t n = equal != NULL ? (size_t)(equal - pair.data) : pair.len;
     buf_clear(scratch);
+    /* Decode the name and then the value into `scratch`. `true` makes "+" stand for a space. */
     bool ok = percent_decode(span_make(pair.data, n), true, scratch);
     size_t name_len = scratch->len;
     ok = ok &&
@@ -371,6 +382,7 @@ static int collect_query_pair(struct collector *g, struct span pair, struct buf 
     if (def->type != ARG_BOOL || !def->option) {
         return collect(g, def, value);
     }
+    /* A boolean option without a value, as in "?full", is true. */
     bool on = value.len == 0 || span_is(value, "true") || span_is(value, "1");
     if (!on && !span_is(value, "false") && !span_is(value, "0")) {
         return error_set(g->e, ERR_BADARG, "%s: expected true or false", def->name);
@@ -395,7 +407,7 @@ int named_arguments_query(const struct command_def *def, const struct span *posi
         if (n > 0) {
             rc = collect_query_pair(&g, span_make(query.data, n), &scratch);
         }
-        n += end != NULL;
+        n += end != NULL; /* Also skip the "&". */
         query = span_make(query.data + n, query.len - n);
     }
     buf_free(&scratch);
