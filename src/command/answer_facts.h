@@ -43,11 +43,10 @@ struct answer_facts {
     uint64_t expires_ms;  /* In ms since 1970, or 0 if the order does not expire. */
     uint64_t seats;       /* The number of seats, including places in standing areas. */
 
-    struct span rule; /* the rule that rejected the request */
-    uint64_t
-        /* The number of bytes that the suggested seats (`free_nearby` and `possible`) occupy at the
-         * start of an error's JSON fields. */
-        offer_bytes;
+    struct span rule; /* The rule that rejected the request. */
+    /* The number of bytes that the suggested seats (`free_nearby` and `possible`) occupy at the
+     * start of an error's JSON fields. */
+    uint64_t offer_bytes;
 
     /* Copies of the members of struct answer with the same names. They are stored here when a
      * response is sent to another node, because the frame format that older versions understand has
@@ -68,8 +67,8 @@ static inline void facts_put_text(struct buf *facts, enum answer_fact tag, struc
     buf_put(facts, text.data, text.len);
 }
 
-/* Records in `facts` the length of the `,"index":N}` that ends a JSON response of `json_len`
- * bytes. */
+/* A JSON response of `json_len` bytes ends with `,"index":N}`, where N is `index`. This records the
+ * length of that ending in `facts`. */
 void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index);
 
 /* Decodes the tagged values (enum answer_fact) that accompany a response. If the bytes are

@@ -155,8 +155,8 @@ void command_def_free(struct command_def *def)
     mem_free(def);
 }
 
-/* Returns whether a command or argument name is valid. It must be easy to type and usable in
- * Lua. */
+/* Returns whether a command or argument name is valid. It must start with a lowercase letter, and
+ * have at most 40 lowercase letters, digits, hyphens and underscores. */
 static bool name_ok(const char *name)
 {
     size_t n = name == NULL ? 0 : strlen(name);
@@ -189,8 +189,8 @@ static int check_default(const struct arg_def *a, struct error *e)
 /* Validates the names, order, choices and defaults of a command's arguments. */
 static int check_args(const struct command_def *def, struct error *e)
 {
-    bool options = false;
-    const struct arg_def *last = NULL;
+    bool seen_option = false;
+    const struct arg_def *previous = NULL; /* The previous positional argument. */
     for (size_t i = 0; i < def->args_count; i++) {
         const struct arg_def *a = &def->args[i];
         if (!name_ok(a->name)) {
@@ -212,17 +212,17 @@ static int check_args(const struct command_def *def, struct error *e)
         }
         if (!a->option) {
             bool optional = a->optional || a->dflt != NULL;
-            if (options || (last != NULL && last->many)) {
+            if (seen_option || (previous != NULL && previous->many)) {
                 return error_set(e, ERR_BADARG,
                                  "'%s' cannot follow an option or a repeating argument", a->name);
             }
-            if (last != NULL && (last->optional || last->dflt != NULL) && !optional) {
+            if (previous != NULL && (previous->optional || previous->dflt != NULL) && !optional) {
                 return error_set(e, ERR_BADARG, "'%s' is required after an optional argument",
                                  a->name);
             }
-            last = a;
+            previous = a;
         }
-        options = options || a->option;
+        seen_option = seen_option || a->option;
         int rc = check_default(a, e);
         if (rc != 0) {
             return rc;
@@ -231,6 +231,7 @@ static int check_args(const struct command_def *def, struct error *e)
     return 0;
 }
 
+/* Validates a command's name, aliases and arguments. Returns 0 or ERR_BADARG. */
 int command_def_check(const struct command_def *def, struct error *e)
 {
     int rc = 0;
@@ -312,6 +313,7 @@ int guest_check_call(const struct call *c, const char *customer, struct error *e
 
 /* ---- Usage and JSON ------------------------------------------------------ */
 
+/* Appends the first `len` bytes of `name` in upper case. */
 static void put_upper(struct buf *out, const char *name, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
@@ -339,7 +341,8 @@ static void put_meta(struct buf *out, const struct arg_def *a)
         buf_put_str(out, "N");
     } else {
         size_t len = strlen(a->name);
-        put_upper(out, a->name, a->many && len > 1 && a->name[len - 1] == 's' ? len - 1 : len);
+        bool is_plural = a->many && len > 1 && a->name[len - 1] == 's';
+        put_upper(out, a->name, is_plural ? len - 1 : len);
     }
 }
 
@@ -482,6 +485,7 @@ static void put_guest(struct buf *out, const struct guest_def *guest)
     buf_put_u8(out, '}');
 }
 
+/* Appends a command's whole definition as a JSON object. */
 void command_json(const struct command_def *def, struct buf *out)
 {
     buf_put_u8(out, '{');

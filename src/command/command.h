@@ -66,7 +66,7 @@ struct arg_def {
     bool or_text; /* For ARG_JSON, also accept text that does not look like JSON. */
     bool optional;
     bool secret;    /* The value is masked wherever requests are shown (command_secret.h). */
-    bool completes; /* The argument has its own `complete` function. */
+    bool completes; /* The argument has its own `complete` function for tab completion. */
     bool option;    /* It is written as --name. An ARG_BOOL option takes no value. */
 };
 
@@ -139,8 +139,9 @@ void registry_remove_kind(struct registry *r, int kind);
 #define COMMAND_QUALIFIER "usher:"
 /* Returns the command with this name, alias or qualified name, ignoring case, or NULL. */
 const struct command_def *registry_find(const struct registry *r, struct span name);
-/* Like registry_find(), but returns only a user's command or a built-in command from version 0.1.0.
- * No other command with the same name can hide these. */
+/* Returns the command with this name or alias if it is a user's command or a built-in command from
+ * version 0.1.0, and otherwise NULL. Only those commands always keep their name when another
+ * command is defined with the same name. */
 const struct command_def *registry_owner(const struct registry *r, struct span name);
 /* Returns a counter that increases whenever the definitions change. */
 uint64_t registry_changes(const struct registry *r);
@@ -151,21 +152,22 @@ const char *registry_nearest(const struct registry *r, struct span name);
  * them, sorted by name. */
 size_t registry_count(const struct registry *r);
 const struct command_def *registry_at(const struct registry *r, size_t i);
-/* Compares two option names, without `--`. Hyphens and underscores are equivalent. */
+/* Returns whether two option names, both written without the leading `--`, are equal. Hyphens and
+ * underscores are equivalent. */
 bool option_name_is(struct span given, const char *name);
-/* Returns whether `word` is `--request` or `--request=ID`. The caller must not check arguments
- * after `--`, because they are not options. */
+/* Returns whether `word` is `--request` or `--request=ID`. Do not call it for a word that follows
+ * the separator `--`, because such a word is never an option. */
 bool command_names_request(struct span word);
 /* Appends the usage, such as "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]...". */
 void command_usage(const struct command_def *def, struct buf *out);
-/* Appends the definition as a JSON object, for help, completion and OpenAPI. */
+/* Appends the definition as a JSON object, for help, tab completion and OpenAPI. */
 void command_json(const struct command_def *def, struct buf *out);
 /* Like command_json(), but omits the description, the response and the errors. This is cheaper for
  * code that reads the definition again for every request. */
 void command_brief_json(const struct command_def *def, struct buf *out);
 
-/* One argument value of a parsed request. Its syntax is valid, but it has not been looked up in the
- * store. Its memory belongs to the `struct call`. */
+/* One argument value of a parsed request. Its syntax is valid, but the event, order or seat that it
+ * names may not exist. Its memory belongs to the `struct call`. */
 struct call_value {
     const struct arg_def *def;
     /* The value as text. For a flag it is "true", and for a choice it is spelled as in the
@@ -224,9 +226,9 @@ const struct call_value *call_value(const struct call *c, const char *name);
 
 /* Returns whether a guest may pass the argument `name`. Hyphens and underscores are equivalent. */
 bool guest_may_pass(const struct guest_def *guest, struct span name);
-/* Returns true if version `since` of Usher predates `guest` declarations, which say what shop
- * guests may do with a command. A stored policy may contain a copy of a built-in command from such
- * a version. That copy inherits the current declaration of the built-in command. */
+/* Returns true if Usher version `since` is older than `guest` declarations (struct guest_def). A
+ * stored policy may contain a copy of a built-in command from that version, which declares nothing
+ * about guests. Such a copy gets the `guest` declaration of today's built-in command. */
 bool guest_declaration_is_inherited(const char *since);
 /* Checks a shop guest's call against the command's `guest` declaration. It does not check who owns
  * the order that the call names. `customer` is the guest's customer ID, or "" to accept any.

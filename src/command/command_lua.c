@@ -72,7 +72,7 @@ static void check_keys(lua_State *L, int t, const char *const *names, lua_Intege
                        const char *what)
 {
     lua_pushnil(L);
-    for (; lua_next(L, t); lua_pop(L, 1)) {
+    for (; lua_next(L, t); lua_pop(L, 1)) { /* The key is at stack index -2. */
         if (lua_isinteger(L, -2) && lua_tointeger(L, -2) >= 1 &&
             lua_tointeger(L, -2) <= positions) {
             continue;
@@ -165,11 +165,11 @@ static struct arg_def *new_arg(lua_State *L, struct command_def *def)
     return &def->args[def->args_count++];
 }
 
-/* Reads an argument's type from element number `at` of the Lua table that declares the argument.
- * The type is a name or a list of choices. */
-static void read_type(lua_State *L, int t, lua_Integer at, struct arg_def *arg)
+/* Sets arg->type and arg->choices from the Lua table that declares the argument, which is at stack
+ * index `t`. Element `type_at` of that table is a type name or a list of choices. */
+static void read_type(lua_State *L, int t, lua_Integer type_at, struct arg_def *arg)
 {
-    int type = lua_rawgeti(L, t, at);
+    int type = lua_rawgeti(L, t, type_at);
     if (type == LUA_TTABLE) { /* A list of choices, as in { "size", { "small", "large" } }. */
         arg->type = ARG_ONE_OF;
         text_list(L, lua_gettop(L), &arg->choices, "choices");
@@ -184,6 +184,7 @@ static void read_type(lua_State *L, int t, lua_Integer at, struct arg_def *arg)
         luaL_error(L, "argument '%s' needs a type", arg->name);
     }
     lua_pop(L, 1);
+    /* The choices can also be given in a separate field. */
     if (lua_getfield(L, t, "choices") != LUA_TNIL && arg->choices == NULL) {
         text_list(L, lua_gettop(L), &arg->choices, "choices");
     }
@@ -208,7 +209,7 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
     static const char *const keys[] = { "help",     "default", "meta",     "many",
                                         "pairs",    "or_text", "optional", "choices",
                                         "complete", "secret",  "runs",     NULL };
-    char what[ID_BYTES_MAX + 16];
+    char what[ID_BYTES_MAX + 16]; /* The start of each error message. */
     (void)snprintf(what, sizeof what, "%s '%s': ", arg->option ? "option" : "argument", arg->name);
     check_keys(L, t, keys, type_at, what);
     read_type(L, t, type_at, arg);
@@ -228,17 +229,19 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
 static void read_args(lua_State *L, int list, struct command_def *def, bool options)
 {
     static const char *const none[] = { NULL };
+    /* Allow only integer keys. */
     check_keys(L, list, none, LUA_MAXINTEGER, options ? "options: " : "args: ");
     lua_Integer n = (lua_Integer)lua_rawlen(L, list);
     for (lua_Integer i = 1; i <= n; i++) {
         struct arg_def *arg = new_arg(L, def);
         arg->option = options;
+        /* Push the argument's table, and then its first element, the name. */
         if (lua_rawgeti(L, list, i) != LUA_TTABLE || lua_rawgeti(L, -1, 1) != LUA_TSTRING) {
             luaL_error(L, "argument %d must be { \"name\", \"type\" }", (int)i);
         }
         arg->name = copy_text(L, -1);
         lua_pop(L, 1);
-        read_arg(L, lua_gettop(L), 2, arg);
+        read_arg(L, lua_gettop(L), 2, arg); /* The second element is the type. */
         lua_pop(L, 1);
     }
 }
@@ -262,7 +265,7 @@ static void read_named_options(lua_State *L, int table, struct command_def *def)
         struct arg_def *arg = new_arg(L, def);
         arg->option = true;
         arg->name = copy_text(L, -2);
-        if (lua_type(L, -1) == LUA_TSTRING) { /* The short form: note = "string" */
+        if (lua_type(L, -1) == LUA_TSTRING) { /* Convert note = "string" to note = { "string" }. */
             lua_createtable(L, 1, 0);
             lua_insert(L, -2);
             lua_rawseti(L, -2, 1);
@@ -310,6 +313,7 @@ static void check_special_arg(lua_State *L, const struct command_def *def, const
         luaL_error(L, "guest: '%s' must name an argument of type %s that does not repeat", key,
                    arg_type_name(type));
     }
+    /* Of the three arguments, guests pass the order and only the order. */
     if (name != NULL && guest_may_pass(def->guest, span_of(name)) != (type == ARG_ORDER)) {
         luaL_error(L, "guest: args must %slist '%s'", type == ARG_ORDER ? "" : "not ", name);
     }
@@ -321,9 +325,11 @@ static void check_guest(lua_State *L, const struct command_def *def)
     const struct guest_def *guest = def->guest;
     for (char **name = guest->args; *name != NULL; name++) {
         const struct arg_def *arg = find_arg(def, *name);
+        /* Every read accepts --min-index without declaring it. */
         if (arg == NULL && (def->read == READ_NONE || strcmp(*name, "min-index") != 0)) {
             luaL_error(L, "guest: the command has no argument '%s'", *name);
         }
+        /* The shop checks the owner of only one order, the one that guest.order names. */
         if (arg != NULL && arg->type == ARG_ORDER && guest->route != NULL &&
             arg != find_arg(def, guest->order)) {
             luaL_error(L, "guest: '%s' could be any buyer's order; add order = \"%s\"", *name,
@@ -334,6 +340,7 @@ static void check_guest(lua_State *L, const struct command_def *def)
     check_special_arg(L, def, "order", guest->order, ARG_ORDER);
     check_special_arg(L, def, "contact", guest->contact, ARG_JSON);
     for (const struct arg_def *arg = def->args; arg < def->args + def->args_count; arg++) {
+        /* A required argument must come from the guest, unless the shop supplies it. */
         if (!arg->optional && !guest_may_pass(guest, span_of(arg->name)) &&
             arg != find_arg(def, guest->customer) && arg != find_arg(def, guest->contact)) {
             luaL_error(L, "guest: args must list the required argument '%s'", arg->name);
@@ -343,6 +350,7 @@ static void check_guest(lua_State *L, const struct command_def *def)
         luaL_error(L, "guest: the command needs access '%s', but guests have '%s'",
                    access_name(def->access), access_name(guest->access));
     }
+    /* All guests get the same response, so it must not depend on who the guest is. */
     if (guest->shared && (def->read == READ_NONE || guest->customer != NULL ||
                           guest->order != NULL || guest_may_pass(guest, span_of("code")))) {
         luaL_error(L, "guest: 'shared' needs a read without 'customer', 'order' or a code");
@@ -426,13 +434,12 @@ static void check_guest_form(lua_State *L, int guest, const struct command_def *
 /* Reads `guest.route`. It defaults to the command's name, and `false` means no route. */
 static void read_guest_route(lua_State *L, int t, struct command_def *def)
 {
-    static const char *const taken[] = {
-        "settings", "key", "events", "orders", "contact", "leave"
-    };
+    static const char *const reserved[] = { "settings", "key",     "events",
+                                            "orders",   "contact", "leave" };
     int type = lua_getfield(L, t, "route");
     if (type == LUA_TNIL) {
-        for (size_t i = 0; i < sizeof taken / sizeof taken[0]; i++) {
-            if (strcmp(def->name, taken[i]) == 0) {
+        for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++) {
+            if (strcmp(def->name, reserved[i]) == 0) {
                 luaL_error(L, "guest: the shop uses /shop/%s; choose another 'route'", def->name);
             }
         }
@@ -518,6 +525,7 @@ static void read_strings(lua_State *L, struct command_def *def)
                                         "since",        "description", "response",   "errors",
                                         "console_only", "guest",       "staff_role", NULL };
     def->name = text_member(L, 1, "name");
+    /* check_keys() would reject this key too, but without saying where it belongs. */
     if (read_complete(L, 1, "")) {
         luaL_error(L, "unknown key 'complete': it belongs to an argument, as in "
                       "args = { { \"name\", \"type\", complete = ... } }");
@@ -535,8 +543,8 @@ static void read_strings(lua_State *L, struct command_def *def)
     lua_pop(L, 1);
 }
 
-/* Removes the line breaks and the indentation of a Lua long string, in place. An empty line still
- * separates paragraphs. */
+/* Joins the lines of each paragraph in `text` with single spaces, in place. Paragraphs stay
+ * separated by an empty line. */
 static void unwrap_lines(char *text)
 {
     char *to = text;
@@ -546,6 +554,8 @@ static void unwrap_lines(char *text)
             breaks += from[i] == '\n';
         }
         from += blanks;
+        /* Copy other characters. Drop whitespace at the start and end, and reduce every other run
+         * of whitespace to a space or a paragraph break. */
         if (blanks == 0) {
             *to++ = *from++;
         } else if (to > text && *from != 0) {
@@ -602,6 +612,7 @@ static void read_reference(lua_State *L, struct command_def *def)
  * use. */
 static void shrink_args(struct command_def *def)
 {
+    /* Keep at least one element, to avoid a reallocation to zero bytes. */
     size_t count = def->args_count > 0 ? def->args_count : 1;
     struct arg_def *args = mem_realloc(def->args, count * sizeof *args);
     if (args != NULL) {
@@ -633,6 +644,7 @@ static int read_protected(lua_State *L)
     if (def->args == NULL) {
         return luaL_error(L, "out of memory");
     }
+    /* The fields `args`, `options` and `guest` are pushed in turn, each at stack index 2. */
     if (lua_getfield(L, 1, "args") == LUA_TTABLE) {
         read_args(L, 2, def, false);
     } else if (!lua_isnil(L, -1)) {
@@ -640,6 +652,7 @@ static int read_protected(lua_State *L)
     }
     lua_settop(L, 1);
     if (lua_getfield(L, 1, "options") == LUA_TTABLE) {
+        /* The options are either a list or a table with their names as keys. */
         if (lua_rawlen(L, 2) > 0) {
             read_args(L, 2, def, true);
         } else {

@@ -17,6 +17,7 @@ static void put_error_codes(struct buf *out)
     buf_put_u8(out, '[');
     for (int code = 1; code < ERR_COUNT_; code++) {
         const char *name = error_wire(code);
+        /* Only a public code's name maps back to the same code. */
         if (error_from_wire(name, strlen(name)) == code) {
             json_put_comma(out);
             buf_printf(out, "{\"code\":\"%s\",\"status\":%d}", name, error_http(code));
@@ -44,7 +45,8 @@ void command_openapi_input(const struct registry *r, const char *server, bool st
     buf_put_str(input, "]}");
 }
 
-/* Runs the compiled-in module whose name is argument 1, and returns its result. */
+/* A Lua function that runs a module embedded in the binary, and returns the module's result. Its
+ * Lua argument is the module's name, such as "node.api.openapi". */
 static int run_module(lua_State *L)
 {
     const char *name = luaL_gsub(L, luaL_checkstring(L, 1), ".", "/");

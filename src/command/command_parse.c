@@ -6,8 +6,9 @@
  *
  * - `argv` holds the encoded arguments, as they are forwarded and logged. Its largest possible size
  *   is reserved first, so that spans into it never move.
- * - `arena` is an array of struct call_value. The result comes first, followed by the options in
- *   the order of arrival. The options are sorted into the result at the end.
+ * - `arena` is an array of struct call_value. Its first part holds the call's values. Its second
+ * part collects the options during the parse; at the end they are copied to the first part, in the
+ * order of the definition.
  *
  * The first invalid argument ends the parse. The error names the argument, and its hint is the
  * usage.
@@ -33,7 +34,7 @@ struct parse {
     const struct command_def *def;
     const struct span *argv;
     size_t argc, at;
-    struct call_value *options; /* In the order of arrival. */
+    struct call_value *options; /* The options' values, in the order of the request. */
     size_t options_count, values_cap;
     /* The definition of the argument that receives the next positional value. */
     const struct arg_def *positional;
@@ -109,7 +110,7 @@ static int take_positional(struct parse *p, struct span text)
         return add_usage(p, ERR_BADARG);
     }
     const struct arg_def *def = p->positional;
-    p->positional += !def->many;
+    p->positional += !def->many; /* A repeating argument also receives all further values. */
     ASSERT(p->call->values_count < p->values_cap);
     return put_value(p, &p->call->values[p->call->values_count++], def, text);
 }
@@ -215,8 +216,8 @@ static int parse_request_option(struct parse *p, struct span inlined)
     return 0;
 }
 
-/* Parses --min-index, and keeps it in the encoded arguments. `inlined` is the text after '=', if
- * any. */
+/* Parses --min-index, and copies it to call->argv, so that it is forwarded with the request.
+ * `inlined` is the text after '=', if any. */
 static int parse_min_index_option(struct parse *p, struct span inlined)
 {
     struct span value = { 0 };
@@ -234,6 +235,7 @@ static int parse_min_index_option(struct parse *p, struct span inlined)
     }
     p->seen_min_index = true;
     p->call->min_index = (uint64_t)n;
+    /* Copy the option's words. Without '=', the name and the value are two separate words. */
     if (inlined.data == NULL) {
         put_word(p, p->argv[p->at - 1]);
     }
@@ -303,6 +305,7 @@ static int parse_command_option(struct parse *p, const struct arg_def *def, stru
         }
     }
     struct span copy = put_word(p, word);
+    /* The value must point into the call's own copy of the words. A flag keeps the value "true". */
     if (inlined.data != NULL) {
         text = span_make(copy.data + (inlined.data - word.data), inlined.len);
     } else if (def->type != ARG_BOOL) {
@@ -342,7 +345,7 @@ static int missing_argument(struct parse *p)
 {
     const struct arg_def *def = p->positional;
     error_set(p->e, ERR_BADARG, "%s needs %s", p->def->name, def->name);
-    if (def->help != NULL) {
+    if (def->help != NULL) { /* Replace the message with one that includes the help text. */
         error_set(p->e, ERR_BADARG, "%s needs %s (%s)", p->def->name, def->name, def->help);
     }
     return add_usage(p, ERR_BADARG);
@@ -373,12 +376,15 @@ static int finish_values(struct parse *p)
 {
     struct call *c = p->call;
     const struct arg_def *a = p->positional;
+    /* `a` is the positional argument that would receive the next value. If it is required, it is
+     * missing, unless it repeats and already has a value. */
     if (a != p->end && !a->option && !a->optional && a->dflt == NULL &&
         !(a->many && was_given(c, a))) {
         return missing_argument(p);
     }
     for (; a != p->end; a++) {
         bool given = !a->option && was_given(c, a);
+        /* If `a` is an option, append the values that the request gave for it. */
         for (size_t i = 0; a->option && i < p->options_count; i++) {
             if (p->options[i].def == a) {
                 ASSERT(c->values_count < p->values_cap);
@@ -411,15 +417,17 @@ uint64_t call_digest(const struct call *c)
 /* Parses all arguments after the command name. After "--", every argument is positional. */
 static int parse_words(struct parse *p)
 {
-    bool ended = false;
+    bool options_ended = false;
     for (p->at = 1; p->at < p->argc; p->at++) {
         struct span word = p->argv[p->at];
-        bool dashes = !ended && word.len >= 2 && word.data[0] == '-' && word.data[1] == '-';
+        bool is_option =
+            !options_ended && word.len >= 2 && word.data[0] == '-' && word.data[1] == '-';
         int rc = 0;
-        if (dashes && word.len == 2) {
-            ended = true;
+        /* A bare "--" is the separator. */
+        if (is_option && word.len == 2) {
+            options_ended = true;
             put_word(p, word);
-        } else if (dashes) {
+        } else if (is_option) {
             rc = take_option(p);
         } else {
             rc = take_positional(p, put_word(p, word));
@@ -443,6 +451,7 @@ static int check_size(size_t argc, const struct span *argv, size_t *bytes, struc
     for (size_t i = 0; i < argc; i++) {
         /* The length prefix of an argument is a varint of at most 10 bytes. */
         *bytes += argv[i].len + 10;
+        /* The prefixes do not count toward the limit. */
         if (argv[i].len > REQUEST_BYTES_MAX || *bytes > REQUEST_BYTES_MAX + 10 * argc) {
             return error_set(e, ERR_TOOBIG, "the request is over %d bytes", REQUEST_BYTES_MAX);
         }
@@ -472,6 +481,7 @@ static int reserve_memory(struct parse *p, size_t bytes)
 {
     struct call *c = p->call;
     p->values_cap = p->argc + p->def->args_count;
+    /* The arena holds the final values, followed by temporary space for the options. */
     size_t arena_values = p->values_cap + p->argc;
     size_t argv_bytes = bytes + strlen(p->def->name) + 32;
     if (!buf_reserve(&c->arena, arena_values * sizeof(struct call_value)) ||
@@ -482,7 +492,8 @@ static int reserve_memory(struct parse *p, size_t bytes)
     c->arena.len = arena_values * sizeof(struct call_value);
     c->values = (struct call_value *)(void *)c->arena.data;
     p->options = c->values + p->values_cap;
-    c->argv.len = 2;
+    c->argv.len = 2; /* Leave space for put_count(). */
+    /* If another command has taken the name, keep "usher:NAME" as the client wrote it. */
     put_word(p, c->shadowed ? p->argv[0] : span_of(p->def->name));
     return 0;
 }
@@ -495,15 +506,16 @@ static const struct command_def *find_delegate(const struct registry *r,
 {
     struct parse p = { .def = def, .end = def->args + def->args_count };
     for (size_t i = 1; i < argc && !span_is(argv[i], "--"); i++) {
+        /* If the word is "--name" or "--name=value", look up the option with that name. */
         const char *equals = argv[i].len > 2 ? memchr(argv[i].data, '=', argv[i].len) : NULL;
         size_t len = equals != NULL ? (size_t)(equals - argv[i].data) : argv[i].len;
-        const struct arg_def *a = len > 2 && memcmp(argv[i].data, "--", 2) == 0
-                                      ? find_option(&p, span_make(argv[i].data + 2, len - 2))
-                                      : NULL;
-        const struct command_def *other =
-            a != NULL && a->runs != NULL ? registry_find(r, span_of(a->runs)) : NULL;
-        if (other != NULL) {
-            return other;
+        const struct arg_def *option = len > 2 && memcmp(argv[i].data, "--", 2) == 0
+                                           ? find_option(&p, span_make(argv[i].data + 2, len - 2))
+                                           : NULL;
+        const struct command_def *delegate =
+            option != NULL && option->runs != NULL ? registry_find(r, span_of(option->runs)) : NULL;
+        if (delegate != NULL) {
+            return delegate;
         }
     }
     return def;
@@ -540,6 +552,7 @@ int call_parse(const struct registry *r, size_t argc, const struct span *argv, s
     p.end = def->args_count > 0 ? def->args + def->args_count : def->args;
     out->def = def;
     out->read = def->read;
+    /* True if the client wrote "usher:NAME", and plain NAME means another command. */
     out->shadowed = memchr(argv[0].data, ':', argv[0].len) != NULL &&
                     registry_find(r, span_of(def->name)) != def;
     error_clear(e);
@@ -559,6 +572,7 @@ int call_parse(const struct registry *r, size_t argc, const struct span *argv, s
         memcpy(at, out->request.data, out->request.len);
         out->request.data = at;
     }
+    /* The call keeps its definition alive. The cast only removes `const`. */
     ((struct command_def *)(uintptr_t)def)->refs++;
     return 0;
 }

@@ -90,7 +90,7 @@ static size_t name_hash(struct span name)
     uint32_t h = 2166136261u;
     for (size_t i = 0; i < name.len; i++) {
         unsigned char c = (unsigned char)name.data[i];
-        h = (h ^ (c >= 'A' && c <= 'Z' ? c + 32u : c)) * 16777619u;
+        h = (h ^ (c >= 'A' && c <= 'Z' ? c + 32u : c)) * 16777619u; /* +32 gives lower case. */
     }
     return h;
 }
@@ -110,8 +110,9 @@ static const struct command_def *find_visible(const struct registry *r, struct s
     return NULL;
 }
 
-/* Returns whether `def` is a built-in command that was added after the first release. Users may
- * already have a command of their own with that name. */
+/* Returns whether `def` is a built-in command that was added after the first release. Built-in
+ * commands are recognized by their `since` field. Users may already have a command of their own
+ * with that name. */
 static bool is_later_builtin(const struct command_def *def)
 {
     return def->plugin == NULL && def->since != NULL && strcmp(def->since, FIRST_RELEASE) != 0;
@@ -193,7 +194,8 @@ static size_t count_names(const struct command_def *def)
     return n;
 }
 
-/* Allocates an empty hash table for `names` names, and sets *count to its size. */
+/* Allocates an empty hash table that `names` names fill at most halfway, and sets *count to its
+ * number of slots. */
 static struct registry_slot *slots_new(size_t names, size_t *count)
 {
     size_t n = 16;
@@ -311,8 +313,9 @@ static enum rank rank_of(const struct command_def *def, const struct registered 
  *   what staff may do with it. */
 static void inherit_staff_role(struct command_def *def, const struct command_def *built_in)
 {
-    bool related = def->since != NULL || guest_declaration_is_inherited(built_in->since);
-    if (related && def->plugin == NULL && def->staff_role == STAFF_UNSET &&
+    /* The second test is true for a built-in command from before 0.3.0. */
+    bool is_same_command = def->since != NULL || guest_declaration_is_inherited(built_in->since);
+    if (is_same_command && def->plugin == NULL && def->staff_role == STAFF_UNSET &&
         def->access == built_in->access && def->access != ACCESS_ADMIN) {
         def->staff_role = built_in->staff_role;
     }
@@ -370,6 +373,7 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
     size_t at = position_replaced_by(r, def);
     bool replaces = at < r->count;
     struct registered entry = { .def = def, .rank = rank_of(def, replaces ? &r->defs[at] : NULL) };
+    /* Only a command of the highest rank can cause a name conflict. Any other is hidden instead. */
     rc = entry.rank != RANK_OWNER ? 0 : check_names(r, def, e);
     if (rc != 0) {
         return rc;
@@ -384,7 +388,7 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
         mem_free(slots);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    r->count += !replaces;
+    r->count += !replaces; /* A new command is appended: `at` is the old count. */
     r->defs[at] = entry;
     mem_free(r->slots);
     r->slots = slots;

@@ -22,8 +22,8 @@ static const char *const secret_commands[] = {
     "codes", "search", "set-price-list", "preview-prices"
 };
 
-/* Returns true if the arguments of `command` contain secrets. The name may have the prefix
- * "usher:". */
+/* Returns true if `command` is listed in `secret_commands`, ignoring case. The name may have the
+ * prefix "usher:". */
 static bool is_secret_command(struct span command)
 {
     size_t skip = sizeof COMMAND_QUALIFIER - 1;
@@ -55,15 +55,16 @@ void command_mark_secrets(struct command_def *def)
 {
     /* An argument called `name` counts as a person's name if the command also takes `email` or
      * `phone`. */
-    bool personal = false;
+    bool has_contact = false;
     for (size_t i = 0; i < def->args_count; i++) {
         const char *name = def->args[i].name;
-        personal = personal || strcmp(name, "email") == 0 || strcmp(name, "phone") == 0;
+        has_contact = has_contact || strcmp(name, "email") == 0 || strcmp(name, "phone") == 0;
     }
     for (size_t i = 0; i < def->args_count; i++) {
+        /* All positional arguments of the commands in `secret_commands` are secret too. */
         struct arg_def *a = &def->args[i];
         a->secret = a->secret || is_secret_name(span_of(a->name)) ||
-                    (personal && strcmp(a->name, "name") == 0) ||
+                    (has_contact && strcmp(a->name, "name") == 0) ||
                     (!a->option && def->name != NULL && is_secret_command(span_of(def->name)));
     }
 }
@@ -75,7 +76,8 @@ void masker_init(struct masker *m, const struct registry *registry, struct span 
                           .all_secret = is_secret_command(command) };
 }
 
-/* Returns what follows the option `name`: no value, an ordinary value or a secret. */
+/* Returns what the word after the option `name` is: NEXT_VALUE for the option's value, NEXT_SECRET
+ * for a secret value, or NEXT_ANY if the option is not known to take a value. */
 static int value_after(const struct masker *m, struct span name)
 {
     for (size_t i = 0; m->def != NULL && i < m->def->args_count; i++) {
@@ -84,13 +86,15 @@ static int value_after(const struct masker *m, struct span name)
             return a->type == ARG_BOOL ? NEXT_ANY : a->secret ? NEXT_SECRET : NEXT_VALUE;
         }
     }
+    /* The command does not define this option, so only its name can decide. */
     if (is_secret_name(name) || span_is(name, "name")) {
         return NEXT_SECRET;
     }
     return span_is(name, "request") || option_name_is(name, "min-index") ? NEXT_VALUE : NEXT_ANY;
 }
 
-/* Returns whether the next positional argument is secret, and moves past that argument. */
+/* Returns whether the request's next positional value is secret, and advances `m` to the following
+ * one. Returns false if the command is unknown or takes no more such values. */
 static bool next_positional_is_secret(struct masker *m)
 {
     if (m->def == NULL || m->positional == m->def->args_count ||
@@ -98,13 +102,14 @@ static bool next_positional_is_secret(struct masker *m)
         return false;
     }
     const struct arg_def *a = &m->def->args[m->positional];
+    /* A repeating argument also receives all further values, so stay on it. */
     m->positional += !a->many;
     return a->secret;
 }
 
-/* Returns true if `word` must be masked because of its content, whichever argument it belongs to:
- * it contains a ticket code or an email address, or it is a seat with data about the ticket's
- * holder. */
+/* Returns true if `word` must be masked because of its content, whichever argument it belongs to.
+ * That applies to a word that contains a ticket code or an email address. It also applies to a seat
+ * in JSON form that has "data", which describes the ticket's holder. */
 static bool has_secret_content(struct span word)
 {
     struct span rest = word, raw;
@@ -121,12 +126,15 @@ bool masker_hides(struct masker *m, struct span word, size_t *shown)
     int expected = m->next;
     m->next = NEXT_ANY;
     *shown = 0;
+    /* The word is the value of the preceding option. */
     if (expected != NEXT_ANY) {
         return expected == NEXT_SECRET || m->all_secret || has_secret_content(word);
     }
+    /* The word is a positional value. */
     if (m->options_ended || word.len < 2 || memcmp(word.data, "--", 2) != 0) {
         return next_positional_is_secret(m) || m->all_secret || has_secret_content(word);
     }
+    /* The word is "--name", "--name=value", or the separator "--" that ends the options. */
     const char *equals = memchr(word.data, '=', word.len);
     size_t len = equals != NULL ? (size_t)(equals - word.data) : word.len;
     int value = value_after(m, span_make(word.data + 2, len - 2));

@@ -14,7 +14,8 @@ struct masker {
     const struct command_def *def; /* NULL if the command is unknown. */
     size_t positional;             /* The index in def->args of the next positional argument. */
     bool all_secret, options_ended;
-    /* What the next argument is: anything, the previous option's value, or its secret value. */
+    /* What the request's next word is. NEXT_VALUE and NEXT_SECRET mean the ordinary or secret value
+     * of the preceding option. NEXT_ANY means a new option or a positional value. */
     enum { NEXT_ANY, NEXT_VALUE, NEXT_SECRET } next;
 };
 

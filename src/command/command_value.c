@@ -136,6 +136,8 @@ static int json_member(struct json_scan *s, enum json_token token, struct buf *s
         return error_set(e, ERR_BADARG,
                          "a seat's \"seat\", \"event\" and \"type\" must be strings");
     }
+    /* A string without escapes points into the input. A string with escapes is in the scanner's
+     * buffer, which the next token overwrites. */
     if ((const uint8_t *)s->text.data != s->unescaped.data) {
         *out = s->text;
         return 0;
@@ -196,7 +198,7 @@ static int parse_json_seat(struct span text, struct buf *scratch, struct seat_wo
     }
     struct json_scan s;
     json_scan_init(&s, text);
-    enum json_token token = json_next(&s);
+    enum json_token token = json_next(&s); /* Skip the opening brace. */
     int rc = 0;
     while (rc == 0 && (token = json_next(&s)) == JSON_KEY) {
         rc = json_seat_member(&s, scratch, out, e);
@@ -320,8 +322,8 @@ static bool is_plain(struct span text)
     while (i < text.len && is_one_of(text.data[i], " \t\r\n")) {
         i++;
     }
-    bool json = i < text.len && is_one_of(text.data[i], "{[@");
-    return !json && text_is_utf8(text);
+    bool starts_like_json_or_file = i < text.len && is_one_of(text.data[i], "{[@");
+    return !starts_like_json_or_file && text_is_utf8(text);
 }
 
 /* Validates a JSON argument. If def->or_text is set, plain UTF-8 text is accepted too. */
@@ -364,8 +366,9 @@ static bool read_integer(struct span s, int64_t *n)
     while (end > 0 && s.data[end - 1] == '0') {
         end--;
     }
-    bool fraction = end > 1 && end < s.len && s.data[end - 1] == '.';
-    return text_int64(fraction ? span_make(s.data, end - 1) : s, n);
+    /* `end` is now where the trailing zeros start. Drop them only if they directly follow a dot. */
+    bool has_zero_fraction = end > 1 && end < s.len && s.data[end - 1] == '.';
+    return text_int64(has_zero_fraction ? span_make(s.data, end - 1) : s, n);
 }
 
 /* Validates the text in `v` against the argument's type, and stores its numeric value if it has

@@ -22,8 +22,8 @@ int command_staff_role(const struct command_def *def)
                                                                               : STAFF_NONE;
 }
 
-/* Returns whether the user has at least the access level `access`, or at least the staff role
- * `staff_role` if one is given. */
+/* Returns whether the user has at least the access level `access` or at least the role
+ * `staff_role`. If `staff_role` is STAFF_UNSET, only the access level counts. */
 bool user_meets(const struct policy_user *user, int access, int staff_role)
 {
     return user->access >= access || (staff_role != STAFF_UNSET && user->staff_role >= staff_role);
@@ -42,6 +42,7 @@ int user_check_command(const struct policy_user *user, const struct command_def 
         return 0;
     }
     if (user->staff_role != STAFF_UNSET) {
+        /* If no staff role may run the command, name the access level that it needs. */
         int needed = command_staff_role(def);
         (void)error_set(e, ERR_NOPERM, "`%s` needs %s `%s`; user %.*s has the staff role `%s`",
                         def->name, needed == STAFF_NONE ? "access" : "the staff role",
@@ -52,6 +53,7 @@ int user_check_command(const struct policy_user *user, const struct command_def 
                         access_name(def->access));
         error_hint(e, "log in first: AUTH USER PASSWORD");
     } else {
+        /* Older versions search the message for RELEASED_NEEDS_ACCESS, so it must not change. */
         (void)error_set(e, ERR_NOPERM, "`%s" RELEASED_NEEDS_ACCESS "`%s`; user %.*s has `%s`",
                         def->name, access_name(def->access), SPAN_ARG(user->name),
                         access_name(user->access));

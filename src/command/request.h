@@ -20,9 +20,10 @@ struct policy_user {
     /* The customer ID of a guest of the shop, or NULL for any other user. It is "" for a guest
      * whose ID is unknown, as when a logged request is replayed to test a policy. */
     const char *guest;
-    /* For a guest's write request if the profile sets `web.guests`, and otherwise NULL. The text is
-     * "NETWORK MILLIONTHS SEATS": a keyed hash of the guest's address, and the setting's two
-     * values. lua/engine/guest_share.lua reads it. */
+    /* The data that lua/engine/guest_share.lua needs to limit the unpaid seats per IP address. It
+     * is NULL unless a guest sends a write request and the profile sets `web.guests`. The text has
+     * three words: a keyed hash of the guest's address, `web.guests.share` in millionths, and
+     * `web.guests.seats`. */
     const char *guest_share;
     /* The user's staff role (enum staff_role), which is never STAFF_NONE. If the user has a staff
      * role, `access` is ACCESS_PUBLIC. */
@@ -69,9 +70,9 @@ struct request {
     uint64_t *seen_index;
     /* output() receives what a node command prints while it runs. `kind` is "out", "progress",
      * "live", "change" or "columns". If `output` is set, a node command has no deadline. If it is
-     * NULL, commands that run until they are cancelled are rejected. room() returns false while the
-     * client is too slow to accept more output. */
+     * NULL, the service rejects endless commands, which run until the client cancels them. */
     void (*output)(struct request *r, const char *kind, struct span text);
+    /* Returns false while the client is too slow to accept more output. */
     bool (*room)(struct request *r);
     void *impl;
 };
@@ -107,11 +108,10 @@ struct request_sink {
     bool (*output)(struct service *s, struct request *r, const char *kind, struct span text);
     /* Returns true if a client is receiving the command's output. */
     bool (*listens)(struct service *s, struct request *r);
-    /* Subscribes to a live feed, whose `kind` is an enum feed_kind. Returns NULL if memory runs out
-     * or the event's ID is too long. For a feed of the changes of all events, `after` is the last
-     * log index that the caller has seen, and `cb` receives the changes since then during this
-     * call. If `after` is 0, the feed starts with the next change. This function pointer may be
-     * NULL. */
+    /* Subscribes to a live feed. `kind` is an enum feed_kind. Returns NULL if memory runs out or
+     * the event's ID is too long. `after` applies only to FEED_CHANGES for all events: before the
+     * function returns, `cb` receives the changes that follow that log index. If `after` is 0, the
+     * feed starts with the next change. This member may be NULL. */
     struct watch *(*feed)(struct service *s, int kind, struct span event, uint64_t after,
                           feed_cb cb, void *arg);
     /* Ends a subscription. May be called from the subscription's own callback. */
