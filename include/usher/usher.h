@@ -67,8 +67,8 @@ struct usher_node *usher_new(const struct usher_options *options, char *error, s
  * startup. */
 typedef void (*usher_hook)(void *arg, const char *hook, const char *json, size_t size);
 /* Registers a callback for a hook. Call it before usher_start(). A hook may have any number of
- * callbacks, which run in the order of registration. Returns 0, or -1 if the hook does not
- * exist. */
+ * callbacks, which run in the order of registration. Returns 0 on success. Returns -1 if the hook
+ * does not exist, `node` is NULL or the node has been started. */
 int usher_on(struct usher_node *node, const char *hook, usher_hook callback, void *arg);
 
 /* Binds the address, opens the data directory, restores the state and starts serving clients and
@@ -77,8 +77,8 @@ int usher_on(struct usher_node *node, const char *hook, usher_hook callback, voi
 int usher_start(struct usher_node *node, char *error, size_t error_size);
 
 /* Waits until the cluster serves requests through this node. In a new cluster, this requires the
- * other nodes to be running. Returns 0, or -1 if timeout_ms elapses or the node stops. Do not call
- * it from a callback. */
+ * other nodes to be running. Returns 0 once it does, or -1 if timeout_ms elapses or the node stops
+ * first. Do not call it from a callback. */
 int usher_ready(struct usher_node *node, int timeout_ms);
 
 /* The callback for a command's response. If `ok` is 1, `text` is JSON. If `ok` is 0, `text` is
