@@ -36,7 +36,8 @@ let skewMs = 0; // How far the server's clock is ahead of the browser's, in ms.
 /** Returns the current time on the server's clock, which decides when holds expire. */
 export function serverTime() { return Date.now() + skewMs; }
 
-/** Estimates the clock skew from a response. The Date header has whole seconds, so small differences are ignored.
+/** Estimates from a response how far the server's clock is ahead of the browser's. The Date header is rounded down to
+ * whole seconds, so 500 ms are added, and a difference of up to 1.5 s counts as 0.
  * @param {string|null} date The value of the Date header. @param {number} arrived When the response arrived. */
 function updateSkew(date, arrived) {
     const ahead = date ? Date.parse(date) + 500 - arrived : 0;
@@ -47,7 +48,7 @@ function updateSkew(date, arrived) {
  * @param {string|null} authorization */
 export function setLogin(authorization) { login = authorization; }
 
-/** @type {Set<(unreachable: boolean) => void>} */
+/** The callbacks that onConnectionChange() has registered. @type {Set<(unreachable: boolean) => void>} */
 const listeners = new Set();
 
 /** Registers a callback for connection problems. It is called with true when a request fails and is being retried, and
@@ -64,7 +65,8 @@ export function randomKey() {
     return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-/** @typedef {{ response: Response, arrived: number, text: string }} Received */
+/** An HTTP response, the time of its arrival in ms, and its body.
+ * @typedef {{ response: Response, arrived: number, text: string }} Received */
 /** The GET requests that shop/preload.js has started, by path. @typedef {Map<string, Promise<Received|undefined>>} Preloaded */
 
 /** @type {Preloaded} */
@@ -97,6 +99,7 @@ async function sendOnce(method, path, init) {
         json = text ? JSON.parse(text) : null;
     } catch { /* The body is not JSON, so it probably comes from a proxy. */ }
     if (response.ok && (json !== null || text === "")) return json;
+    // `code` and `detail` are defaults for a response that does not come from a node. A node's JSON overrides them.
     throw new Problem({ code: response.status >= 500 ? "NOTREADY" : "INTERNAL", detail: response.statusText, ...json,
         status: response.status });
 }
@@ -125,6 +128,7 @@ export async function request(method, path, body, options = {}) {
             return json;
         } catch (error) {
             const retryable = error instanceof Problem && RETRYABLE.has(error.code) && options.retry !== false;
+            // A permanent error after a retry still shows that the node is reachable again.
             if (!retryable && attempt > 0 && error instanceof Problem) setUnreachable(false);
             if (!retryable || attempt === RETRY_DELAYS_MS.length) throw error;
             setUnreachable(true);

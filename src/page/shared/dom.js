@@ -1,11 +1,13 @@
 /* Helpers that build DOM elements without parsing HTML. Strings always become text nodes, so a name such as "<script>" is
  * displayed and never executed. */
 
-/** @typedef {Node|string|number|null|undefined|false} Child */
+/** The content of an element. null, undefined and false add nothing.
+ * @typedef {Node|string|number|null|undefined|false} Child */
 
 const SVG = "http://www.w3.org/2000/svg";
 
-/** Sets attributes on an element. Names that start with "on" add event listeners.
+/** Sets attributes on an element. Names that start with "on" add event listeners. The values undefined, null and false
+ * are skipped, and true sets an empty attribute.
  * @param {Element} element @param {Record<string, any>} attributes */
 function setAttributes(element, attributes) {
     for (const [name, value] of Object.entries(attributes)) {
@@ -78,5 +80,5 @@ export function announce(text, politeness = "polite") {
     }
     // Each message gets a new paragraph, so that screen readers also announce a repeated message.
     region.append(h("p", null, text));
-    while (region.childElementCount > 3) region.firstElementChild?.remove();
+    while (region.childElementCount > 3) region.firstElementChild?.remove(); // Keep only the latest messages.
 }

@@ -5,14 +5,15 @@
  * on an idle stream, and the page reopens a stream that stays silent. While no stream is working, the page polls the
  * seats.
  *
- * The page follows the compact seat map as long as it can decode it. Otherwise it switches to the stream of individual
- * changes, which every node has. */
+ * There are two streams. The page prefers the one that sends all seat states in a compact encoding. If it cannot decode
+ * that, it switches to the stream that lists each change by seat label, which nodes of every version offer. */
 import { Problem, request, setUnreachable } from "./api.js";
 import { publicPath } from "./paths.js";
 import { requestMap } from "./seat_states.js";
 
-/** A change in availability: either `seat` has a new status, or some standing places in `area` have. For an area,
- * `count` is the number of places and `was` is their previous status, or else `free` is the number of free places now.
+/** A change in availability, in one of three forms. With `seat`, that seat has the new `status`. With `area` and
+ * `count`, that many standing places changed from the status `was` to `status`. With `area` and `free`, the standing
+ * area now has that many free places.
  * @typedef {{ seat?: string, area?: string, status: string, count?: number, was?: string, free?: number }} Change */
 
 const OPEN_MS = 4000; // The timeout for opening the stream. A node sends the response headers within 3 s.
@@ -46,6 +47,7 @@ export function follow(path, after, on, decoder) {
     }
     /** Passes an update to the matching callback. @param {any} data A stream message, or the result of pollSeats(). */
     function apply(data) {
+        // A compact map has `counts` but no `taken` list. If it cannot be decoded, stop using compact maps.
         if (decoder && data.counts && !data.taken && !decoder.accepts(data)) {
             decoder = undefined;
             delivered = false; // This makes recover() load the seats by label.

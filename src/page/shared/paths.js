@@ -8,10 +8,12 @@ export const ROOT = new URL("../../", import.meta.url).pathname.slice(0, -1);
 /** Converts a path on the node to the path that the browser must request. @param {string} path */
 export const publicPath = (path) => ROOT + path;
 
-/** Returns the URL of a ticket's QR code. @param {string} code */
+/** Returns the URL of the QR image for a ticket's admission code. @param {string} code */
 export const ticketImage = (code) => publicPath(`/t/${encodeURIComponent(code)}/qr.svg`);
 
-/** Converts a path in the browser to the path on the node, without a trailing slash. @param {string} [path] */
+/** Converts a path in the browser to the path on the node. It removes any trailing slash, and the prefix ROOT under
+ * which a proxy publishes the pages.
+ * @param {string} [path] */
 export function nodePath(path = location.pathname) {
     return (`${path}/`.startsWith(`${ROOT}/`) ? path.slice(ROOT.length) : path).replace(/\/$/, "");
 }

@@ -4,15 +4,16 @@
 import { Problem, request } from "./api.js";
 
 /** @typedef {import("./map/house.js").Layout} Layout */
-/** @typedef {{ area: string, free: number }} AreaState */
-/** @typedef {{ taken: Record<string, string>, counts: { free: number }, areas?: AreaState[], index: number }} Seats */
+/** The number of free places in a standing area. @typedef {{ area: string, free: number }} AreaState */
+/** The response of `seats`. `taken` has the status of each unavailable seat, by label. `index` is a log index.
+ * @typedef {{ taken: Record<string, string>, counts: { free: number }, areas?: AreaState[], index: number }} Seats */
 /** A message of the compact seat map. A message with `bits` or `runs` holds the status of all seats. A message with
  * `changed` holds only the changes since the previous message.
  * @typedef {{ chart?: string, seats?: number, counts: { free: number }, bits?: string, runs?: string, changed?: string,
  *   areas?: AreaState[], index: number }} MapMessage */
 
 const STATUSES = ["free", "held", "booked", "blocked"];
-const SAME = 4; // The code of a run of unchanged seats.
+const SAME = 4; // The status code that marks consecutive seats as unchanged. Codes 0 to 3 are indexes in STATUSES.
 
 /** Calls `visit` with the position and the status code of each seat that a message includes.
  * @param {MapMessage} message @param {number} count The number of seats.
@@ -20,14 +21,17 @@ const SAME = 4; // The code of a run of unchanged seats.
 function eachSeat({ bits, runs, changed }, count, visit) {
     const bytes = atob(bits ?? runs ?? changed ?? "");
     if (bits !== undefined) {
+        // Each byte holds four seats with two bits each, starting at the lowest bits.
         for (let i = 0; i < count; i++) visit(i, (bytes.charCodeAt(i >> 2) >> (2 * (i & 3))) & 3);
         return;
     }
+    // The bytes are varints, one for each run of seats with the same status. The lowest three bits of a varint are the
+    // status code, and the other bits are the number of seats.
     for (let i = 0, position = 0, run = 0, shift = 0; i < bytes.length; i++) {
         const byte = bytes.charCodeAt(i);
         run |= (byte & 127) << shift;
         shift += 7;
-        if (byte > 127) continue;
+        if (byte > 127) continue; // The varint continues in the next byte.
         const code = run & 7, end = position + (run >> 3);
         while (code !== SAME && position < end) visit(position++, code);
         position = end;
@@ -48,7 +52,8 @@ export class SeatDecoder {
         this.#codes = new Uint8Array(this.#labels.length);
     }
 
-    /** Returns whether the message can be decoded, which is not the case if it is for another chart.
+    /** Returns whether the message can be decoded. A message with only changes always can. A message with all seats
+     * must be for the chart that the page shows.
      * @param {MapMessage} message */
     accepts({ chart, seats, changed }) {
         return changed !== undefined || (chart === this.#chart && seats === this.#labels.length);

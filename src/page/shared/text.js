@@ -3,8 +3,9 @@
  * (`one`, `other` and so on). */
 import { browserStore } from "./storage.js";
 
-/** @typedef {string|Record<string, string>} Text */
-/** @typedef {Record<string, Text>} Messages */
+/** A translated message, or its plural forms by category, such as `one` and `other`.
+ * @typedef {string|Record<string, string>} Text */
+/** The translated messages of one language, by key. @typedef {Record<string, Text>} Messages */
 
 /** @type {Messages} */
 const messages = {};
@@ -24,8 +25,8 @@ function pickLanguage(offered) {
     return offered[0] ?? "en";
 }
 
-/** Picks one of the offered languages and loads its messages. Each `load` function imports one message table: `await
- * loadTranslations(["en", "de"], (language) => import(`./words/${language}.js`))`.
+/** Picks one of the offered languages and loads its messages. Each `load` function receives a language code and imports
+ * one table of messages in that language.
  * @param {string[]} offered
  * @param {...((language: string) => Promise<{ default: Messages }>)} load */
 export async function loadTranslations(offered, ...load) {
@@ -34,6 +35,7 @@ export async function loadTranslations(offered, ...load) {
     document.documentElement.lang = current;
     const english = load.map((one) => one("en"));
     const translations = current === "en" ? [] : load.map((one) => one(current));
+    // Load English first, so that it is the fallback for any message without a translation.
     for (const set of await Promise.all(english)) Object.assign(messages, set.default);
     for (const set of await Promise.all(translations)) Object.assign(messages, set.default);
 }
@@ -67,6 +69,7 @@ export function changeLanguage(one) {
  * @returns {string} */
 export function translate(name, values = {}) {
     const text = messages[name] ?? name;
+    // A message can have plural forms, such as `one` and `other`. `values.count` selects the form.
     const form = typeof text === "string" ? text : text[plural.select(Number(values.count))] ?? text.other;
     return form.replace(/\{(\w+)\}/g, (placeholder, key) => String(values[key] ?? placeholder));
 }

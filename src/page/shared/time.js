@@ -3,7 +3,8 @@
 
 /** A point in time. If the server supplied `offset` (an offset from UTC in ms), the time is displayed with that offset.
  * @typedef {Date & { offset?: number }} Moment */
-/** @typedef {{ attributes?: Record<string, any>, starts_at?: number, utc_offset_ms?: number }} TimedEvent */
+/** The fields of an event from which its start time is computed.
+ * @typedef {{ attributes?: Record<string, any>, starts_at?: number, utc_offset_ms?: number }} TimedEvent */
 
 // Matches the ISO 8601 times that every browser can parse. Older nodes do not send `starts_at`, so the page must
 // parse an event's `start` attribute.

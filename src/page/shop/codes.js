@@ -18,7 +18,7 @@ let render = () => {};
  * request. */
 let isPresale = false;
 
-/** Saves the codes for this tab and updates the code field.
+/** Saves the buyer's presale and discount codes for this tab, and updates the field that shows them.
  * @param {string} [failure] The reason, if codes were removed. */
 function changed(failure) {
     tabStore.setItem(STORAGE_KEY, JSON.stringify([...codes]));
@@ -42,13 +42,14 @@ export function adoptLinkedCodes() {
     changed();
 }
 
-/** Returns the `code` argument for a request, as an object that can be spread into the request's arguments. */
+/** Returns the buyer's presale and discount codes as `{ code: [...] }`, or `{}` if there are none. Callers spread the
+ * result into a request's arguments. */
 export const codeArgument = () => codes.size > 0 ? { code: [...codes.keys()] } : {};
 
 /** Returns whether the buyer has entered a code that the node has not evaluated yet. */
 export const hasPendingCode = () => [...codes.values()].includes("pending");
 
-/** Returns whether the buyer has a code that was applied or has not been evaluated yet. */
+/** Returns whether the buyer has a presale or discount code that was applied or has not been evaluated yet. */
 export const hasUsableCode = () => [...codes.values()].some((state) => state !== "ignored");
 
 /** Forgets all codes, for example after a booking has used them. */
@@ -77,8 +78,11 @@ export function ignoreCodes() {
  * caused the rejection are removed.
  * @param {import("../shared/api.js").Problem} problem */
 export function recordRejection(problem) {
+    // These rules report that the sale is not open, so none of the codes is a valid presale code.
     if (problem.rule === "window" || problem.rule === "sale_dates") ignoreCodes();
-    if (problem.rule !== "codes" && !(problem.code === "BUSY" && !problem.json.full && hasPendingCode())) return;
+    // The node rate-limits attempts with new codes. BUSY without `full` may come from that limit.
+    const triedTooManyCodes = problem.code === "BUSY" && !problem.json.full && hasPendingCode();
+    if (problem.rule !== "codes" && !triedTooManyCodes) return;
     // A rejected code would make every further request fail. Remove the codes that have not been applied. If every code
     // has been applied, remove them all.
     if ([...codes.values()].every((state) => state === "applied")) codes.clear(); else dropUnapplied();

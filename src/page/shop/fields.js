@@ -6,7 +6,8 @@ import { tabStore } from "../shared/storage.js";
 import { language, locale, localized, translate } from "../shared/text.js";
 
 /** @typedef {import("../shared/text.js").Label} Label */
-/** @typedef {string|number|boolean|null} Answer */
+/** The answer to one of the venue's questions, or null if there is none.
+ * @typedef {string|number|boolean|null} Answer */
 /** A question, or an argument of a custom command that buyers can run.
  * @typedef {{ name: string, type: "text"|"choice"|"amount"|"date"|"checkbox"|"number", per?: "order"|"ticket", label: Label,
  *   help?: Label, required: boolean, default?: Answer, choices?: { value: string, label: Label }[],
@@ -94,6 +95,7 @@ function amountControl({ min = 0, max = Number.MAX_SAFE_INTEGER }, value, curren
             return typeof typed === "number" && (typed < min || typed > max) ? undefined : typed;
         },
     };
+    /** Returns the typed amount in minor units, null if the field is empty, or undefined if it is not an amount. */
     function parse() {
         if (!input.value.trim()) return null;
         const [, whole, fraction = ""] = /^(\d{1,12})(?:[.,](\d*))?$/.exec(input.value.trim()) ?? [];
@@ -101,7 +103,8 @@ function amountControl({ min = 0, max = Number.MAX_SAFE_INTEGER }, value, curren
     }
 }
 
-/** Returns the input with which a buyer answers one of the venue's questions, and a function that reads the answer.
+/** Returns the input with which a buyer answers one of the venue's questions, a function that reads the answer, and the
+ * error message (`fault`) for an invalid answer.
  * @param {Question} question @param {Answer} value @param {string|null} currency
  * @returns {Control} */
 function createControl(question, value, currency) {
@@ -125,8 +128,11 @@ function createControl(question, value, currency) {
             return input.validity.rangeOverflow ? translate("date-late", { date: day(max) }) : translate(`${type}-fault`);
         },
         read() {
-            if (!input.validity.valid && !input.validity.valueMissing || input.validity.badInput) return undefined;
-            return input.value.trim() ? type === "number" ? Number(input.value) : input.value.trim() : null;
+            // An invalid answer reads as undefined. An empty answer reads as null, even if it is required.
+            const { valid, valueMissing, badInput } = input.validity;
+            if ((!valid && !valueMissing) || badInput) return undefined;
+            if (!input.value.trim()) return null;
+            return type === "number" ? Number(input.value) : input.value.trim();
         },
     };
 }
@@ -164,8 +170,10 @@ export function questionField(question, stored, currency) {
         /** Shows or clears the field's error. A missing answer is an error only if `final` is true. @param {boolean} final */
         validate(final) {
             const value = control.read(), missing = question.required && (value === null || value === false);
-            showFault(input, errorSlot, value === undefined ? control.fault
-                : missing && final ? translate(checkbox ? "checkbox-fault" : "required-fault") : "");
+            let message = "";
+            if (value === undefined) message = control.fault; // The answer is invalid.
+            else if (missing && final) message = translate(checkbox ? "checkbox-fault" : "required-fault");
+            showFault(input, errorSlot, message);
         },
     };
 }

@@ -32,9 +32,10 @@ function footer(settings) {
         onchange: (/** @type {Event} */ event) => changeLanguage(/** @type {HTMLSelectElement} */ (event.target).value) },
     languages.map((code) => h("option", { value: code, lang: code, selected: code === language() },
         new Intl.DisplayNames(code, { type: "language" }).of(code) ?? names.of(code) ?? code)));
-    return h("footer", { class: "site-footer no-print" },
-        settings.imprint ? /^https?:\/\//.test(settings.imprint) ? h("a", { href: settings.imprint }, translate("imprint"))
-            : h("p", null, settings.imprint) : h("span"),
+    // The legal notice (imprint) is either a URL or plain text. Without one, an empty element keeps the layout.
+    const legalNotice = (/** @type {string} */ imprint) =>
+        /^https?:\/\//.test(imprint) ? h("a", { href: imprint }, translate("imprint")) : h("p", null, imprint);
+    return h("footer", { class: "site-footer no-print" }, settings.imprint ? legalNotice(settings.imprint) : h("span"),
         languages.length > 1 ? choice : null);
 }
 

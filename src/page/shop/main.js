@@ -53,8 +53,8 @@ async function loadSettings() {
     return json ? JSON.parse(json) : request("GET", "/shop/settings").catch(() => ({ name: null }));
 }
 
-/** Returns a function that loads a language's messages from a folder, unless this script contains all messages of the
- * page's language.
+/** Returns a function that loads the messages for a language code from `folder`. If the messages of the page's language
+ * are bundled with this script, the function returns those instead.
  * @param {string} folder */
 const wordsIn = (folder) => async (/** @type {string} */ code) => {
     const bundled = bundledWords[language()];

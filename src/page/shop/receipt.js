@@ -7,8 +7,10 @@ import { categoryName, typeName } from "./what.js";
 /** Returns the label of a receipt line, such as "2 × Stalls, Student" or "Booking fee".
  * @param {import("./what.js").Line} line */
 function lineLabel(line) {
+    // Only lines that are not tickets, such as fees, have their own text.
     if (line.text) return line.text === "adjustment" ? translate("adjustment") : line.text;
-    return `${line.count} × ${[categoryName(line.category ?? ""), line.type && typeName(line.type)].filter(Boolean).join(", ")}`;
+    const names = [categoryName(line.category ?? ""), line.type && typeName(line.type)].filter(Boolean);
+    return `${line.count} × ${names.join(", ")}`;
 }
 
 /** Returns the receipt of an order. It shows the total, then the tickets and fees, and finally the amounts that the

@@ -10,7 +10,8 @@ import { formatMoment } from "./what.js";
  * opens.
  * @typedef {{ state: "draft"|"scheduled"|"presale"|"on_sale"|"sold_out"|"closed"|"over"|"cancelled", at?: number,
  *   presale_at?: number }} Sale */
-/** @typedef {{ currency?: string|null, price_from?: number, price_to?: number }} PriceRange */
+/** The lowest and the highest ticket price.
+ * @typedef {{ currency?: string|null, price_from?: number, price_to?: number }} PriceRange */
 /** One performance in the venue's programme.
  * @typedef {PriceRange & { event: string, production?: string, attributes: Record<string, any>, starts_at?: number,
  *   time_zone?: string, utc_offset_ms?: number, free: number, capacity: number, picture?: string, sale: Sale }} Performance */
@@ -19,7 +20,8 @@ import { formatMoment } from "./what.js";
 const FEW_SEATS = 20, FEW_SHARE = 0.1;
 const HALF_YEAR_MS = 183 * 86400 * 1000; // A label shows the year of a date that is further away than this.
 
-/** Fetches a page of the programme. @param {Record<string, string|number|undefined>} filter
+/** Fetches a page of the programme, which is the venue's list of performances. Empty filter values are not sent.
+ * @param {Record<string, string|number|undefined>} filter
  * @returns {Promise<{ dates: Performance[], months: string[], after?: string }>} */
 export function fetchProgramme(filter) {
     const given = Object.entries(filter).flatMap(([name, value]) => value ? [[name, String(value)]] : []);

@@ -15,12 +15,17 @@ import { dateFormat, formatTime, startOf } from "../shared/time.js";
  * part of `all_in` that is charged only once per order.
  * @typedef {{ category: string, type: string|null, type_name?: string, price: number, all_in?: number,
  *   per_order?: number }} Price */
-/** @typedef {{ currency: string|null, prices: Price[],
+/** An event's ticket prices, and the fees (`charges`) for each ticket or order.
+ * @typedef {{ currency: string|null, prices: Price[],
  *   charges?: { text: string, per: "ticket"|"order", price: number }[] }} Prices */
-/** @typedef {{ event: string, seat: string, type?: string, count?: number }} OrderSeat */
-/** @typedef {{ event?: string, category?: string, type?: string, count?: number, price?: number, total: number, text?: string,
- *   included?: number }} Line */
-/** @typedef {{ order: string, status: string, customer?: string|null, expires_at: number|null, seats: OrderSeat[], lines: Line[],
+/** A seat of an order, or `count` places in a standing area. `type` is the ticket type.
+ * @typedef {{ event: string, seat: string, type?: string, count?: number }} OrderSeat */
+/** A line of an order's receipt, such as a group of tickets or a fee.
+ * @typedef {{ event?: string, category?: string, type?: string, count?: number, price?: number, total: number,
+ *   text?: string, included?: number }} Line */
+/** An order as the shop receives it. Amounts are in minor units.
+ * @typedef {{ order: string, status: string, customer?: string|null, expires_at: number|null, seats: OrderSeat[],
+ *   lines: Line[],
  *   price: number, currency: string|null, metadata?: Record<string, any>|null, mine?: boolean, already?: boolean,
  *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[], codes_applied?: string[],
  *   codes_ignored?: string[], balance?: number, contact?: { email?: string } }} Order */
@@ -89,8 +94,10 @@ export function rememberTypeNames(event) {
 
 /** Returns the display name of a ticket type. Null means full price. @param {string|null|undefined} type */
 export function typeName(type) {
-    const known = translate(`type-${type ?? "usual"}`);
-    return known === `type-${type}` ? typeNames.get(type) ?? categoryName(String(type)) : known;
+    const translated = translate(`type-${type ?? "usual"}`);
+    if (translated !== `type-${type}`) return translated;
+    // There is no translation. Use the name from the event's prices, or else derive one from the type's ID.
+    return typeNames.get(type) ?? categoryName(String(type));
 }
 
 /** Returns the price of one ticket including fees and taxes, in minor units, or undefined if the venue has not set a

@@ -7,7 +7,8 @@ import { publicPath } from "../shared/paths.js";
 import { browserStore, tabStore } from "../shared/storage.js";
 import { useWords } from "./parts/assets.js";
 
-/** @typedef {{ name: string, access: "public"|"client"|"operator"|"admin", roles: string[],
+/** The logged-in user and their permissions.
+ * @typedef {{ name: string, access: "public"|"client"|"operator"|"admin", roles: string[],
  *   staff_role?: "door"|"cashier"|"manager" }} User */
 /** The check-in session of a device at the door. It is kept in localStorage, because each scanned ticket opens a new tab that
  * does not share this tab's sessionStorage.
@@ -116,10 +117,10 @@ export function loginForm(venue) {
         button.disabled = true;
         errorSlot.textContent = "";
         const login = authorizationHeader(name.value.trim(), secret.value);
-        const user = await tryLogin(login);
+        const userOrError = await tryLogin(login);
         button.disabled = false;
-        if (typeof user === "string") {
-            errorSlot.textContent = user;
+        if (typeof userOrError === "string") {
+            errorSlot.textContent = userOrError;
             secret.setAttribute("aria-invalid", "true");
             secret.select();
             return;

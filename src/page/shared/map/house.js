@@ -3,19 +3,25 @@
  * the stage. */
 import { levelsOf } from "./levels.js";
 
-/** @typedef {{ seat: string, category: string, x: number, y: number, accessible?: boolean, companion?: boolean,
+/** A seat as the node describes it. `seat` is its label.
+ * @typedef {{ seat: string, category: string, x: number, y: number, accessible?: boolean, companion?: boolean,
  *   restricted?: boolean, table?: string, aisle_after?: boolean }} LayoutSeat */
-/** @typedef {{ area: string, category: string, capacity: number }} LayoutArea */
-/** @typedef {{ rows: { row: string, section: string, seats: LayoutSeat[] }[], areas: LayoutArea[],
+/** A standing area as the node describes it. `area` is its name.
+ * @typedef {{ area: string, category: string, capacity: number }} LayoutArea */
+/** A seating chart, ready to be drawn. `coordinates` is true if the chart gives the seats' positions. `levels` is the
+ * arrangement of the sections that staff have saved (see levels.js).
+ * @typedef {{ rows: { row: string, section: string, seats: LayoutSeat[] }[], areas: LayoutArea[],
  *   coordinates: boolean, levels?: string[][] }} Layout */
 /** A seat with its position on the map. `rotation` is its rotation in radians.
  * @typedef {LayoutSeat & { label: string, number: string, row: Row, x: number, y: number, rotation: number }} Seat */
-/** @typedef {{ name: string, section: string, seats: Seat[], index: number }} Row */
-/** @typedef {{ left: number, top: number, right: number, bottom: number }} Box */
-/** @typedef {Box & { name: string }} Section */
-/** @typedef {Box & LayoutArea} Area */
-/** @typedef {{ x: number, y: number, radius: number, name: string }} Table */
-/** @typedef {Box & { flipped: boolean }} Stage */
+/** A row of seats. `index` is its position among all rows of the chart.
+ * @typedef {{ name: string, section: string, seats: Seat[], index: number }} Row */
+/** A rectangle on the map. @typedef {{ left: number, top: number, right: number, bottom: number }} Box */
+/** A section's name and bounds. @typedef {Box & { name: string }} Section */
+/** A standing area and its bounds. @typedef {Box & LayoutArea} Area */
+/** A round table, centered at (x, y). @typedef {{ x: number, y: number, radius: number, name: string }} Table */
+/** The stage's bounds. `flipped` is true if the stage is below the seats.
+ * @typedef {Box & { flipped: boolean }} Stage */
 
 const ROW_PITCH = 1.2; // The distance between rows if the chart has no coordinates.
 const SECTION_GAP = 2.4; // The distance between one line of side-by-side sections and the line behind it.
@@ -60,8 +66,10 @@ function sectionsOf(rows) {
 /** Arranges seats in a circle around the point (x, y) and returns the circle's radius.
  * @param {Seat[]} seats @param {number} x @param {number} y @returns {number} */
 function placeTable(seats, x, y) {
+    // Each seat needs 1.25 seat widths of the circumference.
     const radius = Math.max(1, (seats.length * 1.25) / (2 * Math.PI)) + 0.1;
     seats.forEach((seat, i) => {
+        // Go clockwise from the top.
         const angle = ((i + 0.5) / seats.length) * 2 * Math.PI - Math.PI / 2;
         seat.x = x + radius * Math.cos(angle);
         seat.y = y + radius * Math.sin(angle);
@@ -79,13 +87,16 @@ function placeTables(rows, top) {
         const name = seat.table ?? `${seat.row.index}`;
         tables.set(name, [...tables.get(name) ?? [], seat]);
     }
-    const size = Math.max(...[...tables.values()].map((seats) => placeTable(seats, 0, 0))) * 2 + 2.2;
+    // Each grid cell fits the largest table plus a gap. Here placeTable() only serves to measure the radius.
+    const cellSize = Math.max(...[...tables.values()].map((seats) => placeTable(seats, 0, 0))) * 2 + 2.2;
+    // The grid has about 1.6 times as many columns as rows.
     const columns = Math.max(1, Math.ceil(Math.sqrt(tables.size * 1.6)));
     [...tables.values()].forEach((seats, i) => {
         const inThisRow = Math.min(columns, tables.size - Math.floor(i / columns) * columns);
-        placeTable(seats, (i % columns - (inThisRow - 1) / 2) * size, top + (Math.floor(i / columns) + 0.5) * size);
+        placeTable(seats, (i % columns - (inThisRow - 1) / 2) * cellSize,
+            top + (Math.floor(i / columns) + 0.5) * cellSize);
     });
-    return top + Math.ceil(tables.size / columns) * size;
+    return top + Math.ceil(tables.size / columns) * cellSize;
 }
 
 /** Places sections side by side, starting at `top`, and returns the y coordinate of their bottom edge.
@@ -133,17 +144,19 @@ function placeBlocks(blocks, top) {
 
 /** Curves straight rows around the stage. @param {Seat[]} seats */
 function curveRows(seats) {
-    const half = seats.reduce((most, seat) => Math.max(most, Math.abs(seat.x)), 1);
-    const curvature = CURVATURE * Math.min(1, half / 10); // Short rows stay almost straight.
+    const halfWidth = seats.reduce((most, seat) => Math.max(most, Math.abs(seat.x)), 1);
+    const curvature = CURVATURE * Math.min(1, halfWidth / 10); // Short rows stay almost straight.
     for (const seat of seats) {
         if (seat.table) continue;
-        const part = seat.x / half;
-        seat.y -= curvature * half * part * part;
-        seat.rotation = Math.atan(-2 * curvature * part);
+        const offset = seat.x / halfWidth; // From -1 at the left edge to 1 at the right edge.
+        seat.y -= curvature * halfWidth * offset * offset;
+        seat.rotation = Math.atan(-2 * curvature * offset); // Follow the slope of the parabola.
     }
 }
 
-/** Positions all seats of a chart that has no coordinates. @param {Row[]} rows @param {string[][]} [levels] */
+/** Positions all seats of a chart that has no coordinates. A level is a list of sections that lie side by side, and
+ * each level lies behind the previous one.
+ * @param {Row[]} rows @param {string[][]} [levels] */
 function arrange(rows, levels) {
     const sections = new Map(sectionsOf(rows).map((list) => [list[0].section, list]));
     let top = 0;
@@ -172,9 +185,13 @@ function rotateSeats(row) {
  * @param {Seat[]} seats @param {Box} box */
 function centerStage(seats, box) {
     const x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;
-    const width = (box.right - box.left) * 0.14, height = (box.bottom - box.top) * 0.14;
-    if (seats.length < 200 || seats.some((seat) => Math.abs(seat.x - x) < width && Math.abs(seat.y - y) < height)) return null;
-    return { left: x - width * 0.85, right: x + width * 0.85, top: y - height * 0.85, bottom: y + height * 0.85, flipped: false };
+    const halfWidth = (box.right - box.left) * 0.14, halfHeight = (box.bottom - box.top) * 0.14;
+    // A small venue never has a central stage. A large one has one if a rectangle around its center has no seats.
+    if (seats.length < 200) return null;
+    if (seats.some((seat) => Math.abs(seat.x - x) < halfWidth && Math.abs(seat.y - y) < halfHeight)) return null;
+    // Shrink the rectangle a little, to leave a gap to the seats.
+    return { left: x - halfWidth * 0.85, right: x + halfWidth * 0.85,
+        top: y - halfHeight * 0.85, bottom: y + halfHeight * 0.85, flipped: false };
 }
 
 /** Returns the position of the stage. If the middle of the venue has no seats, the stage goes there. Otherwise the
@@ -184,24 +201,28 @@ function centerStage(seats, box) {
 function placeStage(seats, seated, box) {
     const inside = centerStage(seats, box);
     if (inside) return inside;
-    const first = boundingBox(seats[0]?.row.seats ?? []);
+    const firstRow = boundingBox(seats[0]?.row.seats ?? []);
     const x = (box.left + box.right) / 2;
-    const width = Math.max(Math.min((box.right - box.left) * 0.32, 24), 2.5);
-    const below = (first.top + first.bottom) / 2 > (seated.top + seated.bottom) / 2 + 0.1;
-    const height = Math.max(1.1, width * 0.16);
-    const edge = below ? box.bottom + 1.4 : box.top - 1.4 - height;
-    return { left: x - width, right: x + width, top: edge, bottom: edge + height, flipped: below };
+    // The stage's size is proportional to the venue's width, within limits.
+    const halfWidth = Math.max(Math.min((box.right - box.left) * 0.32, 24), 2.5);
+    // The margin of 0.1 keeps the stage above the seats if the first row is level with their center.
+    const isBelow = (firstRow.top + firstRow.bottom) / 2 > (seated.top + seated.bottom) / 2 + 0.1;
+    const height = Math.max(1.1, halfWidth * 0.16);
+    const edge = isBelow ? box.bottom + 1.4 : box.top - 1.4 - height;
+    return { left: x - halfWidth, right: x + halfWidth, top: edge, bottom: edge + height, flipped: isBelow };
 }
 
 /** Positions the standing areas side by side above `box`, so that they normally lie between the stage and the seats.
  * @param {Layout} layout @param {Box} box
  * @returns {Area[]} */
 function placeAreas(layout, box) {
-    const n = layout.areas.length, width = Math.max(box.right - box.left, n * 9);
-    const x = (box.left + box.right) / 2 - width / 2, each = width / n;
-    const height = Math.min(Math.max(width * 0.16, 4), 12);
-    return layout.areas.map((area, i) => ({ ...area, left: x + i * each + 0.3, right: x + (i + 1) * each - 0.3,
-        top: box.top - height - 1.4, bottom: box.top - 1.4 }));
+    const AREA_WIDTH_MIN = 9, SIDE_MARGIN = 0.3, GAP_BELOW = 1.4; // In seat widths.
+    const count = layout.areas.length, totalWidth = Math.max(box.right - box.left, count * AREA_WIDTH_MIN);
+    const left = (box.left + box.right) / 2 - totalWidth / 2, areaWidth = totalWidth / count;
+    const height = Math.min(Math.max(totalWidth * 0.16, 4), 12); // Proportional to the width, within limits.
+    return layout.areas.map((area, i) => ({ ...area,
+        left: left + i * areaWidth + SIDE_MARGIN, right: left + (i + 1) * areaWidth - SIDE_MARGIN,
+        top: box.top - height - GAP_BELOW, bottom: box.top - GAP_BELOW }));
 }
 
 /** Returns the position and size of each table. A table is centered among its seats.

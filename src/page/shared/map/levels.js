@@ -1,7 +1,7 @@
 /* Decides which sections of a chart without coordinates are side by side, and which are behind others. A level is a list of
  * section names from left to right, and the first level is nearest to the stage. */
 
-/** @typedef {{ name: string, seats: unknown[] }[]} Rows */
+/** The rows of one section. @typedef {{ name: string, seats: unknown[] }[]} Rows */
 
 // The words that section names commonly contain, in the shop's languages and without accents.
 const LEFT = /^(left|links|link(e[rs]?)|gauche|izquierd[ao]|west|ouest|oeste|jardin)$/;
@@ -40,10 +40,11 @@ function guessLevels(sections) {
     const levels = [];
     for (const [name, rows] of sections) {
         const section = { name, rows, ...parseName(name) }, level = levels.at(-1) ?? [];
-        // A section named just "Right" goes beside the previous section, and a section named just "Left" goes beside
-        // the next section.
-        const isRelated = level.some((one) => one.stem === section.stem) || (!section.stem && section.side > 0)
-            || level.every((one) => !one.stem && one.side < 0);
+        // `stem` is the name without words such as "left". `side` is negative for left and positive for right.
+        const sharesStem = level.some((one) => one.stem === section.stem); // As in "Stalls left" and "Stalls right".
+        const isNamedJustRight = !section.stem && section.side > 0;
+        const followsJustLeft = level.every((one) => !one.stem && one.side < 0);
+        const isRelated = sharesStem || isNamedJustRight || followsJustLeft;
         const width = level.reduce((sum, one) => sum + one.rows[0].seats.length, 0);
         if (level[0] && isRelated && width < LEVEL_SEATS_MAX && shareRows(level[0].rows, rows)) level.push(section);
         else levels.push([section]);

@@ -25,9 +25,11 @@ function seatOutline(half, rotation) {
     const key = Math.round(rotation * 100) * 100 + Math.round(half * 100);
     const cached = shapes.get(key);
     if (cached) return cached;
-    const cos = Math.cos(rotation), sin = Math.sin(rotation), s = half * UNIT, front = s * 0.36, back = s * 0.72;
+    const cos = Math.cos(rotation), sin = Math.sin(rotation), s = half * UNIT; // `s` is `half` in SVG units.
+    const front = s * 0.36, back = s * 0.72; // The radii of the front and back corners.
     /** Rotates an offset by the seat's angle, and formats it as SVG path coordinates. @param {number} x @param {number} y */
     const to = (x, y) => `${rounded(x * cos - y * sin)} ${rounded(x * sin + y * cos)}`;
+    // A square with rounded corners, drawn clockwise from the left end of the front edge.
     const path = `m${to(-s + front, -s)}l${to(2 * s - 2 * front, 0)}q${to(front, 0)} ${to(front, front)}`
         + `l${to(0, 2 * s - front - back)}q${to(0, back)} ${to(-back, back)}l${to(-2 * s + 2 * back, 0)}`
         + `q${to(-back, 0)} ${to(-back, -back)}l${to(0, -2 * s + front + back)}q${to(0, -front)} ${to(front, -front)}z`;
@@ -49,7 +51,7 @@ const WHEELCHAIR = "m-1.4-5.4h.01m-.01 2.6v3.5h3.6l1.6 3.2m-5.2-4.8h2.8m-4-.9a3 
 
 /** The SVG groups that hold the seat numbers and the clickable seat elements (cells) of all rows.
  * @typedef {{ numbers: SVGGElement, cells: SVGGElement }} Layers */
-/** @typedef {(row: Row, box: Box) => boolean} RowFilter */
+/** A test for a row. `box` holds the row's bounds. @typedef {(row: Row, box: Box) => boolean} RowFilter */
 
 /** Returns the path data for a row's seats and icons, keyed by the CSS classes of each path.
  * @param {Row} row @param {Appearance} appearance @returns {Map<string, string>} */
@@ -62,9 +64,11 @@ function pathDataOf(row, appearance) {
         const at = `M${rounded(seat.x * UNIT)} ${rounded(seat.y * UNIT)}`;
         const state = appearance.stateOf(seat), selected = appearance.isSelected(seat);
         const free = state === "free" || selected;
-        const name = selected ? "seat selected" : free ? `seat free c${appearance.colorOf(seat) % COLOR_COUNT}` : `seat ${state}`;
+        let className = `seat ${state}`;
+        if (selected) className = "seat selected";
+        else if (free) className = `seat free c${appearance.colorOf(seat) % COLOR_COUNT}`;
         // Selected seats are drawn largest, and unavailable seats smallest.
-        add(name, at + seatOutline(selected ? 0.46 : free ? 0.42 : 0.25, seat.rotation));
+        add(className, at + seatOutline(selected ? 0.46 : free ? 0.42 : 0.25, seat.rotation));
         if (selected) add("sign selected", at + CHECK_MARK);
         else if (free && seat.accessible) add("sign", at + WHEELCHAIR);
     }
@@ -80,13 +84,15 @@ function paintSeats(drawn, appearance) {
         if (!path) {
             path = svg("path", { class: name });
             drawn.paths.set(name, path);
+            // Icons (the class "sign") go last, so that they are drawn on top of the seats.
             if (name.startsWith("sign")) drawn.group.append(path); else drawn.group.prepend(path);
         }
         path.setAttribute("d", commands);
     }
 }
 
-/** Draws the numbers of a row's available seats.
+/** Draws the numbers of a row's available seats. Selected seats and wheelchair spaces get no number, because they show
+ * a symbol.
  * @param {Row} row @param {Appearance} appearance */
 function drawNumbers(row, appearance) {
     const group = svg("g");
@@ -98,24 +104,28 @@ function drawNumbers(row, appearance) {
 }
 
 /** Returns the points at which a row shows its name: beside both ends of the row. If both ends are out of view, the
- * name is pinned to the left edge of the view.
+ * name is pinned to the left edge of the view. An empty row and a row of tables show no name.
  * @param {Row} row @param {Box} visible @param {number} fontSize In seat widths.
  * @returns {{ x: number, y: number, pinned?: boolean }[]} */
 function namePositions(row, visible, fontSize) {
     const first = row.seats[0], last = row.seats.at(-1);
     if (!first || !last || first.table) return [];
-    const halfWidth = row.name.length * fontSize * 0.36, side = Math.max(1, 0.6 + halfWidth) * (first.x <= last.x ? 1 : -1);
+    const halfWidth = row.name.length * fontSize * 0.36; // An estimate of half the name's width.
+    // The distance from an end seat to the name's center. It is negative if the row runs from right to left.
+    const side = Math.max(1, 0.6 + halfWidth) * (first.x <= last.x ? 1 : -1);
     const ends = /** @type {[Seat, number][]} */ ([[first, -side], [last, side]]).map(([seat, offset]) =>
         ({ x: seat.x + offset * Math.cos(seat.rotation), y: seat.y + offset * Math.sin(seat.rotation) }));
     const isVisible = (/** @type {{ x: number }} */ { x }) => x > visible.left + 0.2 && x < visible.right - 0.2;
     const shown = row.seats.filter(isVisible);
     if (ends.some(isVisible) || shown.length === 0) return ends;
-    return [{ x: visible.left + 0.2 + halfWidth, y: shown.reduce((a, b) => b.x < a.x ? b : a).y, pinned: true }];
+    const leftmostSeat = shown.reduce((a, b) => b.x < a.x ? b : a);
+    return [{ x: visible.left + 0.2 + halfWidth, y: leftmostSeat.y, pinned: true }];
 }
 
 /** Draws the names of some rows. The names keep a readable size when the seats are small.
  * @param {SVGGElement} layer @param {Row[]} rows @param {Box} visible @param {number} seatPx */
 function drawRowNames(layer, rows, visible, seatPx) {
+    // Aim for ROW_NAME_PX on the screen, but stay between 0.47 and 0.95 seat widths.
     const fontSize = Math.min(Math.max(ROW_NAME_PX / seatPx, 0.47), 0.95);
     layer.style.fontSize = `${rounded(fontSize * UNIT)}px`;
     layer.replaceChildren(...rows.flatMap((row) => namePositions(row, visible, fontSize).map(({ x, y, pinned }) =>
@@ -162,21 +172,22 @@ function repaintRow(drawn, appearance) {
  * @param {DrawnRow[]} rows @param {Layers} layers @param {Appearance} appearance
  * @param {{ needsNumbers: RowFilter, needsCells: RowFilter, limit: number }} options */
 function updateDetails(rows, layers, appearance, { needsNumbers, needsCells, limit }) {
-    let added = 0;
+    let rowsFilled = 0;
     for (const drawn of rows) {
-        const numbers = needsNumbers(drawn.row, drawn.box), cells = needsCells(drawn.row, drawn.box);
-        if (!numbers && drawn.numbers) {
+        const wantsNumbers = needsNumbers(drawn.row, drawn.box), wantsCells = needsCells(drawn.row, drawn.box);
+        if (!wantsNumbers && drawn.numbers) {
             drawn.numbers.remove();
             drawn.numbers = null;
         }
-        if (!cells && drawn.cells) {
+        if (!wantsCells && drawn.cells) {
             drawn.cells.remove();
             drawn.cells = null;
         }
-        if ((numbers && !drawn.numbers) || (cells && !drawn.cells)) {
-            if (added++ >= limit) return false;
-            if (numbers && !drawn.numbers) layers.numbers.append(drawn.numbers = drawNumbers(drawn.row, appearance));
-            if (cells && !drawn.cells) insertRow(layers.cells, drawn.cells = createCells(drawn.row, appearance));
+        const lacksNumbers = wantsNumbers && !drawn.numbers, lacksCells = wantsCells && !drawn.cells;
+        if (lacksNumbers || lacksCells) {
+            if (rowsFilled++ >= limit) return false;
+            if (lacksNumbers) layers.numbers.append(drawn.numbers = drawNumbers(drawn.row, appearance));
+            if (lacksCells) insertRow(layers.cells, drawn.cells = createCells(drawn.row, appearance));
         }
     }
     return true;
@@ -190,14 +201,15 @@ export function createPicture(geometry, appearance) {
     const rows = geometry.rows.map((row) => ({ row, group: svg("g"), box: rowBox(row), paths: new Map(), numbers: null,
         cells: null }));
     const layers = { numbers: svg("g", { class: "numbers", "aria-hidden": "true" }), cells: svg("g", { class: "cells" }) };
-    const names = svg("g", { class: "row-names", "aria-hidden": "true" });
-    const notes = geometry.areas.map((area) => svg("text", { class: "area-note", x: (area.left + area.right) / 2 * UNIT,
-        y: ((area.top + area.bottom) / 2 + 0.9) * UNIT }));
+    const rowNames = svg("g", { class: "row-names", "aria-hidden": "true" });
+    // Each standing area gets an empty caption just below its center.
+    const areaCaptions = geometry.areas.map((area) => svg("text", { class: "area-note",
+        x: (area.left + area.right) / 2 * UNIT, y: ((area.top + area.bottom) / 2 + 0.9) * UNIT }));
     const background = svg("g", { class: "around", "aria-hidden": "true" }, drawSurroundings(geometry),
-        geometry.areas.map((area) => drawArea(area, appearance.colorOf(area) % COLOR_COUNT)), notes);
+        geometry.areas.map((area) => drawArea(area, appearance.colorOf(area) % COLOR_COUNT)), areaCaptions);
     const viewBox = [box.left, box.top, box.right - box.left, box.bottom - box.top].map((n) => n * UNIT).join(" ");
     const element = svg("svg", { viewBox, role: "presentation" }, background,
-        svg("g", { class: "rows", "aria-hidden": "true" }, rows.map((drawn) => drawn.group)), layers.numbers, names,
+        svg("g", { class: "rows", "aria-hidden": "true" }, rows.map((drawn) => drawn.group)), layers.numbers, rowNames,
         layers.cells);
     for (const drawn of rows) paintSeats(drawn, appearance);
 
@@ -212,7 +224,8 @@ export function createPicture(geometry, appearance) {
         /** Draws the name of each row for which `needsName` returns true. `seatPx` is a seat's width on the screen.
          * @param {RowFilter} needsName @param {Box} visible @param {number} seatPx */
         showRowNames(needsName, visible, seatPx) {
-            drawRowNames(names, rows.filter((one) => needsName(one.row, one.box)).map((one) => one.row), visible, seatPx);
+            const namedRows = rows.filter((one) => needsName(one.row, one.box)).map((one) => one.row);
+            drawRowNames(rowNames, namedRows, visible, seatPx);
         },
         /** Returns a seat's cell, which is the element that receives clicks and focus for that seat. The cells of the
          * seat's row are created if necessary.
@@ -225,7 +238,7 @@ export function createPicture(geometry, appearance) {
         /** Sets the caption under a standing area's name. @param {string} name @param {string} text */
         setAreaCaption(name, text) {
             const at = geometry.areas.findIndex((area) => area.area === name);
-            if (at >= 0) notes[at].textContent = text;
+            if (at >= 0) areaCaptions[at].textContent = text;
         },
     };
 }
@@ -235,8 +248,12 @@ export function createPicture(geometry, appearance) {
  * @param {SVGGElement} cells @param {SVGGElement} row */
 function insertRow(cells, row) {
     const index = Number(row.getAttribute("aria-rowindex"));
-    let next = cells.lastElementChild, successor = null;
-    while (next && Number(next.getAttribute("aria-rowindex")) > index) [successor, next] = [next, next.previousElementSibling];
+    // Search backward for the first row that must follow the new one. If there is none, the new row is appended.
+    let candidate = cells.lastElementChild, successor = null;
+    while (candidate && Number(candidate.getAttribute("aria-rowindex")) > index) {
+        successor = candidate;
+        candidate = candidate.previousElementSibling;
+    }
     cells.insertBefore(row, successor);
 }
 

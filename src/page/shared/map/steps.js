@@ -5,6 +5,8 @@
 
 /** @type {Record<string, [number, number]>} */
 const DIRECTIONS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
+const TOLERANCE = 0.3; // Coordinates that differ by less than this many seat widths count as equal.
+const OTHER_ROW_PENALTY = 0.5; // An extra distance that makes Left and Right prefer seats in the same row.
 
 /** Returns the nearest seat in the direction of an arrow key, or `from` if there is none. Sideways distance counts
  * three times as much as distance in that direction. Up and Down stay close to the x coordinate `column`, because
@@ -16,9 +18,11 @@ function nextSeat(geometry, from, key, column) {
     let best = from, bestDistance = Infinity;
     for (const seat of geometry.seats) {
         const along = (seat.x - from.x) * right + (seat.y - from.y) * down;
-        if (along < 0.3 || seat === from || (down && seat.row === from.row && Math.abs(seat.x - from.x) > 0.3)) continue;
+        if (along < TOLERANCE || seat === from) continue;
+        // In a curved row, the seats beside `from` lie slightly above or below it. Up and Down skip them.
+        if (down && seat.row === from.row && Math.abs(seat.x - from.x) > TOLERANCE) continue;
         const sideways = right ? Math.abs(seat.y - from.y) : Math.abs(seat.x - x);
-        const distance = along + 3 * sideways + (right && seat.row !== from.row ? 0.5 : 0);
+        const distance = along + 3 * sideways + (right && seat.row !== from.row ? OTHER_ROW_PENALTY : 0);
         if (distance < bestDistance) [best, bestDistance] = [seat, distance];
     }
     return best;
@@ -42,6 +46,7 @@ export function seatByKey(geometry, from, event, column, isFree) {
     if (key === "Home") return seats[0];
     if (key === "End") return seats[seats.length - 1];
     if (key === "PageUp" || key === "PageDown") {
+        // Move to the nearest row of the previous or next section.
         const step = key === "PageUp" ? -1 : 1;
         const rows = geometry.rows.filter((row) => row.seats.length > 0);
         let at = rows.indexOf(from.row);

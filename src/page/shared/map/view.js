@@ -185,6 +185,7 @@ const distance = (a, b) => Math.hypot(a.x - b.x, a.y - b.y);
  * pinch. */
 function applyDrag(view, from, to, other) {
     if (other) {
+        // Zoom around the midpoint of the two pointers, by the factor by which their distance has changed.
         view.scaleAround(distance(to, other) / Math.max(distance(from, other), 1),
             (to.x + other.x) / 2 - view.origin.x, (to.y + other.y) / 2 - view.origin.y);
     }
@@ -203,7 +204,7 @@ function listenToPointers(view) {
     let start = { x: 0, y: 0 };
 
     frame.addEventListener("pointerdown", (event) => {
-        if (event.button !== 0) return;
+        if (event.button !== 0) return; // Accept only the main mouse button or a touch.
         const point = { x: event.clientX, y: event.clientY };
         if (pointers.size === 0) {
             view.measureOrigin();
@@ -214,6 +215,7 @@ function listenToPointers(view) {
     });
     frame.addEventListener("pointermove", (event) => {
         const from = pointers.get(event.pointerId), to = { x: event.clientX, y: event.clientY };
+        // Ignore a pointer that is not down, and a single pointer that has not yet moved far enough to start a drag.
         if (!from || (!view.dragged && pointers.size === 1 && distance(to, start) < DRAG_PX)) return;
         if (!view.dragged) {
             view.dragged = true;
@@ -221,7 +223,8 @@ function listenToPointers(view) {
             for (const id of pointers.keys()) frame.setPointerCapture(id);
         }
         pointers.set(event.pointerId, to);
-        applyDrag(view, from, to, [...pointers].find(([id]) => id !== event.pointerId)?.[1]);
+        const [, otherPointer] = [...pointers].find(([id]) => id !== event.pointerId) ?? [];
+        applyDrag(view, from, to, otherPointer);
     });
     /** Stops tracking a pointer, and redraws the map when the last pointer of a drag is lifted. @param {PointerEvent} event */
     function release(event) {

@@ -7,7 +7,8 @@ import { codeArgument, recordCodes, recordRejection } from "../codes.js";
 import { onBasketChange, shareBasket } from "../tabs.js";
 
 /** @typedef {import("../what.js").Order} Order */
-/** @typedef {{ seat: string, type?: string|null, count?: number }} Place */
+/** A selected seat, or `count` places in a standing area. `type` is the ticket type.
+ * @typedef {{ seat: string, type?: string|null, count?: number }} Place */
 
 /** Formats a place as a command argument: "A1", "A1=child" or "FLOOR*2". @param {Place} place */
 const toArgument = ({ seat, type, count }) => seat + (count ? `*${count}` : "") + (type ? `=${type}` : "");
@@ -111,7 +112,7 @@ export class Basket {
         return null;
     }
 
-    /** Sends one request at a time until the order matches the selection. */
+    /** Sends one request at a time until the order that the node holds matches the buyer's selection. */
     async #sync() {
         this.#pending = true;
         while (keyOf(this.#selection) !== keyOf(this.#heldPlaces())) {

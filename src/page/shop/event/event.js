@@ -329,7 +329,8 @@ class EventPage {
         if (seat && focusedRow === String(seat.row.index)) announce(translate("was-taken", { seat: placeName(seat) }));
     }
 
-    /** Updates the area counts and the waiting list after a short delay, so that a burst of changes causes one update. */
+    /** Updates the counts of the standing areas and the waiting list after a short delay, so that a burst of changes
+     * causes one update. */
     #scheduleRefresh() {
         if (this.#refreshTimer) return;
         this.#refreshTimer = window.setTimeout(() => {
@@ -380,6 +381,7 @@ async function fetchHolds(id) {
 function refreshWhenVisible({ id, basket }) {
     document.addEventListener("visibilitychange", async () => {
         const before = basket.order(), holds = !document.hidden && await fetchHolds(id).catch(() => null);
+        // Ignore the response if the buyer has changed the basket in the meantime.
         if (holds && !basket.isPending() && basket.order() === before) basket.adopt(holds.basket);
     });
 }

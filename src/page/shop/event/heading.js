@@ -15,6 +15,7 @@ function dateChoice(production, current) {
     async function open() {
         const body = h("div", { class: "date-dialog-body" });
         const dialog = h("dialog", { class: "date-dialog", "aria-labelledby": "date-dialog", onclose: () => dialog.remove(),
+            // A click on the backdrop has the dialog itself as its target.
             onclick: (/** @type {Event} */ click) => { if (click.target === dialog) dialog.close(); } },
         h("div", { class: "date-dialog-head" }, h("h2", { id: "date-dialog" }, translate("choose-date")),
             h("button", { type: "button", class: "quiet", "aria-label": translate("close"), onclick: () => dialog.close() },
@@ -60,6 +61,7 @@ function feeNote(prices) {
 export function legend(event, categories, accessible) {
     return [h("ul", { class: "legend" }, categories.map((category, i) => {
         const price = priceOf(event.prices, category);
+        // The style sheet defines eight category colors, c0 to c7.
         return h("li", null, h("i", { class: `swatch c${i % 8}` }), categoryName(category),
             price ? h("strong", null, ` ${money(price, event.prices?.currency)}`) : null);
     }), h("li", null, h("i", { class: "swatch taken" }), translate("taken")),

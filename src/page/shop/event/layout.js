@@ -5,7 +5,7 @@ import { request } from "../../shared/api.js";
 /** Describes `count` consecutive seats that differ only in position and number. The number increases by `step`.
  * @typedef {Omit<LayoutSeat, "x"|"y"> & { count?: number, step?: number }} Run */
 
-/** Returns the seats of a row.
+/** Expands a row from its compact form, runs of consecutively numbered seats, into a list of seats.
  * @param {Run[]} runs
  * @param {number[]} [moves] For each seat, the distances in x and y from the previous seat, in hundredths of the
  * typical distance between seats. */
@@ -14,6 +14,7 @@ function seatsOf(runs, moves = []) {
     const seats = [];
     let x = 0, y = 0;
     for (const { seat, count = 1, step = 0, ...features } of runs) {
+        // Split the label of the run's first seat, such as "A12", into "A" and "12".
         const [, prefix, number] = /^(.*?)([1-9]\d*)$/.exec(seat) ?? [];
         for (let i = 0; i < count; i++) {
             x += moves[2 * seats.length] ?? 0;

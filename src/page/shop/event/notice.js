@@ -22,6 +22,7 @@ function withHint({ detail, hint = "", rule }) {
 export function errorMessage(problem, nameOf) {
     const seat = problem.seat ? nameOf(problem.seat) : "";
     const translated = translate(problem.rule ? `rule-${problem.rule}` : `code-${problem.code}`, { seat });
+    // translate() returns the key itself if there is no translation.
     if (!/^(rule|code)-/.test(translated)) return translated;
     // A venue's custom rule supplies its own message.
     if (CODES_WITH_USER_MESSAGE.has(problem.code) && problem.detail) {

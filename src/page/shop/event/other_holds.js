@@ -18,8 +18,8 @@ export async function pendingNote(order) {
         h("a", { href: orderPath(order.order) }, translate("pending-show")));
 }
 
-/** Returns a note saying that the buyer holds seats for another performance of `production`, or null if the hold is not
- * for that production.
+/** Returns a note saying that the buyer holds seats for another performance of `production`, with buttons to move or
+ * release the hold. Returns null if the hold is for another production, covers several events, or is being paid for.
  * @param {Order} order @param {string} production
  * @param {(places: import("./basket.js").Place[]) => Promise<boolean>} holdHere Holds the same places on this page's date, and
  *   resolves to whether that succeeded. The old seats are released only then. */

@@ -34,11 +34,12 @@ export function findParty(allSeats, wheelchairs, others, isFree, typeOf) {
         for (let from = 0; from < seats.length; from++) {
             const run = freeRunFrom(seats, from, isFree);
             const spaces = run.filter((seat) => seat.accessible).slice(0, wheelchairs);
-            const beside = run.filter((seat) => !seat.accessible);
-            const distanceToUser = (/** @type {Seat} */ seat) => Math.min(...spaces.map((space) =>
+            const ordinarySeats = run.filter((seat) => !seat.accessible);
+            const distanceToSpace = (/** @type {Seat} */ seat) => Math.min(...spaces.map((space) =>
                 Math.abs(run.indexOf(space) - run.indexOf(seat))));
-            if (spaces.length < wheelchairs || beside.length < others) continue;
-            const neighbors = beside.sort((a, b) => distanceToUser(a) - distanceToUser(b)
+            if (spaces.length < wheelchairs || ordinarySeats.length < others) continue;
+            // Take the seats nearest to the wheelchair spaces. At equal distance, prefer companion seats.
+            const neighbors = ordinarySeats.sort((a, b) => distanceToSpace(a) - distanceToSpace(b)
                 || Number(b.companion ?? false) - Number(a.companion ?? false)).slice(0, others);
             const companions = neighbors.filter((seat) => seat.companion).length;
             if (!best || companions > best.companions) {

@@ -28,7 +28,8 @@ export class SaleNote {
     #text = h("p", { role: "status" });
     #timer = 0;
     #changed;
-    /** @type {{ sale: import("../sale.js").Sale, time_zone?: string }} */
+    /** The event's entry in the programme, which has the state of its sale.
+     * @type {{ sale: import("../sale.js").Sale, time_zone?: string }} */
     #entry;
 
     /** @param {import("../what.js").ShopEvent} event @param {import("../sale.js").Performance|undefined} performance

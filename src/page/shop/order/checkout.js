@@ -36,7 +36,7 @@ export function paymentUrl(checkout, order) {
  * @param {import("../main.js").Settings} settings @param {Order} order */
 const offersProviders = (settings, order) => !settings.checkout && Boolean(order.currency) && paymentMethods().length > 0;
 
-/** Returns whether the buyer pays for an order through a plugin.
+/** Returns whether the buyer pays for an order through a payment provider's plugin.
  * @param {import("../main.js").Settings} settings @param {Order} order */
 const usesProvider = (settings, order) => offersProviders(settings, order) && amountDue([order]) > 0;
 
@@ -229,7 +229,7 @@ class Checkout {
         this.#showError("");
         try {
             if (!await this.#saveAnswers()) return;
-            // The buyer must have seen the total that they agree to.
+            // If saving the answers has changed the total, show the new total instead of completing the purchase.
             if (this.#price() !== shownPrice) this.#showError(`${this.#totalText()} ${translate("check-total")}`);
             else await this.#complete();
         } catch (error) {
@@ -268,7 +268,8 @@ onBasketChange(({ event, order }) => {
 export async function showCheckout(main, settings, order, event, options) {
     const others = usesProvider(settings, order) ? await fetchOtherHolds(order) : [];
     const items = await Promise.all([BasketItem.load(order, event), ...others.map((other) => BasketItem.load(other))]);
-    const checkout = current = new Checkout(settings, items, options);
+    const checkout = new Checkout(settings, items, options);
+    current = checkout; // Lets stopCheckout() stop its countdown.
     fill(main, h("div", { class: "checkout" }, heading(items), checkout.form, checkout.summary, options.forms));
     checkout.startCountdown();
     checkout.contact.focus();

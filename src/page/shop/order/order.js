@@ -51,8 +51,8 @@ async function orderList(ids) {
 class OrderPage {
     /** Whether an embedded shop opened this page only to redirect the buyer to the payment page. */
     isOnWayToPay = false;
-    /** Whether the payment attempt that has just ended is being refunded. This is stored because the node reports
-     * only the order's latest attempt, which may be a different one. */
+    /** True if the payment attempt that has just ended is being refunded. The page must remember this, because the node
+     * reports only the order's latest attempt, which may be a different one. */
     #sawReturn = false;
 
     /** @param {HTMLElement} main @param {Settings} settings @param {string} id */
@@ -87,7 +87,9 @@ class OrderPage {
         else if (message && !isCheckout) showNote(message);
     };
 
-    /** Renders the order again after the buyer's action, and keeps the focus in the page. @param {string} [message] */
+    /** Renders the order again after the buyer's action. If that removes the focused element, the heading gets the
+     * focus.
+     * @param {string} [message] */
     #reload = async (message) => {
         await this.show(message);
         if (!this.main.contains(document.activeElement)) focusHeading();
@@ -114,7 +116,8 @@ class OrderPage {
         focusHeading();
     }
 
-    /** Shows an order's tickets, followed by its pending payment (`attempt`) or the form that pays its balance.
+    /** Shows an order's tickets. Below them it shows the payment in progress (`attempt`) if there is one, and otherwise
+     * the form with which the buyer pays any balance.
      * @param {Order} order @param {import("../what.js").ShopEvent} event @param {Attempt|null} attempt */
     async #showTicket(order, event, attempt) {
         const forms = [...await this.#forms(order), ...slot("ticket", { order, event })];

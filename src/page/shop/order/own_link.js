@@ -6,6 +6,7 @@ import { publicPath } from "../../shared/paths.js";
 
 let orderPath = "", key = "", isQueued = false;
 
+/** Fetches the guest key unless it is already known. It stays "" if the request fails. */
 async function fetchKey() { key ||= await request("GET", "/shop/key").then((response) => response.key, () => ""); }
 
 /** Sets the order that the buyer's private link opens on another device. The first call also fetches the key that
@@ -22,12 +23,13 @@ export async function rememberGuest() {
     await fetchKey();
 }
 
-/** Returns the link with which the buyer can continue in another browser, or on the node at `origin`. If the buyer has
- * an order and the guest key is known, the link points to that order. Otherwise it points to the current page.
+/** Returns the link with which the buyer can continue in another browser, or on the node at `origin`. It points to the
+ * buyer's order if there is one and the guest key is known, and otherwise to the current page.
  * @param {string} origin */
 export function privateLink(origin) {
-    return origin + (key && (orderPath || isQueued) ? `${orderPath || location.pathname}#${key}`
-        : location.pathname + location.hash);
+    // The link carries the secret guest key only if the buyer has an order or is in a waiting room.
+    if (key && (orderPath || isQueued)) return `${origin}${orderPath || location.pathname}#${key}`;
+    return origin + location.pathname + location.hash;
 }
 
 /** If the URL's fragment holds a guest key, which identifies a buyer, makes this browser act as that buyer. The key

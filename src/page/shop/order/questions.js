@@ -8,7 +8,7 @@ import { placeOf } from "./seats.js";
 
 /** @typedef {import("../fields.js").Question} Question */
 /** @typedef {import("../what.js").Order} Order */
-/** @typedef {ReturnType<typeof questionField>} Field */
+/** The form field for one of the venue's questions. @typedef {ReturnType<typeof questionField>} Field */
 
 /** Fetches the questions of each event of an order. @param {Order} order @returns {Promise<Map<string, Question[]>>} */
 export async function fetchQuestions(order) {
@@ -21,17 +21,20 @@ export async function fetchQuestions(order) {
     return new Map(events.map((event, i) => [event, lists[i]]));
 }
 
-/** Returns the valid answers in some form fields, by question name. An empty field gives null, which tells the node
- * to delete the earlier answer.
+/** Returns the answers in some form fields, by question name. An invalid answer gives undefined, which is not sent. An
+ * empty field gives null, which tells the node to delete the earlier answer.
  * @param {Field[]} fields */
 const answersOf = (fields) => Object.fromEntries(fields.map((field) => [field.name, field.read()]));
 
 /** Creates the fields for an order's questions. Returns null if it has none.
  * @param {Order} order @param {Map<string, Question[]>} questions */
 export function createQuestions(order, questions) {
-    const all = [...questions.values()].flat().filter((one) => one.per === "order");
-    const orderFields = all.filter((one, i) => all.findIndex((other) => other.name === one.name) === i)
+    const orderQuestions = [...questions.values()].flat().filter((one) => one.per === "order");
+    // If several of the order's events have the same question, show it only once.
+    const orderFields = orderQuestions
+        .filter((one, i) => orderQuestions.findIndex((other) => other.name === one.name) === i)
         .map((question) => questionField(question, order.answers?.[question.name], order.currency));
+    // Each seat and each place in a standing area is one ticket, with its own fields.
     const tickets = order.seats.flatMap((place) => Array.from({ length: place.count ?? 1 }, () => place)).map((place, i) => ({
         title: translate("ticket-number", { number: i + 1, seat: [placeOf(place), place.type && typeName(place.type)]
             .filter(Boolean).join(", ") }),
@@ -46,7 +49,8 @@ export function createQuestions(order, questions) {
             tickets.map((ticket) => ticket.fields.length > 0 && h("fieldset", { class: "stack ticket-questions" },
                 h("legend", null, ticket.title), ticket.fields.map((field) => field.element)))),
         validate: () => fields.forEach((field) => field.validate(true)),
-        /** Returns the value for the `answers` argument. */
+        /** Returns the value for the command argument `answers`. It has `tickets` only if some questions are per
+         * ticket. */
         read: () => ({ ...answersOf(orderFields),
             ...fields.length > orderFields.length && { tickets: tickets.map((ticket) => answersOf(ticket.fields)) } }),
     };

@@ -66,6 +66,7 @@ async function codesOf(settings, order) {
     if (settings.ticket_codes && order.mine) {
         return (await request("GET", `/shop/usher:tickets?order=${id}`)).tickets.map(ticketCode);
     }
+    // The viewer is not the buyer. Unless the order's ID itself works as a ticket, there is no code to show.
     if (settings.ticket_codes && !await findTicket(order.order)) {
         return [h("div", { class: "ticket-code" }, h("p", { class: "soft" }, translate("tickets-private")))];
     }

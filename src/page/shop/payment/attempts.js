@@ -7,7 +7,8 @@ import { paymentMethods } from "../features.js";
 import { embedded } from "../frame.js";
 
 /** @typedef {import("../what.js").Order} Order */
-/** @typedef {{ holder: string, iban: string, bic?: string, reference: string, until: number }} Instructions */
+/** The details for a bank transfer. `until` is the deadline for the payment.
+ * @typedef {{ holder: string, iban: string, bic?: string, reference: string, until: number }} Instructions */
 /** The fields of a payment attempt that a provider's plugin returns to the buyer.
  * @typedef {{ provider: string, payment: string, status: "open"|"failed"|"expired"|"paid"|"returned"|"unmatched",
  *   orders: string[], amount: number, currency: string, expires_at: number, url?: string,

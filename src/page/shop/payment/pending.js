@@ -46,7 +46,7 @@ export function createPending(attempt, isBooked, ended) {
 
     /** Wraps a button's action in a function that shows the error if the action fails.
      * @param {() => Promise<void>} action */
-    const reporting = (action) => () => action().catch((error) => {
+    const withErrorNote = (action) => () => action().catch((error) => {
         if (!(error instanceof Problem)) throw error;
         errorNote.textContent = paymentError(error);
         errorNote.hidden = false;
@@ -57,11 +57,13 @@ export function createPending(attempt, isBooked, ended) {
         !isBooked && h("p", { class: "soft" }, translate(sendsMail() ? "pending-mail" : "pending-no-mail")), errorNote,
         h("div", { class: "line no-print" },
             url && h("button", { type: "button", class: "primary",
-                onclick: reporting(() => goToPayment(url, attempt.orders[0])) }, translate("pending-continue")),
+                onclick: withErrorNote(() => goToPayment(url, attempt.orders[0])) }, translate("pending-continue")),
             instructions && h("button", { type: "button", class: "primary", onclick: () => print() }, translate("print")),
-            h("button", { type: "button", onclick: reporting(async () => ended(await cancelAttempt(attempt), true)) },
+            h("button", { type: "button",
+                onclick: withErrorNote(async () => ended(await cancelAttempt(attempt), true)) },
                 translate("pending-cancel"))),
         !isBooked && h("p", { class: "soft small no-print" }, translate("pending-cancel-text")));
+    // Watch the payment's status until it finishes.
     follow(attempt, element, ended);
     return element;
 }

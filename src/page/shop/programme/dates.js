@@ -26,6 +26,7 @@ function dateBadge(date) {
  * instead of the title.
  * @param {Performance} date @param {Options} options */
 function dateItem(date, { production, current }) {
+    // If the time replaces the title, it includes the weekday.
     const time = timeOf(date, { ...production && { weekday: "long" }, hour: "numeric", minute: "2-digit" });
     const hasPrice = !["closed", "cancelled", "over"].includes(date.sale.state);
     return h("li", null, h("a", { class: "event", href: eventPath(date), "aria-current": date.event === current && "page" },

@@ -16,7 +16,8 @@ async function orderItem(order) {
     const [event, beingPaid] = await Promise.all([order.seats[0] && fetchPerformance(order.seats[0].event),
         order.status === "held" && isBeingPaid(order).catch(() => false)]);
     const count = order.seats.reduce((sum, seat) => sum + (seat.count ?? 1), 0);
-    const label = translate(beingPaid ? "pending" : order.status === "held" ? "held-for-you" : "tickets-count", { count });
+    const statusKey = order.status === "held" ? "held-for-you" : "tickets-count";
+    const label = translate(beingPaid ? "pending" : statusKey, { count });
     return h("li", null, h("a", { class: "button", href: orderPath(order.order) },
         h("strong", null, event ? titleOf(event) : order.order), " ", h("span", { class: "soft" },
             [label, event && timeOf(event, { day: "numeric", month: "short" })].filter(Boolean).join(" · "))));

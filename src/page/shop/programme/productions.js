@@ -51,11 +51,13 @@ export async function createProductionCards() {
         const from = after;
         const page = await request("GET", `/shop/usher:productions${from ? `?after=${encodeURIComponent(from)}` : ""}`)
             .catch(() => null);
+        // If the cursor has moved, an earlier click has already appended this page.
         if (!page || from !== after) return undefined;
         after = page.after;
         more.hidden = !after;
         /** @type {Production[]} */
         const productions = page.productions;
+        // Sort by the next performance. Productions without one come last.
         productions.sort((a, b) => (a.next_at ?? Number.MAX_VALUE) - (b.next_at ?? Number.MAX_VALUE));
         return productions.map((one) => list.appendChild(card(one)))[0];
     }
@@ -78,6 +80,7 @@ export async function showProduction(main, settings, id) {
             h("div", { class: "stack" },
                 h("div", null, h("h1", null, production.title), h("p", { class: "soft" }, runOf(production))),
                 production.text && h("p", { class: "production-text" }, production.text), offerOf(production),
+                // There is no order here to apply a presale code to. The field only stores it for the event's page.
                 note && h("div", { class: "note" }, h("p", null, note), isPresale && createCodeField(async () => {}, true)))),
         h("h2", { class: "dates-title" }, translate("choose-date")), dates.element));
 }

@@ -7,10 +7,10 @@ import { request } from "../../shared/api.js";
 /** A visitor's entry in the list. `slot` is the entry's number within its group, and `head` is the hash of the list
  * up to this entry.
  * @typedef {{ number: number, group: number, slot: number, head: string }} Entry */
-/** A check that failed. The message for it has the key `room-fault-NAME`.
+/** The name of a failed check of the draw. The translation key of its message is `room-fault-NAME`.
  * @typedef {"commitment"|"seed"|"list"|"entry"|"position"} Fault */
 
-const ROUNDS = 64;
+const ROUNDS = 64; // The number of rounds of the shuffle.
 
 /** Whether the browser can compute hashes. Browsers offer SHA-256 only on HTTPS pages and on localhost. */
 export const canHash = Boolean(globalThis.crypto.subtle);
@@ -35,12 +35,17 @@ export async function drawnPosition({ seed = "", size, list, groups }, { group, 
     if (slot > count) return undefined;
     const key = await hexHash(seed, size, list);
     let index = slot - 1;
+    // Shuffle the entry within its group with the swap-or-not shuffle, as docs/reference/draw.md specifies. Each round
+    // pairs `index` with another index, and one bit of a hash decides whether the two swap.
     for (let round = 1; round <= ROUNDS; round++) {
+        // The first six bytes of the hash, as a big-endian number, modulo the group's size.
         const pivot = (await hash(key, group, round)).slice(0, 6).reduce((sum, byte) => sum * 256 + byte, 0) % count;
         const other = (pivot - index + count) % count, high = Math.max(index, other);
+        // Each hash supplies the bits for 256 indexes. Test the bit for `high`.
         const bits = await hash(key, group, round, high >> 8);
         if (bits[(high & 255) >> 3] >> (high & 7) & 1) index = other;
     }
+    // Positions count from 1, and all groups with a lower number come first.
     return groups.reduce((sum, one) => one.group < group ? sum + one.size : sum, index + 1);
 }
 
@@ -69,8 +74,8 @@ export async function downloadList(event, size, progress) {
     return list;
 }
 
-/** Checks that hashing the entries, starting from the commitment, gives the draw's published hash, and that the group
- * sizes match. Also checks that the list contains the visitor's `entry`. Returns the checks that fail.
+/** Verifies the published list of a draw's entries, and returns the checks that fail. "list" fails if the list's hash
+ * or group sizes differ from those in `draw`. "entry" fails if the visitor's `entry` is missing from the list.
  * @param {string[]} entries @param {string} commitment @param {Draw} draw @param {Entry} entry
  * @param {(done: number) => void} progress Called with the number of entries that have been checked.
  * @returns {Promise<Fault[]>} */
@@ -81,6 +86,7 @@ export async function checkList(entries, commitment, draw, entry, progress) {
     for (const line of entries) {
         const group = Number.parseInt(line, 10), slot = (sizes.get(group) ?? 0) + 1;
         sizes.set(group, slot);
+        // The hashes form a chain: each covers the previous hash and one more entry.
         head = await hexHash(head, line);
         if (++count === entry.number) isListed = head === entry.head && group === entry.group && slot === entry.slot;
         if (count % 1000 === 0) progress(count);
@@ -90,6 +96,7 @@ export async function checkList(entries, commitment, draw, entry, progress) {
     if (!isSameList(draw, { size: count, list: head, groups: [...sizes].map(([group, size]) => ({ group, size })) })) {
         faults.push("list");
     }
+    // A visitor who joined after the draw has a higher number, and is not expected in the list.
     if (entry.number <= draw.size && !isListed) faults.push("entry");
     return faults;
 }

@@ -12,7 +12,8 @@ const EXPLAIN_MS = 120000; // When the estimated wait grows, the page shows the 
 export const willRunOut = (room, ahead) => ahead > 0 && ahead * room.party >= room.left;
 
 export class Estimate {
-    /** The time by which the visitor was told to expect the turn. If the estimate moves past it, the page says why. */
+    /** The latest time at which the page has told the visitor to expect their turn. If a new estimate is later than
+     * this, the page explains the delay. */
     #promised = Infinity;
     #explainUntil = 0;
     #wasStopped = false;

@@ -13,7 +13,9 @@ export function formatMinutes(from, to) {
         : `${Math.floor(from / 60)}–${formatUnit(Math.ceil(to / 60), "hour")}`;
 }
 
-/** Returns a period such as "2 minutes" or "90 seconds". @param {number} ms */
+/** Returns a period such as "2 minutes" or "90 seconds". It uses minutes if the period is a whole number of minutes or
+ * longer than five minutes.
+ * @param {number} ms */
 export const formatPeriod = (ms) => ms % 60000 === 0 || ms > 300000 ? formatUnit(Math.floor(ms / 60000), "minute")
     : formatUnit(Math.floor(ms / 1000), "second");
 
@@ -22,5 +24,5 @@ export function formatClock(ms) {
     const seconds = Math.max(0, Math.ceil(ms / 1000)), minutes = Math.floor(seconds / 60), hours = Math.floor(minutes / 60);
     const pad = (/** @type {number} */ part) => String(part % 60).padStart(2, "0");
     if (hours >= 48) return formatUnit(Math.floor(hours / 24), "day");
-    return `${hours > 0 ? `${hours}:${pad(minutes)}` : minutes}:${pad(seconds)}`;
+    return hours > 0 ? `${hours}:${pad(minutes)}:${pad(seconds)}` : `${minutes}:${pad(seconds)}`;
 }

@@ -32,13 +32,15 @@ export function showPass(visit, { notes, element, basket, availability }) {
             hasWarned = leftMs() < WARN_MS;
             return;
         }
+        // The pass has expired.
         visit.endPass();
         document.title = title;
         note.hidden = !basket.order();
-        if (!basket.order() && !basket.isPending() && !(availability.free <= 0 && isOnWaitingList(visit.event))) {
+        const waitsForSeats = () => availability.free <= 0 && isOnWaitingList(visit.event);
+        if (!basket.order() && !basket.isPending() && !waitsForSeats()) {
             clearInterval(timer);
             location.reload();
-        } else if (basket.order() && !clock.hidden) {
+        } else if (basket.order() && !clock.hidden) { // Hiding the clock makes this branch run only once.
             clock.hidden = true;
             text.textContent = translate("room-pass-ended");
             announce(text.textContent, "assertive");

@@ -33,14 +33,17 @@ export function createProof(visit) {
     /** Reports the outcome of the check of a list with `size` entries. @param {number} size */
     function showResult(size) {
         const hasFailed = visit.record()?.faults.length !== 0;
-        result.className = hasFailed ? "fault" : canHash ? "done" : "";
-        result.textContent = translate(hasFailed ? "room-fault" : canHash ? "room-checked" : "room-no-check",
-            { size: formatCount(size), position: formatCount(visit.position() ?? 0) });
+        // A browser that cannot compute hashes has only downloaded the list.
+        let [className, key] = canHash ? ["done", "room-checked"] : ["", "room-no-check"];
+        if (hasFailed) [className, key] = ["fault", "room-fault"];
+        result.className = className;
+        result.textContent = translate(key, { size: formatCount(size), position: formatCount(visit.position() ?? 0) });
     }
     /** Downloads the list, checks it against the stored commitment, draw and receipt, and offers it as a file. */
     async function check() {
         const { commitment = "", draw, receipt } = visit.record() ?? {};
-        if (!draw || !receipt || !progress.hidden) return;
+        if (!draw || !receipt || !progress.hidden) return; // A visible progress bar means that a check is running.
+        // The bar's first half is for the download, and its second half is for the check.
         Object.assign(progress, { hidden: false, max: 2 * draw.size, value: 0 });
         Object.assign(result, { className: "", textContent: translate("room-checking") });
         try {

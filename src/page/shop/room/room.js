@@ -47,15 +47,20 @@ const isCalling = (room) => (room.status === "open" || room.status === "sold_out
 /** Returns the time until the next poll. It is random, so that the visitors do not poll together.
  * @param {Room} room @param {Visit} visit */
 function pollDelay(room, visit) {
-    const position = visit.isWaiting() && visit.position(), usual = room.poll_ms * (0.75 + Math.random() / 2);
+    const position = visit.isWaiting() && visit.position();
+    const usualMs = room.poll_ms * (0.75 + Math.random() / 2);
     if (room.status === "before" || room.status === "drawing") {
-        const spread = POLL_MIN_MS + Math.random() * Math.min(room.poll_ms, room.claim_ms / 2, room.joined / POLLS_PER_MS);
-        return Math.min(usual, Math.max(0, room.opens - serverTime()) + spread);
+        // Poll soon after the sale opens. The more visitors have joined, the more widely their polls are spread.
+        const spreadMs = POLL_MIN_MS
+            + Math.random() * Math.min(room.poll_ms, room.claim_ms / 2, room.joined / POLLS_PER_MS);
+        return Math.min(usualMs, Math.max(0, room.opens - serverTime()) + spreadMs);
     }
-    if (!position || room.status === "closed") return usual;
-    // The page polls at least twice before the earliest possible turn, and several times while a turn can be claimed.
-    const untilTurn = isCalling(room) ? (position - room.called) / Math.max(room.rate, 1) * 60000 : Infinity;
-    return Math.min(usual, Math.max(POLL_MIN_MS, Math.min(untilTurn / 2, room.claim_ms / 4)) * (1 + Math.random() / 2));
+    if (!position || room.status === "closed") return usualMs;
+    // `rate` is the number of positions that are called per minute.
+    const untilTurnMs = isCalling(room) ? (position - room.called) / Math.max(room.rate, 1) * 60000 : Infinity;
+    // Poll at least twice before the earliest possible turn, and several times while the turn can be claimed.
+    const soonMs = Math.max(POLL_MIN_MS, Math.min(untilTurnMs / 2, room.claim_ms / 4));
+    return Math.min(usualMs, soonMs * (1 + Math.random() / 2));
 }
 
 /** Keeps the waiting room's page up to date until the visitor is admitted. */
@@ -65,7 +70,8 @@ class Wait {
     #isBusy = false;
     #isJoining = false;
     #hasJoined = false;
-    /** Whether the page has asked the leader for the position after a failed check. */
+    /** True once the page has fetched the visitor's position from the leader because its verification of the draw
+     * failed. It does that only once. */
     #hasAsked = false;
     #admitted = () => {};
     #room;
@@ -156,7 +162,7 @@ class Wait {
             this.#failures = 0;
         } catch (error) {
             if (!(error instanceof Problem || error instanceof DOMException)) console.error(error);
-            // The event or its waiting room has been removed.
+            // NOTFOUND means that the event or its waiting room has been removed, so reload to leave the room.
             if (error instanceof Problem && error.code === "NOTFOUND") location.reload();
             this.#failures++;
         }
@@ -188,6 +194,7 @@ export async function waitForTurn(main, settings, event) {
     // Refresh the browser's record when it may be missing or may belong to another guest. Also refresh a record that
     // has a pass, because the pass works only while the guest cookie still exists.
     if (hasAdopted || !browserStore.isPersistent || visit.status() === "admitted") await visit.place().catch(() => {});
+    // Skip the waiting room if the visitor has a pass, or is on the waiting list of an event with no seats left.
     if (visit.status() === "admitted" || (availableCount(event) <= 0 && isOnWaitingList(id))) return addPass;
 
     const [room, context] = await Promise.all([fetchRoom(id), fetchContext(event, settings.name)]);

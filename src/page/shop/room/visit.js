@@ -21,8 +21,8 @@ import { canHash, drawnPosition, hexHash, isSameList } from "./draw.js";
  * @typedef {{ receipt: Receipt, inDraw: boolean, commitment?: string, draw?: Draw, computed?: number,
  *   faults: Fault[] }} VisitRecord */
 
-// The browser knows the node's clock only roughly. It therefore expects to be in the draw only if the visitor joined at
-// least this long before the opening.
+// Visitors who join before the sale opens take part in the draw. The browser knows the node's clock only roughly, so it
+// assumes this only for a visitor who joined at least this long before the opening.
 const MARGIN_MS = 5000;
 
 export class Visit {
@@ -88,7 +88,8 @@ export class Visit {
      * @param {Room} room */
     async join(room) { this.#store(await request("POST", "/shop/usher:join", { event: this.event, ...codeArgument() }), room); }
 
-    /** Fetches the visitor's receipt from the leader. This claims the turn if the position has been called.
+    /** Fetches the visitor's status in the waiting room (a Receipt) from the leader, and stores it. If it is the
+     * visitor's turn, this request also admits them to the sale.
      * @param {Room} [room] */
     async place(room) {
         this.#store(await request("POST", "/shop/usher:place", { event: this.event }).catch((error) => {
@@ -97,7 +98,8 @@ export class Visit {
         }), room);
     }
 
-    /** Marks the pass as expired, so that a correction of the clock cannot make it valid again. */
+    /** Marks the visitor's pass (their time-limited admission to the sale) as expired. It then stays expired even if
+     * the page's estimate of the server's clock moves backward. */
     endPass() { this.#update(({ receipt }) => { if (receipt.status === "admitted") receipt.status = "over"; }); }
 
     /** Remembers checks that failed. @param {Fault[]} faults */

@@ -16,7 +16,8 @@ const t = useWords("counter");
 /** Returns the panel for the selected blocked seats, with buttons that sell or unblock them.
  * @param {Desk} desk @param {Extract<Task, { kind: "blocked" }>} task */
 export function blockedPanel(desk, { seats }) {
-    const errorSlot = h("div"), list = h("ul", { class: "chosen" }), wholeRun = h("div", { class: "stack" });
+    const errorSlot = h("div"), list = h("ul", { class: "chosen" });
+    const releaseSlot = h("div", { class: "stack" }); // For the button that releases house seats on all dates.
     const { event, attributes } = desk.event, count = seats.length;
     /** Returns a button action that unblocks the selected seats with `command`. @param {string} command */
     const unblock = (command) => async () => {
@@ -25,12 +26,14 @@ export function blockedPanel(desk, { seats }) {
         desk.announce(t("unblocked", { seats: seats.join(", ") }));
     };
     /** Lists the selected seats, and shows when each house seat (a seat set aside for the venue's guests) goes on sale.
-     * @param {{ seat: string, release_at?: number }[]} house The event's house seats. */
-    function draw(house) {
-        const times = new Map(house.map((one) => [one.seat, one.release_at]));
-        fill(list, seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label)), times.get(label)
-            && h("small", null, t("house-until", { time: shortTime(times.get(label) ?? 0) })))));
-        fill(wholeRun, attributes.production && seats.some((label) => times.has(label)) && can("release-house-seats")
+     * @param {{ seat: string, release_at?: number }[]} houseSeats The event's house seats. */
+    function draw(houseSeats) {
+        const releaseTimes = new Map(houseSeats.map((one) => [one.seat, one.release_at]));
+        fill(list, seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label)), releaseTimes.get(label)
+            && h("small", null, t("house-until", { time: shortTime(releaseTimes.get(label) ?? 0) })))));
+        const mayRelease = attributes.production && seats.some((label) => releaseTimes.has(label))
+            && can("release-house-seats");
+        fill(releaseSlot, mayRelease
             ? actionButton({ id: "release-run" }, t("release-run"), errorSlot, unblock("usher:release-house-seats")) : null);
     }
     draw([]);
@@ -38,7 +41,8 @@ export function blockedPanel(desk, { seats }) {
     return h("div", { class: "stack" }, h("h2", null, t("blocked-seats", { count })), list, errorSlot,
         desk.hasLedger && h("button", { class: "primary large", id: "sell-blocked",
             onclick: () => desk.set({ kind: "sale", seats, places: new Map(), unblock: true }) }, t("sell-blocked")),
-        can("unblock") && actionButton({ id: "unblock" }, t("unblock", { count }), errorSlot, unblock("unblock")), wholeRun);
+        can("unblock") && actionButton({ id: "unblock" }, t("unblock", { count }), errorSlot, unblock("unblock")),
+            releaseSlot);
 }
 
 /** Returns the message that confirms that seats were set aside for the venue's own guests (house seats). It shows the

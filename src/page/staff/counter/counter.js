@@ -50,9 +50,11 @@ useStyles("counter");
 function describe(seat) {
     const marks = [seat.accessible && t("accessible"), seat.companion && t("companion"), seat.restricted && t("restricted")];
     const section = seat.row.section.replaceAll("_", " "), category = seat.category.replaceAll("_", " ");
-    return [seat.label, section !== "main" && section, category !== "default"
-        && category.toLowerCase() !== section.toLowerCase() && category,
-        ...marks, t(`count-${seat.state === "booked" ? "sold" : seat.state}`)].filter(Boolean).join(", ");
+    // "main" and "default" are the names of an unnamed section and category, so they are left out.
+    const showsCategory = category !== "default" && category.toLowerCase() !== section.toLowerCase();
+    const status = t(`count-${seat.state === "booked" ? "sold" : seat.state}`);
+    return [seat.label, section !== "main" && section, showsCategory && category, ...marks, status]
+        .filter(Boolean).join(", ");
 }
 
 /** Returns a copy of a list in which an item is toggled: added if it was missing, and removed if it was present.
@@ -65,10 +67,12 @@ const toggle = (list, one) => list.includes(one) ? list.filter((other) => other 
 function taskAfterClick(task, event, seat) {
     const { label, state } = seat;
     if (task.kind === "move" && state === "free") {
-        const to = toggle(task.to, label);
-        return { ...task, to: to.slice(Math.max(0, to.length - task.places.filter((place) => !place.count).length)) };
+        // Keep only as many target seats as there are seats to move, dropping the earliest choice.
+        const to = toggle(task.to, label), seatCount = task.places.filter((place) => !place.count).length;
+        return { ...task, to: to.slice(Math.max(0, to.length - seatCount)) };
     }
     if (state === "free") {
+        // Add the seat to the sale or remove it. Start a new sale if necessary.
         const before = task.kind === "sale" ? task : { kind: /** @type {"sale"} */ ("sale"), seats: [], places: new Map() };
         const seats = toggle(before.seats, label);
         return seats.length + before.places.size > 0 ? { ...before, seats } : { kind: "start" };
@@ -79,6 +83,7 @@ function taskAfterClick(task, event, seat) {
     }
     if (task.kind === "order" && task.order.seats.some((place) => place.seat === label && place.event === event)) {
         const seats = toggle(task.seats, label);
+        // At least one of the order's seats stays selected.
         return { ...task, seats: seats.length > 0 ? seats : [label] };
     }
     return null;
@@ -106,6 +111,7 @@ function highlightedSeats(task, event) {
     switch (task.kind) {
         case "start": return [];
         case "details": return seatsOf(task.order, event);
+        // Highlight the new seats. Also highlight the seats to be moved, unless they are in another event.
         case "move": return [...task.from ? [] : task.places.map((place) => place.seat), ...task.to];
         case "swap": return [...task.seats, ...task.to];
         default: return task.seats;
@@ -149,6 +155,7 @@ function createDesk(facts, map, panel, counts) {
         async showOrder(order, text, todo) {
             desk.set({ kind: "order", order, seats: seatsOf(order, event.event), todo });
             revealPanel(panel);
+            // A message means that the order has just changed, so the seat counts may have changed too.
             if (!text) return;
             announce(todo ? `${text} ${todo}` : text);
             await desk.refresh();
@@ -163,6 +170,7 @@ function createDesk(facts, map, panel, counts) {
         set(next) {
             // A button is disabled while its action runs, which moves the focus to document.body.
             const hadFocus = panel.contains(document.activeElement) || document.activeElement === document.body;
+            // The focus can return to the same control only if the same kind of panel is shown again.
             const focusedId = next.kind === task.kind && document.activeElement?.id;
             task = next;
             map.select(highlightedSeats(task, event.event));
@@ -231,9 +239,9 @@ async function startExchange(desk, query, isFree) {
     const [order, from] = await Promise.all([runCommand("order", { order: query.get("exchange") }),
         fetchEvent(query.get("from") ?? "")]);
     const places = chosenPlaces(order, from.event, query.get("seats")?.split(",").filter(Boolean) ?? []);
-    const same = places.filter((place) => !place.count).map((place) => place.seat);
+    const sameLabels = places.filter((place) => !place.count).map((place) => place.seat);
     if (places.length === 0) await desk.showOrder(order);
-    else desk.set({ kind: "move", order, places, from, to: same.every(isFree) ? same : [] });
+    else desk.set({ kind: "move", order, places, from, to: sameLabels.every(isFree) ? sameLabels : [] });
 }
 
 /** Opens the view of an event. The URL parameter `order` names an order to show in the panel. The parameter `exchange`

@@ -7,7 +7,7 @@ import { useWords } from "../parts/assets.js";
 import { runAction } from "../parts/problem.js";
 
 /** @typedef {import("../../shared/dom.js").Child} Child */
-/** @typedef {{ name: string, email: string, phone: string }} Details */
+/** A customer's contact details. @typedef {{ name: string, email: string, phone: string }} Details */
 
 const t = useWords("counter");
 
@@ -42,6 +42,7 @@ export function textField(id, label, attributes, faultOf) {
         setAttribute(input, "aria-invalid", message ? "true" : null);
         Object.assign(fault, { textContent: message, hidden: !message });
     }
+    // Validate during typing only to update an error that is already shown.
     input.addEventListener("input", () => { if (!fault.hidden) validate(); });
     return { input, validate, element: h("div", null, h("label", null, label, input), fault) };
 }
@@ -62,7 +63,8 @@ export const phoneFault = (text) => !text || /^[\d +\-./()x]+$/.test(text) && /\
 /** Creates the fields for a customer's name, email address and phone number. Whatever is typed is stored in `details`.
  * @param {Details} details @param {() => boolean} [needsName] */
 export function contactFields(details, needsName = () => false) {
-    /** @param {keyof Details} key @param {Record<string, any>} attributes @param {(value: string) => string} faultOf */
+    /** @param {keyof Details} key @param {Record<string, any>} attributes
+     * @param {(value: string) => string} faultOf Returns the error message for a value, or "" if it is valid. */
     const field = (key, attributes, faultOf) => textField(key, t(key), { ...attributes, value: details[key],
         oninput(/** @type {any} */ event) { details[key] = event.target.value.trim(); } }, faultOf);
     const name = field("name", { maxlength: 200 }, (text) => !text && needsName() ? t("name-fault") : "");

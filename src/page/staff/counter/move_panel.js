@@ -34,18 +34,21 @@ function priceChange(before, after) {
  * method. The callback `choose` receives the chosen method, or undefined if the difference is not settled now.
  * @param {Order} before @param {Order} after @param {(method: string|undefined) => void} choose */
 function settlement(before, after, choose) {
-    const due = (after.balance ?? 0) - (before.balance ?? 0), owed = (after.refund_owed ?? 0) - (before.refund_owed ?? 0);
-    if (after.status !== "booked" || due <= 0 && owed <= 0) {
+    const toCollect = (after.balance ?? 0) - (before.balance ?? 0);
+    const toRefund = (after.refund_owed ?? 0) - (before.refund_owed ?? 0);
+    // No money changes hands now if the order is not booked yet, or if there is nothing to collect or refund.
+    if (after.status !== "booked" || (toCollect <= 0 && toRefund <= 0)) {
         return [after.paid !== before.paid && h("p", { class: "small soft" }, t("difference-as-paid"))];
     }
     // By default, a refund is left open (the choice "open"). If the order was paid through a provider, the provider's
     // plugin then refunds it automatically to the original payment method.
-    const usual = due > 0 ? usualMethod() : "open", amount = money(Math.max(due, owed), after.currency);
+    const defaultMethod = toCollect > 0 ? usualMethod() : "open";
+    const amount = money(Math.max(toCollect, toRefund), after.currency);
     const select = (/** @type {string} */ one) => choose(one === "open" ? undefined : one);
-    select(usual);
-    return [h("p", { class: "difference-due" }, t(due > 0 ? "collect" : "refund", { amount })),
+    select(defaultMethod);
+    return [h("p", { class: "difference-due" }, t(toCollect > 0 ? "collect" : "refund", { amount })),
         methodChoice(t("payment"), [["cash", t("method-cash")], ["card", t("method-card")],
-            ["open", t(due > 0 ? "method-later" : "method-original")]], usual, select)];
+            ["open", t(toCollect > 0 ? "method-later" : "method-original")]], defaultMethod, select)];
 }
 
 /** Builds the panel for a move or a swap. `request` is null until all seats are chosen. The panel sends the request as
@@ -56,6 +59,7 @@ function settlement(before, after, choose) {
 function changePanel(desk, { order, command, request, override, ...options }) {
     const quote = h("div", { class: "stack", "aria-live": "polite" }), errorSlot = h("div", { class: "foot-error" });
     const button = h("button", { class: "primary large", id: "do", disabled: true }, options.verb);
+    // `swap` returns both orders, with this one first. `move` returns the order itself.
     const orderOf = (/** @type {any} */ response) => response.orders ? response.orders[0] : response;
     /** @type {{ method?: string, price?: number }} */
     let payment = {};
@@ -70,6 +74,7 @@ function changePanel(desk, { order, command, request, override, ...options }) {
     }
     button.onclick = () => runAction(button, errorSlot, async () => {
         const after = orderOf(await runCommand(command, { ...request, ...payment }));
+        // Drop the parameters of an exchange from the URL, so that a reload shows the order instead of starting again.
         if (location.search) history.replaceState(null, "", `${location.pathname}?order=${encodeURIComponent(order.order)}`);
         await desk.showOrder(after, options.done);
     });
@@ -83,9 +88,11 @@ function changePanel(desk, { order, command, request, override, ...options }) {
  * @param {Desk} desk @param {Extract<Task, { kind: "move" }>} task */
 export function movePanel(desk, task) {
     const { order, places, to, from } = task, { event } = desk.event;
-    const seats = places.filter((place) => !place.count), missing = seats.length - to.length;
+    const seats = places.filter((place) => !place.count), seatsToChoose = seats.length - to.length;
+    // Standing places move to the area of the same name. Seats move to the chosen seats, in order.
     const targets = places.map((place) => place.count ? place : { seat: to[seats.indexOf(place)] });
-    const request = missing > 0 ? null : { order: order.order, override: task.override,
+    // The command takes FROM TO pairs. There is no request until all new seats have been chosen.
+    const request = seatsToChoose > 0 ? null : { order: order.order, override: task.override,
         seats: places.flatMap((place, i) => [placeArgument(place.event, place), placeArgument(event, targets[i])]) };
     const source = [from && dateAndTime(startOf(from)), placeNames(places)].filter(Boolean).join(", ");
     return changePanel(desk, { order, command: "move", request, done: t("moved"), verb: t(from ? "exchange-verb" : "move-verb"),
@@ -93,7 +100,7 @@ export function movePanel(desk, task) {
         lines: [h("p", null, h("strong", null, h("bdi", null, nameOf(order))), h("span", { class: "below soft" },
             t("moving-from", { seats: source }))),
         h("p", { class: "places" }, to.map((label) => h("span", { class: "place on" }, desk.nameOf(label)))),
-        missing > 0 && h("p", null, t("choose-more", { count: missing })), overrideNote(task.override)],
+        seatsToChoose > 0 && h("p", null, t("choose-more", { count: seatsToChoose })), overrideNote(task.override)],
         override: task.override ? undefined : (override) => desk.set({ ...task, override }),
         back: () => from ? navigate(`${staffUrl("events", from.event)}?order=${encodeURIComponent(order.order)}`)
             : desk.showOrder(order) });
@@ -122,6 +129,7 @@ export function datesPanel(desk, { order, seats, places }) {
         h("small", null, t("available", { count: totals(other).free })),
         titleOf(other) !== titleOf(desk.event) && h("bdi", { class: "small" }, titleOf(other))));
     const pages = eventPages({ limit: 12, searchLabel: t("exchange-search"),
+        // Without a search text, list the other dates of this event's production.
         filter: (title) => ({ from: Date.now() - LATE_EXCHANGE_MS, ...title ? { title } : { like: event } }),
         draw(events) {
             const offered = events.filter((one) => one.event !== event && one.status === "open"
@@ -130,10 +138,12 @@ export function datesPanel(desk, { order, seats, places }) {
         } });
     async function load() {
         const [status] = await runCommand("admissions", { event, order: order.order });
-        const used = status.seats.some((/** @type {any} */ one) => one.admitted > 0
+        // Tickets that have been used for admission cannot be exchanged.
+        const isCheckedIn = status.seats.some((/** @type {any} */ one) => one.admitted > 0
             && places.some(({ seat }) => seat === one.seat));
-        if (!used) await pages.load();
-        fill(body, used ? h("p", { class: "note", role: "alert" }, t("exchange-used")) : [list, pages.more, pages.search]);
+        if (!isCheckedIn) await pages.load();
+        fill(body, isCheckedIn ? h("p", { class: "note", role: "alert" }, t("exchange-used"))
+            : [list, pages.more, pages.search]);
     }
     load().catch((error) => fill(body, errorBox(error)));
     return h("div", { class: "stack" }, h("div", { class: "apart" },

@@ -17,7 +17,8 @@ import { priceLines } from "./quote.js";
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("../data/ask.js").Place} Place */
 /** @typedef {import("./counter.js").Desk} Desk */
-/** @typedef {Extract<import("./counter.js").Task, { kind: "order" }>} OrderTask */
+/** The state of the side panel while it shows an order.
+ * @typedef {Extract<import("./counter.js").Task, { kind: "order" }>} OrderTask */
 
 const t = useWords("counter");
 
@@ -36,7 +37,8 @@ function orderHeader(order) {
         h("a", { href: staffUrl("customers", order.order) }, t("all-orders"))));
 }
 
-/** Returns an order's seats that are not checked in yet, formatted as arguments of the command `admit`.
+/** Returns an order's seats that are not checked in yet, formatted as arguments of the command `admit`, such as "2:A1"
+ * or "2:FLOOR*3=child". For a standing area, the count is the number of guests still to come.
  * @param {{ event: string, seats: { seat: string, type?: string, count?: number, admitted: number }[] }} status */
 export function remainingSeats({ event, seats }) {
     return seats.filter((seat) => seat.admitted < (seat.count ?? 1)).map((seat) =>
@@ -46,22 +48,22 @@ export function remainingSeats({ event, seats }) {
 /** Returns an order's check-in status, with a button that admits the remaining guests or undoes the check-in.
  * @param {Order} order @param {string} event */
 function admission(order, event) {
-    const place = h("div", { class: "stack admission" }), errorSlot = h("div");
+    const element = h("div", { class: "stack admission" }), errorSlot = h("div");
     /** Shows how many guests are checked in, and the button that admits the rest or undoes the check-in.
      * @param {any} status The response of `admit`. */
     function draw(status) {
-        const { places, admitted, seats } = status, hadFocus = place.contains(document.activeElement);
-        const since = Math.max(...seats.map((/** @type {any} */ seat) => seat.admitted_at ?? 0));
+        const { places, admitted, seats } = status, hadFocus = element.contains(document.activeElement);
+        const lastAdmittedAt = Math.max(...seats.map((/** @type {any} */ seat) => seat.admitted_at ?? 0));
         const change = admitted < places ? { seats: remainingSeats(status) } : { undo: true };
         const button = actionButton({ id: "admit" }, admitted < places ? t("admit", { count: places - admitted })
             : t("undo-check-in"), errorSlot,
         async () => draw(await runCommand("admit", { order: order.order, event, ...change })));
-        fill(place, h("p", null, admitted === 0 ? t("not-checked-in")
-            : t("checked-in", { admitted, places, time: shortTime(since) })), button, errorSlot);
+        fill(element, h("p", null, admitted === 0 ? t("not-checked-in")
+            : t("checked-in", { admitted, places, time: shortTime(lastAdmittedAt) })), button, errorSlot);
         if (hadFocus) button.focus();
     }
     void runCommand("admissions", { event, order: order.order }).then(([status]) => draw(status), () => {});
-    return place;
+    return element;
 }
 
 /** Returns the labels of an order's numbered seats at an event. An order that is no longer held or booked has none.
@@ -101,7 +103,8 @@ async function cancel(desk, order, places) {
         refund > 0 ? t("refund-todo", { amount: money(refund, order.currency) }) : undefined);
 }
 
-/** Formats a seat or some standing places at an event as a command argument, such as "2:A1" or "2:FLOOR*3=child".
+/** Formats a seat or some standing places at an event as a command argument, such as "2:A1" or "2:FLOOR*3=child". The
+ * ticket type is included only for standing places.
  * @param {string} event @param {{ seat: string, count?: number, type?: string }} place */
 export function placeArgument(event, { seat, count, type }) {
     return `${event}:${seat}${count ? `*${count}${type ? `=${type}` : ""}` : ""}`;
@@ -114,9 +117,13 @@ function orderActions(desk, { order, seats }, places) {
     const errorSlot = h("div"), booked = order.status === "booked", { email } = contactOf(order);
     /** @param {string} id @param {string} label @param {() => Promise<void>} work @param {string} [className] */
     const button = (id, label, work, className) => actionButton({ id, class: className }, label, errorSlot, work);
-    return [!booked && !(desk.hasLedger && order.balance) && button("confirm", t("confirm"), async () => desk.showOrder(
-        await runCommand("confirm", { order: order.order, price: order.price }), t("sold", { count: countOf(order.seats) })),
-    "primary large"),
+    // An order with a balance is booked by recording its payment instead, if the cluster can record payments.
+    const mayConfirm = !booked && !(desk.hasLedger && order.balance);
+    async function confirmOrder() {
+        const confirmed = await runCommand("confirm", { order: order.order, price: order.price });
+        return desk.showOrder(confirmed, t("sold", { count: countOf(order.seats) }));
+    }
+    return [mayConfirm && button("confirm", t("confirm"), confirmOrder, "primary large"),
     h("div", { class: "line pair" },
         booked && h("a", { class: "button", href: `${staffUrl("tickets")}?order=${encodeURIComponent(order.order)}` },
             t("print-tickets")),
@@ -124,6 +131,7 @@ function orderActions(desk, { order, seats }, places) {
             await runCommand("mail-tickets", { order: order.order });
             fill(errorSlot, h("p", { class: "note", role: "status" }, t("resent", { email })));
         }) : null,
+        // The details panel can also change a hold's deadline. Older clusters get only a button that extends the hold.
         desk.hasLedger ? button("edit", t("edit-details"), async () => desk.set({ kind: "details", order }))
             : !booked && button("extend", t("extend"),
                 async () => desk.showOrder(await runCommand("extend", { order: order.order }), t("saved"))),
@@ -140,8 +148,8 @@ function orderActions(desk, { order, seats }, places) {
  * if all of its numbered seats are selected.
  * @param {Order} order @param {string} event @param {string[]} seats The selected labels. */
 export function chosenPlaces(order, event, seats) {
-    const all = seats.length === seatsOf(order, event).length;
-    return placesOf(order, event).filter((place) => all || seats.includes(place.seat));
+    const allSeatsSelected = seats.length === seatsOf(order, event).length;
+    return placesOf(order, event).filter((place) => allSeatsSelected || seats.includes(place.seat));
 }
 
 /** Returns the side panel that shows staff an order's customer, its seats and the available actions.

@@ -9,7 +9,8 @@ import { actionButton } from "./fields.js";
 
 /** @typedef {import("../data/ask.js").Order} Order */
 /** @typedef {import("./counter.js").Desk} Desk */
-/** @typedef {{ kind: string, at: number, amount: number, currency?: string, method?: string, reference?: string,
+/** An entry of the ledger, which records an order's payments and refunds.
+ * @typedef {{ kind: string, at: number, amount: number, currency?: string, method?: string, reference?: string,
  *   user?: string }} LedgerEntry */
 
 const t = useWords("counter");

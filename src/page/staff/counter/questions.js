@@ -16,6 +16,7 @@ const t = useWords("counter");
 export async function loadQuestions(event) {
     const list = await runCommand("usher:questions", { event });
     if (list.length === 0) return null;
+    // The box office reuses the shop's form fields, so it also needs the shop's messages.
     const [{ questionField }] = await Promise.all([import("../../shop/fields.js"),
         loadTranslations(Object.keys(LANGUAGES), (language) => import(`../../shop/words/${language}.js`))]);
     return { list, field: questionField };

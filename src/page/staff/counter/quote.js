@@ -55,6 +55,7 @@ function askReason() {
  * possible. Managers are recognized by their permission to change events.
  * @param {unknown} error @param {(reason: string) => void} override */
 export function overrideButton(error, override) {
+    // The rule "codes" rejects invalid codes, such as discount codes. No override is offered for it.
     if (!(error instanceof Problem) || !error.rule || error.rule === "codes" || !can("set-event")) return null;
     return h("button", { type: "button", id: "override", async onclick() {
         const reason = await askReason();

@@ -14,7 +14,7 @@ import { questionFields } from "./questions.js";
 import { overrideButton, overrideNote, priceLines } from "./quote.js";
 
 /** @typedef {import("./counter.js").Desk} Desk */
-/** @typedef {Extract<import("./counter.js").Task, { kind: "sale" }>} Sale */
+/** The state of the side panel during a sale. @typedef {Extract<import("./counter.js").Task, { kind: "sale" }>} Sale */
 /** @typedef {ReturnType<typeof newDraft>} Draft */
 
 const t = useWords("counter");
@@ -32,10 +32,10 @@ export function newDraft() {
 /** Returns the selected seats and standing places as command arguments, such as "A1=child" and "FLOOR*2".
  * @param {Draft} draft @param {Sale} task */
 function seatArguments(draft, task) {
-    const typed = (/** @type {string} */ word, /** @type {string} */ label) =>
+    const withTicketType = (/** @type {string} */ word, /** @type {string} */ label) =>
         draft.types.get(label) ? `${word}=${draft.types.get(label)}` : word;
-    return [...task.seats.map((label) => typed(label, label)),
-        ...[...task.places].map(([area, count]) => typed(`${area}*${count}`, area))];
+    return [...task.seats.map((label) => withTicketType(label, label)),
+        ...[...task.places].map(([area, count]) => withTicketType(`${area}*${count}`, area))];
 }
 
 /** Returns a key and a display name for each ticket of a sale: first the seats, then the standing places.
@@ -166,19 +166,20 @@ export function salePanel(desk, task) {
     const count = ticketsOf(desk, task).length, { method } = desk.draft;
     const quoteSlot = h("div", { class: "quote", "aria-live": "polite" }), errorSlot = h("div", { class: "foot-error" });
     const submit = h("button", { class: "primary large", id: "sell" }, submitLabel(method, count));
-    const fields = saleFields(desk, task, changed);
+    const fields = saleFields(desk, task, scheduleQuote);
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
+    // Increases with each edit and each request for a quote, so that an outdated response can be ignored.
     let generation = 0;
     /** The total on the screen, or undefined while it is being fetched. @type {number|undefined} */
-    let quoted;
+    let quotedTotal;
 
     async function fetchQuote() {
         clearTimeout(timer);
         const started = ++generation, response = await dryRun(...fields.request()).catch((error) => error);
         if (started !== generation) return;
         const rejected = response instanceof Error;
-        quoted = rejected ? undefined : response.price;
+        quotedTotal = rejected ? undefined : response.price;
         submit.disabled = rejected;
         submit.textContent = submitLabel(method, count, rejected ? undefined : response);
         fill(errorSlot, rejected && rejection(desk, task, response));
@@ -187,10 +188,10 @@ export function salePanel(desk, task) {
             response.lines.length > 1 && priceLines(response, desk.prices),
             response.price > 0 && h("p", { class: "sum" }, money(response.price, response.currency))]);
     }
-    function changed() {
+    function scheduleQuote() {
         clearTimeout(timer);
         generation++;
-        quoted = undefined;
+        quotedTotal = undefined;
         timer = setTimeout(fetchQuote, QUOTE_DELAY_MS);
     }
     /** Runs a button's action and marks the panel as busy meanwhile. The live stream may report the seats as taken
@@ -216,10 +217,11 @@ export function salePanel(desk, task) {
     }
     const form = panelForm(() => {
         fields.validate();
+        // If a field is invalid, focus it and stop.
         return focusFault(form) || runBusy(submit, async () => {
-            if (quoted === undefined) await fetchQuote();
-            if (quoted === undefined) return;
-            await placeOrder(...fields.request(quoted)).catch(async (error) => {
+            if (quotedTotal === undefined) await fetchQuote();
+            if (quotedTotal === undefined) return; // The node rejected the quote, or the form has changed again.
+            await placeOrder(...fields.request(quotedTotal)).catch(async (error) => {
                 await fetchQuote(); // The price may have changed.
                 throw error;
             });
@@ -237,6 +239,6 @@ export function salePanel(desk, task) {
             }), method === "comp" && h("p", { class: "soft small" }, t("comp-help")), submit,
         !task.unblock && h("div", { class: "minor" }, button("hold", () => placeOrder("hold", fields.plain())),
             blockButtons(desk, task, button))));
-    changed();
+    scheduleQuote();
     return form;
 }

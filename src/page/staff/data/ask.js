@@ -1,17 +1,22 @@
 /* Runs the node's commands through the HTTP API (docs/guides/http.md). */
 import { request, readPages } from "../../shared/api.js";
 
-/** @typedef {{ key?: string, signal?: AbortSignal, retry?: boolean }} Options */
+/** The options of request() in shared/api.js.
+ * @typedef {{ key?: string, signal?: AbortSignal, retry?: boolean }} Options */
 /** A seat of an order, or `count` places in a standing area.
  * @typedef {{ event: string, seat: string, type?: string, count?: number }} Place */
-/** @typedef {{ event?: string, category?: string, type?: string, count: number, price: number, total: number,
+/** A line of an order's bill, such as a group of tickets or a fee.
+ * @typedef {{ event?: string, category?: string, type?: string, count: number, price: number, total: number,
  *   text?: string, refundable?: boolean, included?: number }} Line */
-/** @typedef {{ order: string, status: string, customer: string, expires_at: number|null, seats: Place[], lines: Line[],
+/** The response of the `order` command. Amounts are in minor units.
+ * @typedef {{ order: string, status: string, customer: string, expires_at: number|null, seats: Place[], lines: Line[],
  *   price: number, currency: string|null, metadata: any, index?: number,
  *   paid?: number, balance?: number, refund_owed?: number, refunds?: { price: number }[],
  *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[] }} Order */
-/** @typedef {{ free: number, held: number, booked: number, blocked?: number }} Counts */
-/** @typedef {{ event: string, status: string, attributes: Record<string, any>, counts: Counts, area_counts?: Counts,
+/** The number of seats or standing places in each status.
+ * @typedef {{ free: number, held: number, booked: number, blocked?: number }} Counts */
+/** The response of the `event` command.
+ * @typedef {{ event: string, status: string, attributes: Record<string, any>, counts: Counts, area_counts?: Counts,
  *   chart: string, currency: string|null, ruleset: string|null, categories?: string[],
  *   starts_at?: number, utc_offset_ms?: number, waiting_room?: boolean,
  *   areas?: { area: string, category: string, capacity: number, held: number, booked: number, free: number }[] }} Event */

@@ -15,6 +15,7 @@ export async function fetchQrCode(order) {
     const login = tabStore.getItem("usher-staff");
     /** @type {RequestInit} */
     const init = login ? { credentials: "omit", headers: { Authorization: login } } : {};
+    // The node may serve QR codes under /v1 or under /shop. Try both, and remember the prefix that works.
     for (const prefix of prefixes) {
         const path = publicPath(`${prefix}/orders/${encodeURIComponent(order)}/ticket.svg`);
         const response = await fetch(path, init).catch(() => null);

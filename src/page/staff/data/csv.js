@@ -12,7 +12,8 @@ export const decimal = (minor, currency) => minor / 10 ** (currency ? EXPONENTS[
  * browser's locale, even if the page is in another language. */
 const decimalMark = () => (1.5).toLocaleString(navigator.language).includes(",") ? "," : ".";
 
-/** Formats one CSV cell. Text is always quoted.
+/** Formats one CSV cell. Text is always quoted. Text that starts like a formula gets a leading apostrophe, so that
+ * spreadsheets do not run it.
  * @param {string|number|null|undefined} value @param {string} mark The decimal mark. */
 function cell(value, mark) {
     if (typeof value === "number") return String(value).replace(".", mark);

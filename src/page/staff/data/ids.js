@@ -17,8 +17,8 @@ export function exists(command, values) {
     });
 }
 
-/** Returns an unused ID: `base` itself, or `base` with a numeric suffix. The suffix counts up to 8 and then grows in
- * large steps, so that a common name needs few requests.
+/** Returns an unused ID: `base` itself, or `base` with a numeric suffix. The suffix counts up to 8, and then grows by a
+ * random factor between 2 and 3, so that a common name needs few requests.
  * @param {string} base @param {(id: string) => Promise<boolean>} isUsed */
 export async function unusedId(base, isUsed) {
     for (let n = 1; ; n = n < 8 ? n + 1 : n * 2 + Math.floor(Math.random() * n)) {

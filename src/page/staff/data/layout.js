@@ -2,9 +2,11 @@
 import { runCommand } from "./ask.js";
 
 /** @typedef {import("../../shared/map/house.js").Layout} Layout */
-/** @typedef {{ label: string, category: string, x?: number, y?: number, table?: string, accessible?: boolean,
+/** A seat in the response of the `chart` command.
+ * @typedef {{ label: string, category: string, x?: number, y?: number, table?: string, accessible?: boolean,
  *   companion?: boolean, restricted?: boolean, aisle_after?: boolean }} ChartSeat */
-/** @typedef {{ sections: { name: string, rows: { name: string, seats: ChartSeat[] }[] }[],
+/** The response of the `chart` command.
+ * @typedef {{ sections: { name: string, rows: { name: string, seats: ChartSeat[] }[] }[],
  *   areas: { name: string, category: string, capacity: number }[] }} Chart */
 
 /** Estimates the width of a seat as the median distance between neighbors. Charts use arbitrary units, but the map works in seat

@@ -11,7 +11,8 @@ const ORDER = ["venue", "reply_to", "language", "remind", "remind_before", "labe
 /** The rarely changed settings of the plugins that ship with Usher. */
 const ADVANCED = ["resend_every", "poll", "webhooks", "api", "layout", "texts"];
 
-/** Returns the translation for the first of the keys that has a translation, or undefined. @param {...string} keys */
+/** Returns the translation of the first key that has one, or undefined. t() returns an unknown key unchanged.
+ * @param {...string} keys */
 const translated = (...keys) => keys.map((key) => t(key)).find((text, i) => text !== keys[i]);
 
 /** Returns a plugin's translated title, or its name if there is no translation. @param {string} name */
@@ -23,9 +24,13 @@ export const pluginSummary = ({ name, summary }) => translated(`about-${name}`) 
 /** Returns a setting's label, its help text, its position in the form, and whether it belongs to the advanced settings.
  * @param {string} plugin @param {{ name: string, type: string, help?: string }} setting */
 export function describeSetting(plugin, { name, type, help = "" }) {
+    // Only plugins with a translated title have translated settings. For the others, the setting's name is the label.
     const label = translated(`title-${plugin}`) && translated(`setting-${plugin}-${name}`, `setting-${name}`);
     if (!label) return { label: capitalize(name.replace(/[_-]/g, " ")), help: capitalize(help), position: 0, advanced: false };
-    const isCode = name === "texts" || name === "layout"; // The help text of these settings explains their syntax.
-    return { label, position: [...ORDER, ...ADVANCED].indexOf(name), advanced: ADVANCED.includes(name),
-        help: type === "duration" ? t("help-duration") : name.endsWith("_fee") ? t("help-fee") : isCode ? capitalize(help) : "" };
+    let shownHelp = "";
+    if (type === "duration") shownHelp = t("help-duration");
+    else if (name.endsWith("_fee")) shownHelp = t("help-fee");
+    else if (name === "texts" || name === "layout") shownHelp = capitalize(help); // It explains their syntax.
+    const position = [...ORDER, ...ADVANCED].indexOf(name);
+    return { label, position, advanced: ADVANCED.includes(name), help: shownHelp };
 }

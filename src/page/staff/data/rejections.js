@@ -96,16 +96,22 @@ const HINTS = [
  * message, and captures the value of each placeholder.
  * @param {string} format */
 function patternOf(format) {
-    const source = format.replace(/%(?:ll)?[du]|%(?:\.\*)?s|SEAT|[.*+?^$()[\]{}|\\]/g,
-        (token) => token.length === 1 ? `\\${token}` : /[du]$/.test(token) ? "(-?\\d+)" : "(.*?)");
+    const source = format.replace(/%(?:ll)?[du]|%(?:\.\*)?s|SEAT|[.*+?^$()[\]{}|\\]/g, (token) => {
+        if (token.length === 1) return `\\${token}`; // Escape a character that is special in a regular expression.
+        // %d and %u stand for an integer. %s and SEAT (a seat's label) stand for any text.
+        return /[du]$/.test(token) ? "(-?\\d+)" : "(.*?)";
+    });
+    // A text placeholder at the end must capture the rest of the message.
     return new RegExp(`^${source}${source.endsWith("(.*?)") ? "$" : ""}`);
 }
 
-/** Returns the translation of a text, or undefined if the table does not have it.
+/** Translates a text from the server. `table` pairs the server's format strings with translation keys. Returns
+ * undefined if no format string matches.
  * @param {[string, string][]} table @param {string} text */
 function lookUp(table, text) {
     for (const [format, key] of table) {
         const values = patternOf(format).exec(text);
+        // The captured values fill the placeholders {1}, {2} and so on.
         if (values) return t(key, Object.fromEntries(values.entries()));
     }
     return undefined;

@@ -53,6 +53,7 @@ export const day = (when) => format(when, { weekday: "short", day: "numeric", mo
 /** Checks whether two moments are on the same date, in the time zone of `when`.
  * @param {Moment|number} when @param {number} other */
 function isSameDay(when, other) {
+    // Give `other` the same UTC offset as `when`, so that format() uses one time zone for both.
     const otherInZone = Object.assign(new Date(other), { offset: typeof when === "number" ? undefined : when.offset });
     return format(when, { dateStyle: "medium" }) === format(otherInZone, { dateStyle: "medium" });
 }

@@ -24,6 +24,7 @@ function answerText(value, question, currency) {
  * @param {Order} order @param {string} event */
 export function answerList(order, event) {
     const tickets = order.seats.flatMap((place) => Array.from({ length: place.count ?? 1 }, () => place));
+    // Element 0 has the answers for the whole order, and element i has those for ticket number i.
     const rows = [order.answers, ...order.ticket_answers ?? []].flatMap((answers, i) => Object.entries(answers ?? {})
         .map(([name, value]) => ({ name, value,
             prefix: i > 0 ? `${t("ticket-of-seat", { number: i, seat: tickets[i - 1]?.seat })}: ` : "" })));

@@ -33,11 +33,11 @@ const ADMITTED = /^(.+?) was admitted at (\S+Z)(?:, door (.+))?$/;
 export const withoutTicketsUrl = (order) => `${staffUrl("door", order)}?override`;
 
 /** Returns the large result panel, and announces its heading to screen readers.
- * @param {keyof typeof SIGNS} className @param {string} word @param {...(Child|Child[])} more */
-function resultPanel(className, word, ...more) {
-    announce(word, "assertive");
-    return h("section", { class: `verdict ${className}`, "aria-label": word },
-        h("p", { class: "sign", "aria-hidden": "true" }, SIGNS[className]), h("h1", null, word), ...more);
+ * @param {keyof typeof SIGNS} className @param {string} heading @param {...(Child|Child[])} more */
+function resultPanel(className, heading, ...more) {
+    announce(heading, "assertive");
+    return h("section", { class: `verdict ${className}`, "aria-label": heading },
+        h("p", { class: "sign", "aria-hidden": "true" }, SIGNS[className]), h("h1", null, heading), ...more);
 }
 
 /** Replaces a result panel, notifies the view with the DOM event "replaced", and returns the focus to the field for the
@@ -46,6 +46,7 @@ function resultPanel(className, word, ...more) {
 function replacePanel(old, next) {
     old.replaceWith(next);
     next.dispatchEvent(new CustomEvent("replaced", { bubbles: true }));
+    // Skip this on a touch screen, where the focus would open the on-screen keyboard.
     if (matchMedia("(hover: hover)").matches) document.getElementById("ticket")?.focus({ preventScroll: true });
 }
 
@@ -132,16 +133,20 @@ async function wrongEventPanel(id) {
 function rejectionPanel(error, order, ticketEvent = order?.seats[0]?.event ?? "") {
     if (!(error instanceof Problem)) return resultPanel("stop", t("failed"), errorBox(error));
     const { code } = error;
+    // The scanned code belongs to no order, so it is not a valid ticket.
     if (code === "DENIED" && !order) return resultPanel("stop", t("void"), h("p", null, t("void-text")));
+    // If the order exists, NOTFOUND means that it has no seats at this event.
     if (code === "NOTFOUND") return order ? wrongEventPanel(ticketEvent)
         : resultPanel("stop", t("not-found"), h("p", null, t("not-found-text")));
     if (order?.status === "held") return resultPanel("stop", t("not-booked"), h("p", null, t("not-booked-text")),
         can("confirm") && h("p", null, h("a", { class: "button", href: staffUrl("orders", order.order) }, t("view-order"))));
     if (order && order.status !== "booked") return resultPanel("stop", t("invalid"),
         h("p", null, t("invalid-text", { status: statusName(order.status) })));
+    // The order is booked, but its ID was scanned instead of a ticket's code.
     if (code === "DENIED" && order) return resultPanel("stop", t("not-a-ticket"), h("p", null, t("not-a-ticket-text")),
         customerLine(order),
         h("p", null, h("a", { class: "button", href: withoutTicketsUrl(order.order) }, t("admit-without-tickets"))));
+    // If the ticket has been used before, the error message says when and at which door.
     const [, seat, at, door] = ADMITTED.exec(error.detail) ?? [], { text, hint } = describeError(error);
     if (!at) return resultPanel("stop", t("failed"), h("p", { class: "who" }, text), hint && h("p", null, hint));
     return resultPanel("stop", t("already"), customerLine(order), h("p", { class: "who" },
@@ -173,21 +178,23 @@ async function admitRemainingButton(id, session, order) {
     if (!party || party.admitted === 0 || party.admitted === party.places) return null;
     const labels = party.seats.filter((seat) => seat.admitted < (seat.count ?? 1)).map((seat) => seat.seat), errorSlot = h("div");
     const button = actionButton({ class: "large" }, t("admit-seats", { seats: labels.join(", ") }), errorSlot, async () => {
-        const now = await runCommand("admit", { order: id, event: session.event, seats: remainingSeats(party),
+        const updatedParty = await runCommand("admit", { order: id, event: session.event, seats: remainingSeats(party),
             door: session.door || undefined });
-        replacePanel(button.closest(".verdict") ?? button, await admittedPanel(session, now, order));
+        replacePanel(button.closest(".verdict") ?? button, await admittedPanel(session, updatedParty, order));
     });
     return h("div", { class: "stack" }, button, errorSlot);
 }
 
 /** Checks in a whole order and returns the result panel. A reservation must be paid first.
  * @param {string} id @param {CheckInSession} session
- * @param {boolean} withoutTickets If false, the node decides whether the order's ID counts as a ticket.
+ * @param {boolean} withoutTickets If true, the guests need no ticket codes. If false, the order's ID is scanned like
+ *   a ticket code, which the node may reject.
  * @returns {Promise<HTMLElement>} */
 export async function checkInOrder(id, session, withoutTickets) {
     /** @type {Order|null} */
     const order = await runCommand("order", { order: id }).catch(() => null);
     if (order?.status === "held" && placesOf(order, session.event).length === 0) return wrongEventPanel(order.seats[0].event);
+    // An unpaid reservation: ask staff to collect the balance, and then check the order in.
     if (order?.status === "held" && order.balance && await hasTicketCodes()) {
         return collectPanel(order, t("reserved"), () => {
             history.replaceState(null, "", withoutTicketsUrl(id));
@@ -195,10 +202,11 @@ export async function checkInOrder(id, session, withoutTickets) {
         }, [customerLine(order)]);
     }
     const values = { event: session.event, door: session.door || undefined }, options = { key: visitKey() };
-    const party = await (withoutTickets || !await hasTicketCodes() ? runCommand("admit", { order: id, ...values }, options)
+    const admitDirectly = withoutTickets || !await hasTicketCodes();
+    const partyOrError = await (admitDirectly ? runCommand("admit", { order: id, ...values }, options)
         : runCommand("usher:scan", { code: id, ...values }, options)).catch((error) => error);
-    if (!(party instanceof Error)) return admittedPanel(session, party, order);
-    const panel = await rejectionPanel(party, order);
+    if (!(partyOrError instanceof Error)) return admittedPanel(session, partyOrError, order);
+    const panel = await rejectionPanel(partyOrError, order);
     panel.append(await admitRemainingButton(id, session, order) ?? "");
     return panel;
 }

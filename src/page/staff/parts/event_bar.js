@@ -23,11 +23,11 @@ export function totals(event) {
 export function occupancyBar(event) {
     const sold = h("i", { class: "sold" }), held = h("i", { class: "held" }), blocked = h("i", { class: "blocked" });
     const element = h("span", { class: "fullness", "aria-hidden": "true" }, sold, held, blocked);
-    /** Redraws the bar from the event's current seat counts. @param {Event} now */
-    function update(now) {
-        const { all, ...part } = totals(now);
-        for (const [bar, count] of /** @type {[HTMLElement, number][]} */ ([[sold, part.sold], [held, part.held],
-            [blocked, part.blocked]])) {
+    /** Redraws the bar from the event's current seat counts. @param {Event} latest */
+    function update(latest) {
+        const { all, ...counts } = totals(latest);
+        for (const [bar, count] of /** @type {[HTMLElement, number][]} */ ([[sold, counts.sold], [held, counts.held],
+            [blocked, counts.blocked]])) {
             bar.style.width = `${all > 0 ? count / all * 100 : 0}%`;
         }
     }
@@ -39,9 +39,9 @@ export function occupancyBar(event) {
  * @param {Event} event */
 export function countsLine(event) {
     const element = h("dl", { class: "counts" });
-    /** Redraws the figures from the event's current seat counts. @param {Event} now */
-    function update(now) {
-        const { sold, held, free, blocked } = totals(now);
+    /** Redraws the figures from the event's current seat counts. @param {Event} latest */
+    function update(latest) {
+        const { sold, held, free, blocked } = totals(latest);
         fill(element, Object.entries({ sold, held, free, blocked }).map(([state, count]) => h("div", { class: state },
             h("dt", null, t(`count-${state}`)), h("dd", { class: count === 0 ? "none" : null }, formatNumber(count)))));
     }

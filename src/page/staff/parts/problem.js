@@ -25,14 +25,16 @@ function hintParts(error) {
 export function describeError(error) {
     if (!(error instanceof Problem)) return { text: t("error-unexpected"), hint: String(error) };
     const parts = hintParts(error), text = translateMessage(error.detail);
-    const hints = parts.flatMap((part) => translateHint(part) ?? []).join(" ");
-    if (text) return { text, hint: hints };
+    const translatedHint = parts.flatMap((part) => translateHint(part) ?? []).join(" ");
+    if (text) return { text, hint: translatedHint };
+    // The message has no translation. Use the general text for its error code, if there is one.
     if (TRANSLATED.includes(error.code)) {
         return { text: t(`error-${error.code}`), hint: error.code === "EXPIRED" ? "" : error.detail };
     }
-    const others = parts.filter((part) => !translateHint(part)).map(localizeTimes).join("; ");
-    return { text: capitalize(localizeTimes(error.detail)),
-        hint: others && hints ? `${others.replace(/[.!?]$/, "")}. ${hints}` : others || hints };
+    const serverHint = parts.filter((part) => !translateHint(part)).map(localizeTimes).join("; ");
+    const hint = serverHint && translatedHint ? `${serverHint.replace(/[.!?]$/, "")}. ${translatedHint}`
+        : serverHint || translatedHint;
+    return { text: capitalize(localizeTimes(error.detail)), hint };
 }
 
 /** Returns an alert box that describes an error.

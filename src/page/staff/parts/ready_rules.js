@@ -20,18 +20,21 @@ export const COMMON_RULES = [
  * if the source has neither a `rules` list nor a `policy` table.
  * @param {string} source @param {string} rule */
 export function withRule(source, rule) {
+    // Search a copy in which spaces replace the Lua comments, so that its positions match those in `source`.
     const code = source.replace(/--[^\n]*/g, (comment) => " ".repeat(comment.length));
     const list = /(\brules\s*=\s*\{)(\s*)(\}?)/.exec(code);
     let text = source;
     if (list) {
-        const at = list.index + list[1].length;
-        text = `${source.slice(0, at)} ${rule}${list[3] ? " " : ", "}${source.slice(at + list[2].length)}`;
+        const [, opening, spaces, closingBrace] = list; // `closingBrace` is "" unless the list is empty.
+        const at = list.index + opening.length;
+        text = `${source.slice(0, at)} ${rule}${closingBrace ? " " : ", "}${source.slice(at + spaces.length)}`;
     } else {
         const policy = /\bpolicy\s*\{/.exec(code);
         if (!policy) return null;
         const at = policy.index + policy[0].length;
         text = `${source.slice(0, at)}\n    rules = { ${rule} },${source.slice(at)}`;
     }
+    // The rule uses the module `rules`, so require it if the source does not.
     return /\blocal rules\b/.test(code) ? text : `local rules = require "usher.rules"\n\n${text}`;
 }
 

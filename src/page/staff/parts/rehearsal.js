@@ -35,9 +35,9 @@ function example(one) {
  * @param {any} report @param {string|null} currency The currency of all events, or null if they differ. */
 export function rehearsalReport(report, currency) {
     const differences = KINDS.filter((kind) => report[kind]?.count > 0);
+    const isAllSame = differences.length === 0 && !report.policy_failed;
     const head = report.requests === 0 ? t("no-requests")
-        : t(differences.length === 0 && !report.policy_failed ? "all-same" : "some-same",
-            { count: report.requests, same: report.same });
+        : t(isAllSame ? "all-same" : "some-same", { count: report.requests, same: report.same });
     return h("section", { class: "report", "aria-label": t("rehearsal"), role: "status" }, h("h2", null, head),
         report.policy_failed > 0 && h("p", { class: "note bad" }, t("policy-failed", { count: report.policy_failed })),
         differences.length > 0 && h("ul", null, differences.map((kind) => difference(kind, report[kind], currency))),

@@ -3,7 +3,7 @@
 import { h } from "../../shared/dom.js";
 
 /** @typedef {import("../../shared/dom.js").Child} Child */
-/** @typedef {[name: string, className?: string]} Column */
+/** A column's heading, and the CSS class of its cells. @typedef {[name: string, className?: string]} Column */
 
 /** Returns a table with column headings and the given body.
  * @param {Column[]} columns @param {HTMLElement} body @param {Child} [caption] */
@@ -16,8 +16,8 @@ export function dataTable(columns, body, caption) {
 /** Returns a table row. The first column with a non-empty heading provides the row's header cell.
  * @param {Column[]} columns @param {(Child|Child[])[]} cells @param {string|null} [className] */
 export function tableRow(columns, cells, className) {
-    const about = columns.findIndex(([name]) => name !== "");
-    return h("tr", { class: className }, cells.map((cell, i) => i === about
+    const headerColumn = columns.findIndex(([name]) => name !== "");
+    return h("tr", { class: className }, cells.map((cell, i) => i === headerColumn
         ? h("th", { scope: "row", class: columns[i][1] }, cell)
         : h("td", { class: columns[i][1] }, cell)));
 }

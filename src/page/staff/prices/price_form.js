@@ -17,7 +17,8 @@ useStyles("prices");
 /** @typedef {import("./price_rows.js").Definition} Definition */
 /** @typedef {import("./price_rows.js").Entry} Entry */
 /** @typedef {"types"|"fees"|"taxes"|"codes"} Part */
-/** @typedef {{ price_list: string, name: string, currency: string, changed_at: number }} Summary */
+/** The summary of a stored price list. `price_list` is its ID.
+ * @typedef {{ price_list: string, name: string, currency: string, changed_at: number }} Summary */
 /** The response of `price-list`. A list that has not been stored yet has no ID.
  * @typedef {{ price_list?: string, definition: Definition, code_uses: Record<string, number>,
  *   productions: { title: string }[] }} PriceList */
@@ -43,6 +44,7 @@ async function newList(lists, currency = "EUR") {
     const model = latest ? (await runCommand("price-list", { id: latest.price_list })).definition
         : { currency, fees: [], taxes: [],
             types: [{ type: "comp", name: t("comp"), staff_only: true, prices: { default: "0" } }] };
+    // Copy only ticket types that have one price for all categories, because the new list may have other categories.
     return unsavedList({ currency: model.currency, prices: {}, fees: model.fees, taxes: model.taxes, codes: [],
         types: model.types.filter((one) => one.staff_only && Object.keys(one.prices).join() === "default") });
 }
@@ -213,10 +215,12 @@ class PriceForm {
      * @param {Part} part @param {(entry: Entry, path: string) => HTMLElement[]} cells @param {HTMLElement} [first] */
     #part(part, cells, first) {
         const { definition } = this.#list, entries = definition[part];
-        const changed = (/** @type {string} */ focus) => {
+        /** Redraws the form after an edit, and focuses a control in this section. @param {string} focusSelector */
+        const changed = (focusSelector) => {
             this.#dirty = true;
             this.#renderParts();
-            /** @type {HTMLElement|null} */ (this.#body.querySelector(`[data-part=${part}] ${focus}`))?.focus();
+            const control = this.#body.querySelector(`[data-part=${part}] ${focusSelector}`);
+            /** @type {HTMLElement|null} */ (control)?.focus();
         };
         const rows = entries.map((entry, i) => {
             const name = `${t(`${part}-one`)} ${i + 1}`;

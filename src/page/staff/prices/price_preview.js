@@ -11,8 +11,10 @@ const t = useWords("prices");
 const DELAY_MS = 250;
 
 /** @typedef {import("./price_rows.js").Definition} Definition */
-/** @typedef {{ category: string, type: string|null, type_name?: string, price: number, all_in: number }} TicketPrice */
-/** @typedef {{ category?: string, count?: number, text?: string, total: number, included?: number }} Line */
+/** The price of one ticket type in one category. `all_in` includes the mandatory fees and taxes.
+ * @typedef {{ category: string, type: string|null, type_name?: string, price: number, all_in: number }} TicketPrice */
+/** A line of the sample order's bill. `included` is an amount that the other lines already contain, such as VAT.
+ * @typedef {{ category?: string, count?: number, text?: string, total: number, included?: number }} Line */
 
 /** Formats tickets as an argument of `preview-prices`, such as "stalls*2=child".
  * @param {TicketPrice} one @param {string} count */
@@ -26,6 +28,7 @@ const ticketName = (one) => `${one.type_name ?? t("standard")}, ${categoryName(o
 function billTable(order, ticket, currency) {
     const row = (/** @type {string} */ name, /** @type {number} */ amount, /** @type {string|null} */ className = null) =>
         h("tr", { class: className }, h("th", { scope: "row" }, name), h("td", { class: "number" }, money(amount, currency)));
+    // An included line, such as VAT, is already part of the other prices, so it is listed below the total.
     const added = order.lines.filter((line) => !line.included), included = order.lines.filter((line) => line.included);
     return h("table", null, h("tbody", null,
         added.map((line) => row(line.text ?? `${line.count} × ${ticketName(ticket)}`, line.total)),

@@ -7,7 +7,7 @@ import { useWords } from "../parts/assets.js";
 
 const t = useWords("prices");
 
-/** @typedef {Record<string, any>} Entry */
+/** One ticket type, fee, tax or promotion code of a price list. @typedef {Record<string, any>} Entry */
 /** The argument of `set-price-list`.
  * @typedef {{ name?: string, currency: string, prices: Record<string, string>, types: Entry[], fees: Entry[], taxes: Entry[],
  *   codes: Entry[] }} Definition */
@@ -29,7 +29,8 @@ export function selectBox(options, value, onChange) {
     return select;
 }
 
-/** Returns a text field that edits `entry[key]`. An empty field deletes the key.
+/** Returns a text field that edits `entry[key]`. An empty field deletes the key. `path` identifies the field in the
+ * price list, so that an error from the server can be shown at the field.
  * @param {Entry} entry @param {string} key @param {string} path @param {Record<string, any>} [attributes]
  * @param {(text: string) => any} [convert] */
 function textField(entry, key, path, attributes = {}, convert = (text) => text) {

@@ -103,7 +103,9 @@ export async function open({ params: [chart] }) {
         return button;
     }
     editor.list.addEventListener("click", () => { status.textContent = ""; });
-    const obstacle = layout.coordinates ? "has-coordinates" : editor.levels.flat().length < 2 && "one-section";
+    let obstacle = ""; // The key of the message that explains why there is nothing to arrange.
+    if (layout.coordinates) obstacle = "has-coordinates";
+    else if (editor.levels.flat().length < 2) obstacle = "one-section";
     const form = obstacle ? h("p", { class: "note" }, t(obstacle)) : h("div", { class: "card stack" }, editor.list, errorSlot,
         h("div", { class: "actions" }, saveButton("save", () => ({ levels: editor.levels })),
             saveButton("reset", () => ({ reset: true })), status));

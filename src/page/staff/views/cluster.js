@@ -19,9 +19,10 @@ const withUnit = (value, unit, options) => value.toLocaleString(staffLocale(),
 
 /** Formats a duration in a single unit, such as "5 minutes" or "3 days". @param {number} seconds */
 function duration(seconds) {
-    if (seconds < 120) return withUnit(seconds, "second");
-    if (seconds < 7200) return withUnit(seconds / 60, "minute");
-    return seconds < 172800 ? withUnit(seconds / 3600, "hour") : withUnit(seconds / 86400, "day");
+    const MINUTE = 60, HOUR = 3600, DAY = 86400;
+    if (seconds < 2 * MINUTE) return withUnit(seconds, "second");
+    if (seconds < 2 * HOUR) return withUnit(seconds / MINUTE, "minute");
+    return seconds < 2 * DAY ? withUnit(seconds / HOUR, "hour") : withUnit(seconds / DAY, "day");
 }
 
 /** @param {number} ms */

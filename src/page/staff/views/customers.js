@@ -16,7 +16,9 @@ import { tableRow, dataTable } from "../parts/table.js";
 /** An order in the response of the `search` or `customer` command.
  * @typedef {{ order: string, status: string, customer: string, name?: string, email?: string, phone?: string,
  *   seats: import("../data/ask.js").Place[], price: number, currency?: string, balance?: number, refund_owed?: number }} Row */
-/** @typedef {{ name?: string, email?: string, phone?: string, customers: string[], orders: Row[], more?: true }} Person */
+/** A person's contact details, customer IDs and orders. `more` is set if the list of orders is incomplete.
+ * @typedef {{ name?: string, email?: string, phone?: string, customers: string[], orders: Row[],
+ *   more?: true }} Person */
 
 const t = useWords("customers");
 useStyles("counter");
@@ -57,6 +59,7 @@ async function searchResults(text) {
     let after;
     async function addPage() {
         const page = await runCommand("usher:search", { text: [wanted], limit: ORDERS_PER_PAGE, after });
+        // If there is another page, this page ends with an extra row that has `more` set and is not an order.
         /** @type {Row[]} */
         const orders = page.filter((/** @type {any} */ row) => !row.more), events = await eventsOf(orders);
         body.append(...orders.map((order) => tableRow(columns, [[
@@ -131,12 +134,14 @@ function resendButton(order) {
 async function openPerson(id) {
     /** @type {Person} */
     const person = await runCommand("usher:customer", { order: id }), events = await eventsOf(person.orders);
-    const name = nameOf({ ...person, customer: person.customers[0] }), errorSlot = h("div"), mails = can("mail-tickets");
+    const name = nameOf({ ...person, customer: person.customers[0] }), errorSlot = h("div");
+    const canResend = can("mail-tickets");
     /** @type {Column[]} */
-    const columns = [...orderColumns(), ...mails ? [/** @type {Column} */ (["", "number"])] : []];
+    const columns = [...orderColumns(), ...canResend ? [/** @type {Column} */ (["", "number"])] : []];
     const start = (/** @type {Row} */ order) => events.get(order.seats[0]?.event)?.starts_at ?? 0;
     const rows = [...person.orders].sort((a, b) => start(b) - start(a))
-        .map((order) => tableRow(columns, [...orderCells(order, events), ...mails ? [resendButton(order)] : []]));
+        .map((order) => tableRow(columns, [...orderCells(order, events), ...canResend ? [resendButton(order)] : []]));
+    // `more` means that the list of orders is incomplete. An ID "forgotten-..." means that the data is already erased.
     const erasable = can("forget") && !person.more && !person.customers[0].startsWith("forgotten-");
     return { title: t("customer"), element: h("div", { class: "stack customers" },
         h("p", null, h("a", { href: staffUrl("customers") }, t("nav-customers"))),

@@ -91,8 +91,8 @@ async function startForm() {
         draw(events) {
             const offered = events.filter((one) => !one.attributes.production_draft && !one.attributes.cancelled);
             // Preselect today's first event that started less than three hours ago or has yet to start.
-            const usual = offered.find((one) => isToday(one) && (one.starts_at ?? 0) > Date.now() - 3 * 3600000);
-            const chosen = event.value || usual?.event;
+            const likelyEvent = offered.find((one) => isToday(one) && (one.starts_at ?? 0) > Date.now() - 3 * 3600000);
+            const chosen = event.value || likelyEvent?.event;
             fill(event, offered.length === 0 && h("option", { value: "" }, t("no-events")), offered.map((one) => h("option",
                 { value: one.event, selected: one.event === chosen },
                 `${startOf(one) ? `${shortTime(startOf(one) ?? 0)}  ` : ""}${titleOf(one)}`)));

@@ -80,7 +80,8 @@ function rowOf(entry, event) {
     entry.price > 0 ? money(entry.price, currency) : "", order], entry.status);
 }
 
-/** Downloads the list as a CSV file. @param {Entry[]} entries @param {string} title */
+/** Downloads the guest list as a CSV file. The file name consists of the letters and digits of `title`.
+ * @param {Entry[]} entries @param {string} title */
 function save(entries, title) {
     download(`${title.replace(/[^\p{L}\p{N}]+/gu, "-") || "orders"}.csv`, csv([
         ["name", "email", "customer", "seats", "places", "status", "admitted", "price", "currency", "order", "price_decimal",

@@ -6,9 +6,11 @@ import { LANGUAGES, useWords } from "../parts/assets.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 import { pluginCatalog } from "./plugin_catalog.js";
 
-/** @typedef {{ name: string, type: string, required: boolean, help?: string, choices?: string[], min?: number, max?: number,
- *   default?: any, value?: any }} Setting */
-/** @typedef {{ name: string, version: string, summary: string, enabled: boolean, revision: number, settings: Setting[],
+/** The definition of a plugin's setting, and its current `value`.
+ * @typedef {{ name: string, type: string, required: boolean, help?: string, choices?: string[], min?: number,
+ *   max?: number, default?: any, value?: any }} Setting */
+/** An installed plugin.
+ * @typedef {{ name: string, version: string, summary: string, enabled: boolean, revision: number, settings: Setting[],
  *   permissions: string[], secrets: string[] }} Plugin */
 
 const t = useWords("admin");
@@ -22,22 +24,28 @@ function textOf(setting, value) {
 
 /** Returns the control for a setting. An empty control means that the default applies. @param {Setting} setting */
 function controlFor(setting) {
-    const fallback = textOf(setting, setting.default), value = textOf(setting, setting.value);
+    const defaultText = textOf(setting, setting.default), value = textOf(setting, setting.value);
     const common = { name: setting.name, required: setting.required };
     const choices = setting.type === "bool" ? ["true", "false"] : setting.choices;
     if (choices) {
-        /** @type {Record<string, string>} */
-        const names = setting.type === "bool" ? { true: t("yes"), false: t("no") } : setting.name === "language" ? LANGUAGES : {};
+        /** The labels of the choices that have one. @type {Record<string, string>} */
+        let names = {};
+        if (setting.type === "bool") names = { true: t("yes"), false: t("no") };
+        else if (setting.name === "language") names = LANGUAGES;
         const label = (/** @type {string} */ one) => Object.hasOwn(names, one) ? names[one] : one;
         return h("select", common,
-            h("option", { value: "" }, fallback ? t("default-is", { value: label(fallback) }) : t("not-set")),
+            h("option", { value: "" }, defaultText ? t("default-is", { value: label(defaultText) }) : t("not-set")),
             choices.map((one) => h("option", { value: one, selected: one === value }, label(one))));
     }
-    const typed = { ...common, value, placeholder: fallback || (setting.type === "duration" ? t("duration-example") : null) };
-    if (setting.type === "json" || `${value}${fallback}`.includes("\n")) return h("textarea", { ...typed, rows: 4 });
-    const numeric = setting.type === "int" || setting.type === "number";
-    return h("input", { type: numeric ? "number" : setting.type === "url" ? "url" : "text", min: setting.min, max: setting.max,
-        step: setting.type === "number" ? "any" : null, autocomplete: "off", ...typed });
+    const placeholder = defaultText || (setting.type === "duration" ? t("duration-example") : null);
+    const attributes = { ...common, value, placeholder };
+    const isMultiline = setting.type === "json" || value.includes("\n") || defaultText.includes("\n");
+    if (isMultiline) return h("textarea", { ...attributes, rows: 4 });
+    let type = "text";
+    if (setting.type === "int" || setting.type === "number") type = "number";
+    else if (setting.type === "url") type = "url";
+    return h("input", { type, min: setting.min, max: setting.max, step: setting.type === "number" ? "any" : null,
+        autocomplete: "off", ...attributes });
 }
 
 /** Returns the form for a plugin's settings. It sends only the changed fields, so it does not overwrite other settings

@@ -6,8 +6,10 @@ import { useWords } from "../parts/assets.js";
 import { staffUrl } from "../parts/go.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 
-/** @typedef {{ event: string, title?: string, start?: string, restorable_until: number }} RemovedEvent */
-/** @typedef {{ orders: number, failed: { order: string, message: string }[], unpaid: string[] }} Outcome */
+/** A removed event that can still be restored.
+ * @typedef {{ event: string, title?: string, start?: string, restorable_until: number }} RemovedEvent */
+/** The result of restoring an event.
+ * @typedef {{ orders: number, failed: { order: string, message: string }[], unpaid: string[] }} Outcome */
 
 const t = useWords("events");
 
@@ -37,6 +39,7 @@ function report(name, { orders, failed, unpaid }) {
 /** Returns an event's title, followed by its start if it has one. @param {RemovedEvent} removed */
 function nameOf({ event, title, start }) {
     const when = startOf({ attributes: { start } });
+    // A start that cannot be parsed is shown as it was written.
     return [title ?? event, when ? dateAndTime(when) : start].filter(Boolean).join(", ");
 }
 

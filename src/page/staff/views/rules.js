@@ -10,7 +10,9 @@ import { runAction, confirmDialog, errorBox } from "../parts/problem.js";
 import { commonRules, withRule } from "../parts/ready_rules.js";
 import { rehearsalReport } from "../parts/rehearsal.js";
 
-/** @typedef {{ version: number, name?: string, author: string, time: number, active: boolean, restored?: number }} Version */
+/** An entry in the history of the deployed policies.
+ * @typedef {{ version: number, name?: string, author: string, time: number, active: boolean,
+ *   restored?: number }} Version */
 
 const t = useWords("admin");
 
@@ -208,7 +210,10 @@ export async function open() {
 /** Renders the output of `policy diff`, with added and removed lines highlighted. @param {string} text */
 function renderDiff(text) {
     return h("pre", { class: "difference", tabindex: 0 }, text.split("\n").map((line) => {
-        const className = /^[+-]{3} /.test(line) ? "file" : line.startsWith("+") ? "added" : line.startsWith("-") ? "gone" : null;
+        let className = null;
+        if (/^[+-]{3} /.test(line)) className = "file"; // A "---" or "+++" line names a file.
+        else if (line.startsWith("+")) className = "added";
+        else if (line.startsWith("-")) className = "gone";
         return h("span", { class: className }, `${line}\n`);
     }));
 }

@@ -8,7 +8,8 @@ import { useStyles, useWords } from "../parts/assets.js";
 import { confirmDialog, runAction } from "../parts/problem.js";
 import { dataTable, tableRow } from "../parts/table.js";
 
-/** @typedef {{ name: string, staff_role?: string, created?: number, key?: string }} Login */
+/** A staff login, which is an API key. The secret `key` is present only when the login has just been created.
+ * @typedef {{ name: string, staff_role?: string, created?: number, key?: string }} Login */
 
 const t = useWords("team");
 useStyles("team");
@@ -61,6 +62,7 @@ function newLoginForm(onCreated) {
             name.value = "";
             await onCreated(login);
         } catch (error) {
+            // CONFLICT can have other causes, so check that a login with this name exists.
             const isTaken = error instanceof Problem && error.code === "CONFLICT"
                 && (await runCommand("key")).some((/** @type {Login} */ one) => one.name === keyName(name.value));
             if (isTaken) showFault(t("name-taken"));
@@ -81,7 +83,7 @@ function newLoginForm(onCreated) {
 
 /** Opens the Team view, which lists, creates and revokes staff logins. @param {import("../staff.js").Context} context */
 export async function open({ user }) {
-    const list = h("div", { tabindex: -1, class: "logins" }), secret = h("div"), errorSlot = h("div");
+    const list = h("div", { tabindex: -1, class: "logins" }), noticeSlot = h("div"), errorSlot = h("div");
     /** @type {import("../parts/table.js").Column[]} */
     const columns = [[t("name")], [t("role")], [t("created"), "wide"], ["", "number"]];
     /** Returns the button that revokes a login after confirmation. @param {string} name */
@@ -92,7 +94,8 @@ export async function open({ user }) {
             if (!await confirmDialog(t("revoke-question", { name }), t("revoke"), options)) return;
             await runAction(button, errorSlot, async () => {
                 const { created_keys: created } = await runCommand("key", { action: "revoke", name });
-                fill(secret, created && h("p", { class: "note", role: "status" },
+                // Logins that the revoked login had created remain valid, so list them.
+                fill(noticeSlot, created && h("p", { class: "note", role: "status" },
                     t("created-logins", { name, names: created.join(", ") })));
                 await refresh();
                 list.focus();
@@ -102,6 +105,7 @@ export async function open({ user }) {
         return button;
     }
     async function refresh() {
+        // A staff login is an API key that has a staff role.
         const logins = /** @type {Login[]} */ (await runCommand("key")).filter((login) => login.staff_role);
         fill(list, logins.length === 0 ? h("p", { class: "card empty" }, t("no-logins"))
             : dataTable(columns, h("tbody", null, logins.map(({ name, staff_role: role, created }) => tableRow(columns,
@@ -112,12 +116,12 @@ export async function open({ user }) {
     await refresh();
     const form = newLoginForm(async (login) => {
         const card = secretCard(login);
-        fill(secret, card);
+        fill(noticeSlot, card);
         card.focus();
         await refresh();
     });
     return { title: t("nav-team"), element: h("div", { class: "stack team" },
         h("header", { class: "page-head" }, h("div", null, h("h1", null, t("nav-team")), h("p", null, t("about")))),
         !user.name && h("p", { class: "note" }, t("no-users")),
-        h("div", { class: "halves" }, form, h("div", { class: "stack" }, secret, errorSlot, list))) };
+        h("div", { class: "halves" }, form, h("div", { class: "stack" }, noticeSlot, errorSlot, list))) };
 }

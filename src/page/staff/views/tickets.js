@@ -44,6 +44,7 @@ async function sheetsOf(order) {
         const { tickets } = await runCommand("usher:tickets", { order: order.order });
         return tickets.map((one) => ({ event: one.event, places: [one], image: ticketImage(one.code), caption: one.code }));
     }
+    // Without a code for each ticket, print one sheet per event, with a QR code of the order's ID.
     const image = await fetchQrCode(order.order);
     return [...new Set(order.seats.map((place) => place.event))]
         .map((event) => ({ event, places: placesOf(order, event), image, caption: order.order }));

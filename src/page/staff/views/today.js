@@ -69,12 +69,14 @@ function eventList(large) {
     function show(events) {
         const before = cards, focused = element.contains(document.activeElement) ? document.activeElement : null;
         cards = new Map(events.map((event) => {
+            // A card is reused only while the event's start and title stay the same.
             const key = JSON.stringify([event.event, event.starts_at, titleOf(event)]);
             const item = before.get(key) ?? card(event, large);
             item.update(event);
             return [key, item];
         }));
         element.hidden = events.length === 0;
+        // Leave the DOM alone if it already has the same cards in the same order.
         if ([...cards.keys()].join() === [...before.keys()].join()) return;
         fill(element, [...cards.values()].map((item) => item.element));
         if (focused instanceof HTMLElement) focused.focus({ preventScroll: true });

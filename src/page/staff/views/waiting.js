@@ -23,7 +23,9 @@ const POLL_MS = 5000, WAITS_MAX = 1000, HOLDS_MAX = 100;
  * yet, as during an upgrade, the name and phone number become the customer ID.
  * @param {string} name @param {string} phone */
 async function customerArguments(name, phone) {
+    // Contact details are supported from the same feature level as ticket codes.
     if (await hasTicketCodes()) return { customer: newCustomer(), name, phone: phone || undefined };
+    // Replace the characters that an ID may not contain.
     return { customer: `${name} ${phone}`.trim().replace(/[\s:*=/,]+/g, "_") };
 }
 

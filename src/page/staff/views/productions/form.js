@@ -40,9 +40,11 @@ function saleFields(initial, zone) {
     const onSale = h("input", { type: "datetime-local", value: inputValue(initial.on_sale_at, zone) });
     const presale = h("input", { type: "datetime-local", value: inputValue(initial.presale_at, zone) });
     const code = h("input", { maxlength: 40, autocomplete: "off", value: initial.presale_code });
+    // The online sale closes this many minutes before the start. The maximum is 30 days.
     const until = h("input", { type: "number", min: 0, max: 43200, value: initial.online_until ?? 0 });
     function validate() {
-        onSale.required = presale.required = code.required = presale.value !== "" || code.value !== "";
+        const hasPresale = presale.value !== "" || code.value !== "";
+        onSale.required = presale.required = code.required = hasPresale;
         presale.setCustomValidity(onSale.value && presale.value >= onSale.value ? t("presale-too-late") : "");
     }
     validate();
@@ -67,6 +69,7 @@ function zoneSelect(zone) {
 async function initialValues({ id, copyOf }) {
     if (id) return runCommand("usher:production", { id, picture_data: true });
     if (copyOf) {
+        // A copy starts as a draft, without the original's sale schedule.
         return { ...await runCommand("usher:production", { id: copyOf, picture_data: true }), status: "draft",
             on_sale_at: undefined, presale_at: undefined, presale_code: undefined };
     }

@@ -21,9 +21,10 @@ const YEAR_MS = 365 * 86400000;
 function saleNotes(production) {
     const { status, presale_at: presale, on_sale_at: onSale = 0, presale_code: code = "" } = production;
     const when = (/** @type {number} */ time) => formatIn(production, time, { dateStyle: "full", timeStyle: "short" });
-    const isAhead = onSale > Date.now();
-    return [status === "draft" && t("draft-note"), isAhead && presale && t("presale-note", { when: when(presale), code }),
-        isAhead && t("on-sale-note", { when: when(onSale) })].filter(Boolean).join(" ");
+    const isBeforeSale = onSale > Date.now();
+    return [status === "draft" && t("draft-note"),
+        isBeforeSale && presale && t("presale-note", { when: when(presale), code }),
+        isBeforeSale && t("on-sale-note", { when: when(onSale) })].filter(Boolean).join(" ");
 }
 
 /** Returns the key figures of a production. @param {Production} production */

@@ -8,13 +8,16 @@ import { formatNumber, staffLocale } from "../../data/words.js";
 import { useStyles, useWords } from "../../parts/assets.js";
 
 /** @typedef {import("../../../shared/dom.js").Child} Child */
-/** @typedef {{ state: string, at?: number, presale_at?: number }} Sale */
-/** @typedef {{ production: string, title: string, text: string, picture?: string, picture_data?: string, status: string,
+/** The state of a ticket sale. `at` is when the general sale opens, and `presale_at` is when the presale opens.
+ * @typedef {{ state: string, at?: number, presale_at?: number }} Sale */
+/** A production, which is a show with any number of performances.
+ * @typedef {{ production: string, title: string, text: string, picture?: string, picture_data?: string, status: string,
  *   sale: Sale, chart: string, currency: string, time_zone: string, duration?: number, on_sale_at?: number, presale_at?: number,
  *   presale_code?: string, online_until?: number, dates_count: number, first_at?: number, last_at?: number, next_at?: number,
  *   price_from?: number, price_to?: number, price_list: string, free: number, capacity: number,
  *   upcoming?: string[], has_orders?: boolean }} Production */
-/** @typedef {{ event: string, starts_at: number, utc_offset_ms: number, status: string, sale: Sale, free: number,
+/** One performance of a production.
+ * @typedef {{ event: string, starts_at: number, utc_offset_ms: number, status: string, sale: Sale, free: number,
  *   capacity: number, attributes: Record<string, any> }} ProgrammeDate */
 
 const t = useWords("productions");
@@ -53,6 +56,7 @@ export function pricesOf({ price_from: from, price_to: to, currency }) {
 
 /** Formats the value of a datetime-local input as text such as "Fri 5 Mar 2027, 19:30". @param {string} value */
 export function formatLocal(value) {
+    // The value has no time zone. Parsing and formatting it as UTC leaves its clock time unchanged.
     return formatTime(Date.parse(`${value}Z`), staffLocale(),
         { weekday: "short", day: "numeric", month: "short", year: "numeric", hour: "numeric", minute: "2-digit" }, "UTC");
 }

@@ -8,7 +8,8 @@ import { useWords } from "../../parts/assets.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { choiceField, emptyReport, filteredReport, moreButton, readPage, sheetTime } from "./report.js";
 
-/** @typedef {{ time: number, user: string, kind: string, action: string, subject: string,
+/** An entry of the audit log, which records who changed what.
+ * @typedef {{ time: number, user: string, kind: string, action: string, subject: string,
  *   title?: string, starts_at?: number, details?: Record<string, any> }} AuditEntry */
 
 const t = useWords("reports");
@@ -46,9 +47,11 @@ function valueText(value, name, entry) {
     return name === "amount" ? money(value, entry.details?.currency) : formatNumber(value);
 }
 
-/** Returns one line of text for each detail of an entry, such as "Title: Hamlte → Hamlet". @param {AuditEntry} entry */
+/** Returns one line of text for each detail of an audit log entry, such as "Title: Hamlte → Hamlet".
+ * @param {AuditEntry} entry */
 function detailLines(entry) {
     return Object.entries(entry.details ?? {}).map(([name, value]) => {
+        // A detail is either a change, { from, to }, or a single value.
         const sides = typeof value === "object" && ("from" in value || "to" in value) ? [value.from, value.to] : [value];
         if (sides.length > 1 && (sides[0] ?? null) === null) sides.shift(); // The field had no value before.
         return t("detail", { name: wordFor("field", name),

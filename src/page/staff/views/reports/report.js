@@ -59,7 +59,7 @@ export async function filteredReport(fields, load, exportCsv) {
         const started = ++latest;
         result.setAttribute("aria-busy", "true");
         const content = await load(filters()).catch((error) => errorBox(error));
-        if (started !== latest) return;
+        if (started !== latest) return; // A filter has changed again in the meantime.
         result.removeAttribute("aria-busy");
         fill(result, content);
     }

@@ -30,8 +30,10 @@ const selection = ({ from, to, production }) => ({ from, to, production: product
 function groupName(row, by) {
     if (by === "user") return userName(row.user);
     if (row[by] !== undefined) return row.title ?? row[by];
+    // The row sums up everything that has no value for this field. Fees, for example, have no ticket type or category.
     if (by === "type") return t(row.charges === 0 ? "no-type" : "no-type-and-charges");
-    return t(by === "production" ? "no-production" : row.tickets === 0 ? "charges" : "no-category");
+    if (by === "production") return t("no-production");
+    return t(row.tickets === 0 ? "charges" : "no-category");
 }
 
 /** Returns the days or months of a period, such as "2026-05-01" or "2026-05".

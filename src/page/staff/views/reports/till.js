@@ -9,8 +9,10 @@ import { useWords } from "../../parts/assets.js";
 import { dataTable, tableRow } from "../../parts/table.js";
 import { dayField, emptyReport, filteredReport, formatDay, today, userName } from "./report.js";
 
-/** @typedef {{ payments: number, received: number, refunded: number, net: number }} Sums */
-/** @typedef {Sums & { user?: string, method?: string, currency?: string }} Takings */
+/** A number of payments, and the amounts in minor units.
+ * @typedef {{ payments: number, received: number, refunded: number, net: number }} Sums */
+/** The sums for one user, payment method and currency.
+ * @typedef {Sums & { user?: string, method?: string, currency?: string }} Takings */
 
 const t = useWords("reports");
 
@@ -35,7 +37,9 @@ function sumOf(rows) {
     return { payments: sum("payments"), received: sum("received"), refunded: sum("refunded"), net: sum("net") };
 }
 
-/** Returns the figures and the table for the rows of one currency. @param {Takings[]} rows @param {string} day */
+/** Returns the part of the till report for one currency: the net amount for each payment method, and a table by clerk.
+ * The method "comp" (complimentary tickets) is listed, but does not count as money received.
+ * @param {Takings[]} rows @param {string} day */
 function currencySection(rows, day) {
     const { currency } = rows[0];
     /** @type {import("../../parts/table.js").Column[]} */
@@ -46,10 +50,12 @@ function currencySection(rows, day) {
         .map((amount) => money(amount, currency))];
     const body = h("tbody");
     for (const user of new Set(rows.map((row) => row.user))) {
-        const own = rows.filter((row) => row.user === user), name = () => h("bdi", null, clerkName(user));
-        body.append(...own.map((row) => tableRow(columns, [name(), methodName(row.method), ...amounts(row)],
+        const userRows = rows.filter((row) => row.user === user), name = () => h("bdi", null, clerkName(user));
+        body.append(...userRows.map((row) => tableRow(columns, [name(), methodName(row.method), ...amounts(row)],
             row.method === "comp" ? "not-counted" : null)));
-        if (own.length > 1) body.append(tableRow(columns, [name(), t("all-methods"), ...amounts(sumOf(own))], "subtotal"));
+        if (userRows.length > 1) {
+            body.append(tableRow(columns, [name(), t("all-methods"), ...amounts(sumOf(userRows))], "subtotal"));
+        }
     }
     body.append(tableRow(columns, [t("total"), "", ...amounts(sumOf(rows))], "grand-total"));
     const methods = [...new Set(rows.map((row) => row.method))].filter((method) => method !== "comp");
