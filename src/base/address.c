@@ -4,12 +4,13 @@
 #include <string.h>
 #include <strings.h>
 
+/* Splits "host:port" or "[IPv6]:port" into its parts. Returns the port number, or 0 on failure. */
 unsigned address_split(const char *address, char *host, size_t cap, char port[ADDRESS_PORT_BYTES])
 {
     const char *colon = strrchr(address, ':');
-    size_t len = colon != NULL ? (size_t)(colon - address) : 0;
-    size_t digits = colon != NULL ? strlen(colon + 1) : 0;
-    if (len == 0 || digits == 0 || digits >= ADDRESS_PORT_BYTES) {
+    size_t host_len = colon != NULL ? (size_t)(colon - address) : 0;
+    size_t port_len = colon != NULL ? strlen(colon + 1) : 0;
+    if (host_len == 0 || port_len == 0 || port_len >= ADDRESS_PORT_BYTES) {
         return 0;
     }
     unsigned value = 0;
@@ -19,19 +20,19 @@ unsigned address_split(const char *address, char *host, size_t cap, char port[AD
         }
         value = value * 10 + (unsigned)(*p - '0');
     }
-    if (address[0] == '[') {
-        if (len < 3 || address[len - 1] != ']') {
+    if (address[0] == '[') { /* Remove the brackets around an IPv6 host. */
+        if (host_len < 3 || address[host_len - 1] != ']') {
             return 0;
         }
         address++;
-        len -= 2;
+        host_len -= 2;
     }
-    if (value > 65535 || len >= cap) {
+    if (value > 65535 || host_len >= cap) {
         return 0;
     }
-    memcpy(host, address, len);
-    host[len] = 0;
-    memcpy(port, colon + 1, digits + 1);
+    memcpy(host, address, host_len);
+    host[host_len] = 0;
+    memcpy(port, colon + 1, port_len + 1);
     return value;
 }
 

@@ -34,14 +34,16 @@ bool base64_read(struct buf *out, struct span text)
     if (text.len % 4 != 0 || !buf_reserve(out, text.len / 4 * 3)) {
         return false;
     }
+    /* Four characters of 6 bits each give three bytes. */
     for (size_t i = 0; i < text.len; i += 4) {
         bool last = i + 4 == text.len;
         size_t padding = 0;
         uint32_t v = 0;
         for (size_t k = 0; k < 4; k++) {
             char c = text.data[i + k];
+            /* Only the last two characters of the text may be '=', and no data may follow one. */
             bool pads = last && k >= 2 && c == '=';
-            if ((!pads && padding > 0) || (!pads && values[(uint8_t)c] == 64)) {
+            if (!pads && (padding > 0 || values[(uint8_t)c] == 64)) {
                 return false;
             }
             padding += pads;

@@ -87,6 +87,7 @@ static const char digit_pairs[] = "000102030405060708091011121314151617181920212
 /* Appends an integer in decimal notation. */
 void json_put_int(struct buf *b, int64_t v)
 {
+    /* The text is built backward from the end of the array. digit_pairs is "000102...99". */
     char text[24];
     size_t at = sizeof text;
     uint64_t u = v < 0 ? 0 - (uint64_t)v : (uint64_t)v;

@@ -137,9 +137,9 @@
 /* The most values that functions such as table.unpack and string.byte may return at once. */
 #define SANDBOX_UNPACK_MAX             10000
 /* The CPU time limit of a client's transaction, during which all other requests wait. It is half
- * the default election timeout, so that the followers do not replace a busy leader. This matters
- * because older versions cannot report that a node is busy. Operators' commands, such as adding a
- * chart of a million seats, may use SANDBOX_CPU_MS_MAX instead. */
+ * the default election timeout, so that the followers do not mistake a busy leader for a dead one,
+ * even if they run an older version that cannot tell the difference. Operators' commands, such as
+ * adding a chart of a million seats, may use SANDBOX_CPU_MS_MAX instead. */
 #define POLICY_CPU_MS_MAX              250
 /* The deepest nesting of Lua calls. Each level slows the garbage collector and the budget hook, and
  * reaching Lua's own limit of about 200,000 levels would take a quarter of a second. */
@@ -362,7 +362,8 @@
  * cookies of a site with each request. */
 #define HTTP_HEAD_BYTES_MAX    (32 * 1024)
 #define HTTP_FIELDS_MAX        100
-/* The limit on chunk extensions and trailers, which are rare and are discarded. */
+/* The size limit for the chunk extensions and trailers of an HTTP request, which are rare and are
+ * discarded. */
 #define HTTP_EXTRA_BYTES_MAX   4096
 /* When this many requests of one connection await responses, the node stops reading from it. */
 #define HTTP_PIPELINE_MAX      256
@@ -401,7 +402,8 @@
  * pending requests. */
 #define HTTP_PENDING_MAX       4000
 #define HTTP_LAG_MS            250
-/* The waiting page of a full node reloads itself after a random number of seconds in this range. */
+/* The page that an overloaded node shows to waiting visitors reloads itself after a random number
+ * of seconds in this range. */
 #define WAITING_PAGE_S_MIN     5
 #define WAITING_PAGE_S_MAX     15
 /* For this long after a booking, an overloaded node still lets the buyer fetch the tickets. */
@@ -418,8 +420,8 @@
 
 /* ---- Guests of the page (src/net/page) ---- */
 /* The maximum number of visitor addresses that are tracked, which covers an on-sale with 100,000
- * visitors. An address needs 160 bytes, plus 24 per hold and 8 per code. The least recently seen
- * one is evicted. */
+ * visitors. An address needs 160 bytes, plus 24 per hold and 8 per code that it has used. The least
+ * recently seen address is evicted. */
 #define VISITORS_MAX            131072
 /* The longest e-mail address that mail servers accept (RFC 5321). */
 #define CONTACT_EMAIL_BYTES_MAX 254
@@ -478,7 +480,8 @@
 /* The maximum number of e-mails that a node sends at once. Each uses a thread, and mail relays
  * limit the number of connections. */
 #define MAIL_OPEN_MAX             16
-/* Below the 100 recipients that every relay must accept (RFC 5321, 4.5.3.1.8). */
+/* The most recipients of one email. It is below the 100 that every mail relay must accept (RFC
+ * 5321, 4.5.3.1.8). */
 #define MAIL_RECIPIENTS_MAX       50
 #define MAIL_TIMEOUT_MS           60000
 /* WEBHOOK_CALLS_MAX is the maximum number of concurrent deliveries to one webhook, each for a

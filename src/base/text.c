@@ -150,19 +150,19 @@ bool text_int64(struct span s, int64_t *out)
     if (i == s.len) {
         return false;
     }
-    uint64_t v = 0;
+    uint64_t magnitude = 0;
     uint64_t limit = negative ? (uint64_t)INT64_MAX + 1 : (uint64_t)INT64_MAX;
     for (; i < s.len; i++) {
         if (s.data[i] < '0' || s.data[i] > '9') {
             return false;
         }
-        uint64_t d = (uint64_t)(s.data[i] - '0');
-        if (v > (limit - d) / 10) {
+        uint64_t digit = (uint64_t)(s.data[i] - '0');
+        if (magnitude > (limit - digit) / 10) { /* The next step would exceed the limit. */
             return false;
         }
-        v = v * 10 + d;
+        magnitude = magnitude * 10 + digit;
     }
-    *out = negative ? (int64_t)(0 - v) : (int64_t)v;
+    *out = negative ? (int64_t)(0 - magnitude) : (int64_t)magnitude;
     return true;
 }
 
@@ -182,7 +182,7 @@ bool text_duration_ms(struct span s, uint64_t *ms)
     if (!text_int64(span_make(s.data, digits), &n)) {
         return false;
     }
-    uint64_t factor = digits == s.len ? 1000 : 0;
+    uint64_t factor = digits == s.len ? 1000 : 0; /* It stays 0 for an unknown unit. */
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         if (span_is(span_make(s.data + digits, s.len - digits), units[i].unit)) {
             factor = units[i].ms;
@@ -267,7 +267,7 @@ int text_hex_digit(char c)
     if (c >= '0' && c <= '9') {
         return c - '0';
     }
-    c = (char)(c | 0x20);
+    c = (char)(c | 0x20); /* Convert a letter to lower case. */
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
@@ -290,6 +290,8 @@ struct span text_next_address(struct span *text)
 {
     const char *end = text->data + text->len;
     for (const char *at; text->len > 0 && (at = memchr(text->data, '@', text->len)) != NULL;) {
+        /* Extend the range [from, to) around the '@'. Dots and apostrophes at its start, and dots
+         * at its end, are punctuation of the surrounding text. */
         const char *from = at, *to = at + 1;
         while (from > text->data && is_local_byte(from[-1])) {
             from--;
@@ -304,6 +306,7 @@ struct span text_next_address(struct span *text)
         while (to[-1] == '.') {
             to--;
         }
+        /* An address needs text before the '@' and a dot in the domain. */
         if (from < at && memchr(at, '.', (size_t)(to - at)) != NULL) {
             return span_make(from, (size_t)(to - from));
         }

@@ -65,6 +65,8 @@ static int take_number(struct date_text *r, int digits, int least, int most)
  * The algorithm counts years from March, so that a leap day is the last day of a year. */
 int64_t days_from_civil(int64_t year, int month, int day)
 {
+    /* An era is the 400-year cycle of 146097 days. March to July and August to December each have
+     * 153 days. 719468 is the number of days from 0000-03-01 to 1970-01-01. */
     year -= month <= 2;
     int64_t era = (year >= 0 ? year : year - 399) / 400, year_of_era = year - era * 400;
     int64_t day_of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
@@ -108,6 +110,7 @@ static int64_t take_seconds(struct date_text *r)
     return ms;
 }
 
+/* Parses "+03:00", "+0300" or "+03" as seconds east of UTC. Returns false for any other text. */
 bool text_utc_offset(struct span s, int32_t *offset_s)
 {
     struct date_text r = { .rest = s };
@@ -134,6 +137,7 @@ static struct span take_zone(struct date_text *r)
     if (take_any(r, "[") && r->rest.len > 0 && r->rest.data[r->rest.len - 1] == ']') {
         r->rest.len--;
     }
+    /* A zone name starts with a letter and has no spaces. */
     r->failed = r->failed || !isalpha((unsigned char)next_char(r)) ||
                 memchr(r->rest.data, ' ', r->rest.len) != NULL;
     return r->rest;
@@ -146,6 +150,7 @@ bool text_date_parse(struct span s, struct written_date *out)
     struct date_text r = { .rest = s };
     int32_t offset_s = 0;
     *out = (struct written_date){ .seconds = take_days(&r) * 86400 };
+    /* A time follows if the date is followed by 'T' or a space, and then by a digit. */
     out->has_time = r.rest.len > 1 && isdigit((unsigned char)r.rest.data[1]) && take_any(&r, "Tt ");
     if (out->has_time) {
         out->seconds += take_number(&r, 2, 0, 23) * 3600LL;

@@ -166,6 +166,7 @@ static void refresh_index(void)
     for (const char *p = file.bytes; (p = strchr(p, '\n')) != NULL; p++) {
         slots++;
     }
+    /* One allocation holds two arrays: the names, and the zones that they refer to. */
     const char **names = (const char **)calloc(2 * slots, sizeof *names);
     if (names == NULL) {
         free(file.bytes);
@@ -226,6 +227,7 @@ static int load_zone(struct cached_zone *zone, struct error *e)
     struct cached_file file;
     struct tzif tzif;
     int rc = read_if_changed(zone->name, &zone->file, &file);
+    /* If no file has this name, tzdata.zi may list it as an alias or in another letter case. */
     int listed = rc == ENOENT ? index_find(zone->name) : -1;
     if (listed >= 0 && is_zone_name(cache.targets[listed], strlen(cache.targets[listed]))) {
         rc = read_if_changed(cache.targets[listed], &zone->file, &file);
@@ -243,7 +245,7 @@ static int load_zone(struct cached_zone *zone, struct error *e)
                                         zone_folder(), strerror(rc));
     }
     if (file.bytes == NULL) {
-        return 0;
+        return 0; /* The file is unchanged. */
     }
     if (!tzif_read(span_make(file.bytes, (size_t)file.stat.st_size), &tzif)) {
         free(file.bytes);

@@ -131,6 +131,7 @@ static bool parse_rule(struct tzif *z)
     z->has_daylight = r.p < r.end;
     if (z->has_daylight) {
         skip_abbreviation(&r);
+        /* Without an offset of its own, daylight saving time is one hour ahead. */
         z->daylight_s = peek(&r) == ',' ? z->standard_s + 3600 : -parse_clock(&r, 24);
         z->daylight_start = parse_change(&r);
         z->daylight_end = parse_change(&r);
@@ -151,8 +152,10 @@ static int64_t change_time(const struct tzif_change *change, int64_t year)
         /* Week 5 means the month's last week, so go back a week if the day is in the next month. */
         day -= day >= next ? 7 : 0;
     } else if (change->form == 'J' && change->day >= 60) {
+        /* The form 'J' never counts February 29, so its day 60 is always March 1. */
         day = days_from_civil(year, 3, 1) + change->day - 60;
     } else {
+        /* The form 'J' counts days from 1, and the plain form from 0. */
         day = days_from_civil(year, 1, 1) + change->day - (change->form == 'J');
     }
     return day * DAY_S + change->time_s;
@@ -193,6 +196,8 @@ static bool read_block(struct span *rest, size_t time_bytes, struct tzif *z)
     if (rest->len < HEADER_BYTES || memcmp(header, "TZif", 4) != 0) {
         return false;
     }
+    /* The header's counts (RFC 9636, section 3.1): two arrays of one-byte indicators, the leap
+     * seconds, the transition times, the local time types and the bytes of abbreviations. */
     uint64_t flags = (uint64_t)big_endian_32(header + 20) + big_endian_32(header + 24);
     uint64_t leaps = big_endian_32(header + 28), times = big_endian_32(header + 32);
     uint64_t types = big_endian_32(header + 36), chars = big_endian_32(header + 40);
@@ -241,6 +246,8 @@ static bool read_footer(struct span rest, struct tzif *z)
     return z->rule.len == 0 || parse_rule(z);
 }
 
+/* Parses and validates a TZif file. It starts with a data block that has 4-byte times. From version
+ * 2 on, a block with 8-byte times and a footer follow, and replace the first block. */
 bool tzif_read(struct span bytes, struct tzif *out)
 {
     struct span rest = bytes;
@@ -248,7 +255,7 @@ bool tzif_read(struct span bytes, struct tzif *out)
     if (!read_block(&rest, 4, out)) {
         return false;
     }
-    bool version_1 = bytes.data[4] == 0; /* Later versions repeat the block with 64-bit times. */
+    bool version_1 = bytes.data[4] == 0; /* Byte 4 is the format version. */
     return (version_1 || (read_block(&rest, 8, out) && read_footer(rest, out))) &&
            block_is_valid(out);
 }
@@ -276,9 +283,12 @@ int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
             high = middle;
         }
     }
+    /* `passed` is the number of transitions up to utc_s. A zone without time types is a fixed
+     * offset, which rule_offset() returns too. */
     if (passed == z->time_count && (z->rule.len > 0 || z->type_count == 0)) {
         return rule_offset(z, clamp_time(utc_s));
     }
+    /* Before the first transition, time type 0 applies. */
     return type_offset(z, passed == 0 ? 0 : z->type_indices[passed - 1]);
 }
 
