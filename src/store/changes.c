@@ -91,6 +91,8 @@ static int seat_status_for_order(const struct order *o)
 static void report_place(struct change_feed *f, const struct order *from, const struct order *to,
                          const struct place *p)
 {
+    /* Places in both versions follow the order's status. Lost places become free, and gained ones
+     * were free. */
     uint32_t had = count_places(from, p), has = count_places(to, p);
     const struct order *o = to != NULL ? to : from;
     uint32_t both = had < has ? had : has;

@@ -131,8 +131,8 @@ struct span order_fields_find(struct span fields, enum order_field tag);
 /* Returns whether the bytes are a valid encoding of an order's optional fields. If `patch` is true,
  * the bytes are an update to those fields, in which a value may be empty. */
 bool order_fields_valid(struct span fields, bool patch);
-/* The first function appends one record (row) of an order field as a JSON object. The second
- * appends all records of a SHAPE_LIST field as a JSON array. */
+/* order_row_put_json() appends one record (row) of an order field as a JSON object.
+ * order_list_put_json() appends all records of a SHAPE_LIST field as a JSON array. */
 void order_row_put_json(struct buf *out, enum order_field tag, const struct order_row *row);
 void order_list_put_json(struct buf *out, enum order_field tag, struct span value);
 

@@ -50,6 +50,7 @@ static void free_orders(struct store *s)
         struct order *o = record_at(s, slot)->v;
         if (o != NULL) {
             struct customer *c = customer_of(o);
+            /* A customer is freed with its last order, and must have an empty list by then. */
             c->first = c->last = 0;
             order_free(s, o);
         }

@@ -128,7 +128,8 @@ struct event {
     uint32_t number; /* Serial number, never reused. Effects and places refer to it. */
     bool open;
     const struct chart *chart;
-    struct span id, chart_id, attributes /* JSON text */, ruleset, currency /* ISO 4217 or "" */;
+    /* `attributes` is JSON text. `currency` is an ISO 4217 code, or empty. */
+    struct span id, chart_id, attributes, ruleset, currency;
     uint64_t index; /* Log index of the last change to the event or one of its seats. */
     uint32_t counts[SEAT_STATUS_COUNT];
 };
@@ -156,7 +157,7 @@ struct result {
 struct policy_record {
     uint32_t version;
     uint64_t time_ms;
-    struct span author, sha256 /* 64 hex digits */, bundle;
+    struct span author, sha256, bundle; /* `sha256` is the bundle's hash in 64 hex digits. */
 };
 
 struct store *store_new(void); /* Returns NULL if out of memory. */
@@ -223,8 +224,8 @@ uint64_t store_time_ms(const struct store *s); /* Time of the newest applied log
 uint64_t store_index(const struct store *s);   /* Index of the newest applied log entry. */
 /* Returns the index of the newest log entry that the current state depends on. The entry that is
  * being built counts only once it has changed something. If `undone` is true, the open transaction
- * is ignored because the caller will undo it. Entries that do not reach the store, such as a new
- * leader's first entry, are never returned. */
+ * is ignored because the caller will undo it. The result is never the index of an entry that
+ * bypasses the store, such as a new leader's first entry. */
 uint64_t store_index_shown(const struct store *s, bool undone);
 /* Blocks or unblocks one seat without an effect, so that this replica diverges. It is only for
  * tests and `debug tamper`. */

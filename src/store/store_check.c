@@ -106,18 +106,21 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
                           struct error *e)
 {
     struct span id = span_make(c->id, c->len);
-    uint32_t before = 0;
+    uint32_t previous_slot = 0;
     for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
         const struct order_record *r = record_at(s, slot);
-        if (r->v == NULL || r->v->customer != c->id || r->customer_prev != before ||
-            (before != 0 && record_at(s, before)->serial >= r->serial)) {
+        /* Each order must belong to the customer, link back to its predecessor and be newer than
+         * it. */
+        if (r->v == NULL || r->v->customer != c->id || r->customer_prev != previous_slot ||
+            (previous_slot != 0 && record_at(s, previous_slot)->serial >= r->serial)) {
             return fail_invariant(e, "S3", "a customer's list is broken", id);
         }
-        before = slot;
+        previous_slot = slot;
         ++*listed;
     }
-    return c->last == before ? 0
-                             : fail_invariant(e, "S3", "a customer's list has the wrong tail", id);
+    return c->last == previous_slot
+               ? 0
+               : fail_invariant(e, "S3", "a customer's list has the wrong tail", id);
 }
 
 /* Adds the places in `p` to the held or the booked count in `use`, according to the order's
@@ -324,6 +327,8 @@ int check_event(const struct store *s, const struct event_object *ev, struct err
             return fail_invariant(e, "S1", "a taken seat does not refer to a live order",
                                   ev->pub.id);
         }
+        /* Without an order, the `slot` bits must be 0 (free) or the name ID of a reason
+         * (blocked). */
         if ((status == SEAT_FREE && slot != 0) ||
             (status == SEAT_BLOCKED && slot >= s->names_len)) {
             return fail_invariant(e, "S1", "a seat's word is malformed", ev->pub.id);
@@ -402,17 +407,17 @@ uint64_t store_digest(const struct store *s) { return digest_of(s, s->sum); }
 /* Verifies all invariants of the store (see store.h). Returns 0 or ERR_CORRUPT. */
 int store_check(const struct store *s, struct error *e)
 {
-    uint64_t seats = 0, taken = 0;
-    int rc = check_orders(s, &seats, e);
+    uint64_t seats_in_orders = 0, seats_taken = 0;
+    int rc = check_orders(s, &seats_in_orders, e);
     if (rc == 0) {
         rc = check_customers(s, e);
     }
     for (uint32_t n = s->event_first; n != 0 && rc == 0; n = s->events[n]->next) {
         rc = check_event(s, s->events[n], e);
-        taken +=
+        seats_taken +=
             (uint64_t)s->events[n]->pub.counts[SEAT_HELD] + s->events[n]->pub.counts[SEAT_BOOKED];
     }
-    if (rc == 0 && taken != seats) {
+    if (rc == 0 && seats_taken != seats_in_orders) {
         rc = fail_invariant(e, "S1", "some taken seats belong to no order", span_of("seats"));
     }
     if (rc == 0) {

@@ -72,8 +72,8 @@ struct store {
     size_t tx_start;
     uint32_t effect_start;
     struct buf effects;
-    uint64_t time_before_rewind,
-        index_before_rewind; /* The time and index to restore after a rewind. */
+    /* The time and index to restore after a rewind. */
+    uint64_t time_before_rewind, index_before_rewind;
 
     struct snapshot *snapshot; /* The snapshot that is being written, or NULL. */
     uint32_t snapshot_epoch;

@@ -186,6 +186,8 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     case UNDO_BODY:
     case UNDO_EVENT: {
         struct event_object *ev = event_at(s, u->number);
+        /* UNDO_SEAT changes only the blocked seats, and UNDO_TOUCH only the event's own fields. The
+         * other two kinds can change both. */
         if (ev != NULL && u->kind != UNDO_SEAT) {
             snapshot_before_event(s, ev);
         }
@@ -195,14 +197,17 @@ void snapshot_barrier(struct store *s, const struct undo *u)
         break;
     }
     case UNDO_KV: snapshot_before_kv(s, u->old.p, u->new.p); break;
-    case UNDO_KV_PATCH: snapshot_before_kv(s, u->old.p, NULL); break;
+    case UNDO_KV_PATCH:
+        snapshot_before_kv(s, u->old.p, NULL);
+        break;
+        /* These objects are immutable or were written when the snapshot began (snapshot_write.c).
+         */
     case UNDO_CHART:
     case UNDO_RESULT:
     case UNDO_RESULT_DROP:
     case UNDO_LEDGER:
     case UNDO_NAME:
     case UNDO_POLICY:
-    /* These objects are immutable or were written when the snapshot began (snapshot_write.c). */
     case UNDO_RECORD: break;
     }
 }
@@ -230,7 +235,7 @@ void undo_down_to(struct store *s, size_t len)
     while (g->len > len) {
         const struct undo *u = &g->records[--g->len];
         undo_apply(s, u, false /* forward */, false /* first */);
-        undo_discard(s, u, false);
+        undo_discard(s, u, false /* committed */);
     }
 }
 
@@ -316,7 +321,7 @@ void store_group_commit(struct store *s)
     ASSERT(s->groups_len > (s->group_open ? 1u : 0u) && !s->rewound);
     struct undo_group *g = group_nth(s, 0);
     for (size_t i = 0; i < g->len; i++) {
-        undo_discard(s, &g->records[i], true);
+        undo_discard(s, &g->records[i], true /* committed */);
     }
     g->len = 0;
     s->groups_first = (s->groups_first + 1) % s->groups_cap;

@@ -437,6 +437,8 @@ static int read_areas(struct chart *c, struct reader *r, struct error *e)
 static int read_seats(struct chart *c, struct reader *r, unsigned has, struct error *e)
 {
     uint64_t labels_bytes = 0, aliases_bytes = 0;
+    /* Per seat: the label's length (1 byte), the attributes (2 bytes), and optionally the table, x
+     * and y (4 bytes each) and the alias's length (1 byte). The texts follow at the end. */
     const uint8_t *lens = reader_raw(r, c->seats);
     c->attrs = reader_raw(r, (size_t)c->seats * 2);
     c->seat_table = has & CHART_HAS_TABLES ? reader_raw(r, (size_t)c->seats * 4) : NULL;
@@ -467,6 +469,7 @@ static int decode_parts(struct chart *c, struct error *e)
         return fail_corrupt(e, "unknown format");
     }
     unsigned has = reader_u8(&r);
+    /* `has` may contain only known flags. The 3 or 1 is the minimum size of one item in bytes. */
     if (has > (CHART_HAS_XY | CHART_HAS_ALIASES | CHART_HAS_TABLES) ||
         !read_count(&r, CHART_SEATS_MAX, 3, &c->seats) ||
         !read_count(&r, CHART_SEATS_MAX, 3, &c->rows_count) ||
@@ -476,12 +479,12 @@ static int decode_parts(struct chart *c, struct error *e)
         !read_count(&r, CHART_AREAS_MAX, 3, &c->areas_count)) {
         return fail_corrupt(e, "bad count");
     }
-    int rc = read_names(c, &r, c->sections_count, true, &c->sections, e);
+    int rc = read_names(c, &r, c->sections_count, true /* may_be_empty */, &c->sections, e);
     if (rc == 0) {
-        rc = read_names(c, &r, c->categories_count, false, &c->categories, e);
+        rc = read_names(c, &r, c->categories_count, false /* may_be_empty */, &c->categories, e);
     }
     if (rc == 0) {
-        rc = read_names(c, &r, c->tables_count, true, &c->tables, e);
+        rc = read_names(c, &r, c->tables_count, true /* may_be_empty */, &c->tables, e);
     }
     if (rc == 0) {
         rc = read_rows(c, &r, e);

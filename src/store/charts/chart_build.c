@@ -35,7 +35,7 @@ struct chart_builder {
     uint32_t sections_count, categories_count, tables_count, rows_count, seats, areas_count;
     struct buf rows;       /* Array of struct builder_row. */
     struct buf attrs;      /* Each seat's category and flags, packed into a u16. */
-    struct buf seat_table; /* One u32 per seat, which identifies its table. */
+    struct buf seat_table; /* One u32 per seat: its table's number plus 1, or 0 for none. */
     struct buf xs, ys;     /* Each seat's coordinates, as 32-bit floats. */
     struct buf areas;      /* Array of struct chart_area. The names are in `area_names`. */
     struct name_set labels, aliases, area_names;
@@ -208,14 +208,16 @@ static int64_t add_name(struct buf *list, uint32_t *count, uint32_t max, struct 
 /* Adds a section and returns its number. On failure, it sets `e` and returns -1. */
 int64_t chart_add_section(struct chart_builder *b, struct span name, struct error *e)
 {
-    return add_name(&b->sections, &b->sections_count, CHART_SEATS_MAX, name, true, "section", e);
+    return add_name(&b->sections, &b->sections_count, CHART_SEATS_MAX, name,
+                    true /* may_be_empty */, "section", e);
 }
 
 /* Adds a table at which guests sit, and returns its number. On failure, it sets `e` and returns
  * -1. */
 int64_t chart_add_table(struct chart_builder *b, struct span name, struct error *e)
 {
-    return add_name(&b->tables, &b->tables_count, CHART_SEATS_MAX, name, true, "table", e);
+    return add_name(&b->tables, &b->tables_count, CHART_SEATS_MAX, name, true /* may_be_empty */,
+                    "table", e);
 }
 
 /* Returns the number of a category, which is added if it is new. On failure, it sets `e` and
@@ -229,8 +231,8 @@ int64_t chart_add_category(struct chart_builder *b, struct span name, struct err
             return i;
         }
     }
-    return add_name(&b->categories, &b->categories_count, CHART_CATEGORIES_MAX, name, false,
-                    "category", e);
+    return add_name(&b->categories, &b->categories_count, CHART_CATEGORIES_MAX, name,
+                    false /* may_be_empty */, "category", e);
 }
 
 static struct builder_row *row_at(struct chart_builder *b, uint32_t row)
@@ -252,7 +254,8 @@ int64_t chart_add_row(struct chart_builder *b, struct span name, uint32_t sectio
     if (!buf_reserve(&b->rows, sizeof row)) {
         return fail_no_memory(e);
     }
-    int64_t n = add_name(&b->row_names, &b->rows_count, CHART_SEATS_MAX, name, true, "row", e);
+    int64_t n = add_name(&b->row_names, &b->rows_count, CHART_SEATS_MAX, name,
+                         true /* may_be_empty */, "row", e);
     if (n >= 0) {
         buf_put(&b->rows, &row, sizeof row);
     }

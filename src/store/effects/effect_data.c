@@ -197,7 +197,7 @@ int do_record_set(struct store *s, const struct effect *f, struct error *e)
         rc = error_set(e, ERR_LIMIT, "cannot store more than %d cluster records", RECORDS_MAX);
     }
     if (rc != 0 || (old == NULL && f->text.len == 0)) {
-        return rc;
+        return rc; /* Deleting a record that does not exist succeeds and changes nothing. */
     }
     struct blob_object *fresh = NULL;
     if (!undo_reserve(s, 1) ||

@@ -40,9 +40,10 @@ static uint32_t count_same_places(const struct place *list, uint32_t count, cons
     return n;
 }
 
-/* Divides the first order's places into two groups. The order keeps the places that are listed in
- * `p`, and the rest go to the second order. Returns ERR_BADARG if a kept place appears more or less
- * often in `p` than in the order, or if a standing area would be exchanged. */
+/* Divides the first order's places into two groups. `p` lists the places that it has after the
+ * exchange, so it keeps those, and the rest go to the second order. Returns ERR_BADARG if a kept
+ * place appears more or less often in `p` than in the order, or if a standing area would be
+ * exchanged. */
 static int divide_first_order(struct exchange *x, const struct order *first,
                               const struct effect_places *p, struct error *e)
 {
@@ -121,8 +122,8 @@ static int exchange_init(struct store *s, const struct order *first, const struc
     return rc;
 }
 
-/* Stores three facts about an exchange in the order `o`: its time, the policy version that
- * evaluated it, and whether the policy's rules were skipped (`unjudged`). */
+/* Records in the order `o` the time of the exchange, the policy version that evaluated it, and
+ * whether the policy's rules were skipped (`unjudged`). */
 static void mark_exchanged(const struct store *s, const struct effect *f, struct order *o)
 {
     set_changed_now(s, o);

@@ -122,13 +122,15 @@ static bool are_alike(const struct place *a, const struct place *b, enum likenes
 static void pair_tickets(struct ticket_list *old, struct ticket_list *new, enum likeness likeness,
                          bool backward)
 {
-    for (uint32_t a = 0; a < new->count; a++) {
-        uint32_t i = backward ? new->count - 1 - a : a;
-        for (uint32_t b = 0; b < old->count && new->partner[i] == NO_TICKET; b++) {
-            uint32_t k = backward ? old->count - 1 - b : b;
-            if (old->partner[k] == NO_TICKET && are_alike(old->place[k], new->place[i], likeness)) {
-                old->partner[k] = (uint16_t)i;
-                new->partner[i] = (uint16_t)k;
+    for (uint32_t new_step = 0; new_step < new->count; new_step++) {
+        uint32_t new_index = backward ? new->count - 1 - new_step : new_step;
+        for (uint32_t old_step = 0; old_step < old->count && new->partner[new_index] == NO_TICKET;
+             old_step++) {
+            uint32_t old_index = backward ? old->count - 1 - old_step : old_step;
+            if (old->partner[old_index] == NO_TICKET &&
+                are_alike(old->place[old_index], new->place[new_index], likeness)) {
+                old->partner[old_index] = (uint16_t)new_index;
+                new->partner[new_index] = (uint16_t)old_index;
             }
         }
     }

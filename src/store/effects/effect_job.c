@@ -158,8 +158,8 @@ static int add_job(struct store *s, const struct effect *f, struct job_queue *ch
     if (!job_id_valid(job.id) || job.key.len > JOB_KEY_BYTES_MAX || !text_is_utf8(job.key)) {
         return error_set(e, ERR_BADARG, "the job's ID or key is invalid");
     }
-    /* A job ID contains the index of the log entry that adds the job, so it can collide only with
-     * another job from the same log entry. */
+    /* A job ID must contain the index of the current log entry. It can then collide only with a job
+     * from the same entry, which link_job() detects. */
     if (job_id_index(job.id) != s->index ||
         (job.key.len > 0 && jobs_key_holder(s, change, job.key).len > 0)) {
         return error_set(e, ERR_CONFLICT, "the job's ID or key is already in use");
@@ -222,6 +222,7 @@ static int change_jobs(struct store *s, const struct effect *f, struct job_queue
                    ? change_job(s, f, &job, change, e)
                    : error_set(e, ERR_NOTFOUND, "there is no such job");
     }
+    /* Without a job ID, the effect applies to the first f->number jobs in the state f->set. */
     int rc = 0;
     job.id = SPAN_EMPTY;
     for (uint32_t n = 0;

@@ -89,6 +89,7 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
     struct span charged_event = SPAN_EMPTY;
     buf_clear(&l->totals);
     buf_clear(&l->lines);
+    /* Start with what the order is worth now, and then subtract every earlier sale. */
     entry->sold = entry->account.kept;
     if (o != NULL && o->status == ORDER_BOOKED) {
         entry->sold += o->price;
@@ -97,7 +98,7 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
     for (uint32_t serial = entry->previous; serial != 0; serial = earlier.previous) {
         ledger_read(s, serial, &earlier);
         entry->sold -= earlier.sold;
-        int64_t change = earlier.sold;
+        int64_t change = earlier.sold; /* Minus the lines, this is the change in charges. */
         while (ledger_next_line(&earlier, &line)) {
             change -= line.amount;
             line.count = -line.count;
@@ -121,7 +122,7 @@ static bool derive_sale(struct store *s, const struct order *o, struct ledger_en
         if (++lines <= LEDGER_LINES_MAX) {
             ledger_encode_line(total, entry->event, &l->lines);
         } else {
-            entry->sold -= total->amount;
+            entry->sold -= total->amount; /* This line is left for the next entry. */
         }
     }
     entry->lines = buf_span(&l->lines);
@@ -234,6 +235,7 @@ static void set_money(const struct effect *f, enum ledger_kind kind, struct ledg
 static int record_sale(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = 0;
+    /* A sale may need several entries, for example if it has too many lines for one. */
     for (bool first = true, complete = false; rc == 0 && !complete; first = false) {
         struct ledger_entry entry;
         uint32_t slot;
@@ -253,6 +255,8 @@ static int record_sale(struct store *s, const struct effect *f, struct error *e)
         if (s->ledger.totals.failed || s->ledger.lines.failed) {
             return no_memory(e);
         }
+        /* Append the entry only if it records something: a payment, a sale, kept charges, or a
+         * change in whether the order is paid outside Usher. */
         if (entry.kind == LEDGER_PAYMENT || entry.sold != 0 || entry.lines.len > 0 ||
             (first && (f->kept != 0 || entry.account.elsewhere != was_elsewhere))) {
             rc = append_entry(s, slot, &entry, e);

@@ -46,7 +46,7 @@ static int mark_events_changed(struct store *s, const struct order *o, struct er
     for (uint32_t i = 0; o != NULL && i < o->places_count && rc == 0; i++) {
         struct event_object *ev = event_at(s, o->places[i].event);
         bool same_as_previous = i > 0 && o->places[i].event == o->places[i - 1].event;
-        rc = ev == NULL || same_as_previous ? 0 : mark_event_changed(s, ev, true, e);
+        rc = ev == NULL || same_as_previous ? 0 : mark_event_changed(s, ev, true /* sold */, e);
     }
     return rc;
 }
@@ -169,7 +169,7 @@ int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e)
 {
-    const struct event *first = NULL;
+    const struct event *with_currency = NULL; /* The previous event that has a currency. */
     for (uint32_t i = 0; i < count; i++) {
         if (i > 0 && places[i].event == places[i - 1].event) {
             continue;
@@ -184,11 +184,11 @@ int check_events(const struct store *s, const struct place *places, uint32_t cou
         if (ev->currency.len == 0) {
             continue;
         }
-        if (first != NULL && !span_eq(first->currency, ev->currency)) {
+        if (with_currency != NULL && !span_eq(with_currency->currency, ev->currency)) {
             return error_set(e, ERR_CONFLICT, "events %.*s and %.*s have different currencies",
-                             SPAN_ARG(first->id), SPAN_ARG(ev->id));
+                             SPAN_ARG(with_currency->id), SPAN_ARG(ev->id));
         }
-        first = ev;
+        with_currency = ev;
     }
     return 0;
 }
@@ -219,6 +219,7 @@ int effect_places_init(struct store *s, const struct effect *f, struct effect_pl
             rc = error_set(e, ERR_BADARG, "no ticket type has number %u", f->places[i].type);
         }
     }
+    /* The effect's own array can be used as it is, unless the ticket types are given as text. */
     if (rc != 0 || f->types == NULL || p->count == 0) {
         return rc;
     }
@@ -333,11 +334,13 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
             return rc;
         }
     }
+    /* If places remain, the order only loses the listed ones. Otherwise the whole order ends. */
+    bool stays_live = parts.kept_count > 0;
     struct order *to;
-    if (parts.kept_count > 0) {
+    if (stays_live) {
         to = order_make(s, o, order_id(o), customer_of(o), parts.kept, parts.kept_count,
                         order_metadata(o));
-        to = draft_follow_tickets(s, to, o, true);
+        to = draft_follow_tickets(s, to, o, true /* keeps_last */);
     } else {
         to = next_version(s, o, order_metadata(o));
     }
@@ -345,9 +348,9 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
         rc = no_memory(e);
     } else {
         set_changed_now(s, to);
-        to->price = o->price - (parts.kept_count > 0 ? parts.taken_price : 0);
-        to->status = parts.kept_count > 0 ? o->status : (uint8_t)f->code;
-        to->expires_ms = parts.kept_count > 0 ? o->expires_ms : 0;
+        to->price = o->price - (stays_live ? parts.taken_price : 0);
+        to->status = stays_live ? o->status : (uint8_t)f->code;
+        to->expires_ms = stays_live ? o->expires_ms : 0;
         rc = change_order(s, slot, to, e);
     }
     parts_free(s, &parts);
@@ -388,7 +391,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
     }
     struct order *to =
         order_make(s, o, order_id(o), customer_of(o), p.places, p.count, order_metadata(o));
-    to = draft_patch(s, draft_follow_tickets(s, to, o, false), f->fields);
+    to = draft_patch(s, draft_follow_tickets(s, to, o, false /* keeps_last */), f->fields);
     if (to == NULL) {
         rc = no_memory(e);
     } else {

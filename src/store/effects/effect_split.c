@@ -106,8 +106,10 @@ static int split_off(struct store *s, const struct order *o, uint32_t slot, cons
         order_make(s, o, order_id(o), customer_of(o), p->kept, p->kept_count, metadata);
     struct order *new_order =
         order_make(s, o, f->id2, customer_of(o), p->taken, p->taken_count, metadata);
-    rest = draft_follow_tickets(s, rest, o, true);
-    new_order = draft_erase(s, draft_follow_tickets(s, new_order, o, false), NOT_COPIED_BY_SPLIT);
+    /* Of several identical tickets, the new order gets the first ones and `rest` the last ones. */
+    rest = draft_follow_tickets(s, rest, o, true /* keeps_last */);
+    new_order = draft_erase(s, draft_follow_tickets(s, new_order, o, false /* keeps_last */),
+                            NOT_COPIED_BY_SPLIT);
     uint32_t new_slot = rest != NULL && new_order != NULL ? order_slot(s) : 0;
     if (new_slot == 0) {
         order_free(s, rest);
@@ -187,19 +189,20 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    struct customer *to = customer_intern(s, f->customer);
-    struct order *v = to == NULL ? NULL
-                                 : order_make(s, o, order_id(o), to, o->places, o->places_count,
-                                              order_metadata(o));
-    v = draft_erase(s, v, ERASED_BY_GIVE);
-    if (v == NULL) {
+    struct customer *customer = customer_intern(s, f->customer);
+    struct order *new_version = customer == NULL
+                                    ? NULL
+                                    : order_make(s, o, order_id(o), customer, o->places,
+                                                 o->places_count, order_metadata(o));
+    new_version = draft_erase(s, new_version, ERASED_BY_GIVE);
+    if (new_version == NULL) {
         rc = no_memory(e);
     } else {
-        set_changed_now(s, v);
-        rc = change_order(s, slot, v, e);
+        set_changed_now(s, new_version);
+        rc = change_order(s, slot, new_version, e);
     }
-    if (to != NULL) {
-        customer_unref(s, to);
+    if (customer != NULL) {
+        customer_unref(s, customer);
     }
     return rc;
 }

@@ -88,6 +88,7 @@ static bool add_page(struct store *s)
 static bool grow_page(struct store *s, struct ledger_page *page, uint32_t position, size_t bytes)
 {
     size_t used = start_of(page, position), needed = used + bytes;
+    /* Cap the estimate at 256 bytes per entry, so that one large entry does not inflate it. */
     size_t average = needed / (position + 1);
     size_t cap = needed + (PAGE_ENTRIES - 1 - position) * (average < 256 ? average + 1 : 256);
     char *data = slab_alloc(&s->slab, cap);
@@ -318,6 +319,7 @@ struct ledger_account order_account_at(const struct store *s, const struct order
 {
     struct ledger_entry entry;
     for (uint32_t serial = ledger_newest(s, order_id(o)); serial != 0; serial = entry.previous) {
+        /* The totals of the most recently written (staged) entry are cached. */
         if (serial == s->ledger.staged && serial <= last) {
             return s->ledger.staged_account;
         }

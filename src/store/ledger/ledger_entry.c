@@ -90,6 +90,7 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out)
 void ledger_encode_line(const struct ledger_line *line, struct span event, struct buf *out)
 {
     size_t texts = line->event.len + line->category.len + line->type.len;
+    /* The five varints are three string lengths, the count and the amount. */
     if (!buf_reserve(out, 5 * VARINT_BYTES_MAX + texts)) {
         return;
     }

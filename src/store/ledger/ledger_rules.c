@@ -106,6 +106,7 @@ static bool completes_transfer(const struct store *s, const struct ledger_entry 
  * nonzero payment, refund, transfer or sale amount. */
 static bool has_amounts(const struct store *s, uint32_t newest)
 {
+    /* Start with an empty dummy entry that leads to `newest`, and walk backward. */
     struct ledger_entry entry = { .previous = newest };
     while (entry.previous != 0 && entry.amount == 0 && entry.sold == 0) {
         ledger_read(s, entry.previous, &entry);

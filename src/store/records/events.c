@@ -155,7 +155,7 @@ struct body *body_make(struct store *s, struct chart_cell *chart, struct span at
     b->currency_len = (uint8_t)currency.len;
     struct span parts[] = { attributes, ruleset, currency };
     char *p = b->text;
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         if (parts[i].len > 0) {
             memcpy(p, parts[i].data, parts[i].len);
             p += parts[i].len;

@@ -197,6 +197,7 @@ static bool read_job(const struct job_queue *q, enum job_state state, const stru
         return false;
     }
     if (state == JOB_WAITING) {
+        /* A waiting job's due time is the first part of its ID. */
         out->due_ms = read_digits(out->id.data, TIME_DIGITS);
     }
     return out->key.len <= JOB_KEY_BYTES_MAX && out->error.len <= JOB_ERROR_BYTES_MAX &&
@@ -361,6 +362,8 @@ bool jobs_next_due(const struct store *s, const struct job_queue *q, enum job_st
     struct job_key range, previous;
     const struct span prefix = begin_range(&range, q->owner, q->name, RANGE_SCHEDULE);
     struct kv entry = { .key = after != NULL ? job_schedule_key(&previous, after) : prefix };
+    /* A schedule key is the prefix, the due time and the job ID. A key is skipped unless it matches
+     * a job with that due time. */
     const size_t id_at = prefix.len + TIME_DIGITS;
     while (entry_after(s, prefix, entry.key, &entry)) {
         if (entry.key.len == id_at + JOB_ID_BYTES &&

@@ -29,6 +29,7 @@ uint64_t seat_hash(uint32_t event, uint32_t seat, uint32_t word)
         return 0;
     }
     uint64_t state = (uint64_t)SEED_SEAT << 56 | (uint64_t)word_status(word) << 32;
+    /* The reason for a block is hashed. An order's slot is not, because slots differ by node. */
     if (word_status(word) == SEAT_BLOCKED) {
         state |= word & WORD_MASK;
     }
@@ -77,6 +78,8 @@ static int check_seat(struct store *s, struct event_object *ev, const struct pla
         return error_set(e, ERR_BADARG, "seat %.*s of event %.*s is listed twice", SPAN_ARG(label),
                          SPAN_ARG(id));
     }
+    /* The state `word` is 0 for a free seat. For a held or booked seat, its low bits are the slot
+     * of the order. */
     bool own = slot != 0 && word_status(word) != SEAT_BLOCKED && (word & WORD_MASK) == slot;
     if (word != 0 && !own) {
         return fail_seat_taken(ev, p->number, word, e);
@@ -156,7 +159,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
         return error_set(e, ERR_TOOBIG, "the order has %u places, but the limit is %d", count,
                          ORDER_SEATS_MAX);
     }
-    exclude_own_area_places(s, slot, true);
+    exclude_own_area_places(s, slot, true /* subtract */);
     int rc = 0;
     uint32_t done = 0;
     uint64_t total = 0;
@@ -178,6 +181,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
         rc = error_set(e, ERR_TOOBIG, "the order has %llu places, but the limit is %d",
                        (unsigned long long)total, ORDER_SEATS_MAX);
     }
+    /* Undo the temporary marks that check_area() and check_seat() have made. */
     while (done-- > 0) {
         const struct place *p = &places[done];
         struct body *b = event_at(s, p->event)->body;
@@ -187,7 +191,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
             b->seats[p->number] = s->scratch[done];
         }
     }
-    exclude_own_area_places(s, slot, false);
+    exclude_own_area_places(s, slot, false /* subtract */);
     return rc;
 }
 
@@ -251,6 +255,8 @@ const struct order *store_seat_order(const struct store *s, const struct event *
 {
     ASSERT(seat < chart_seats(ev->chart));
     uint32_t word = object_of(ev)->body->seats[seat];
+    /* The packed state is 0 for a free seat. For a taken seat, its low bits are the order's
+     * slot. */
     if (word == 0 || word_status(word) == SEAT_BLOCKED) {
         return NULL;
     }

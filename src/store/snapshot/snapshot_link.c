@@ -117,6 +117,7 @@ static int link_events(struct store_loader *l, struct error *e)
     struct reader r;
     struct event_item it;
     reader_init(&r, l->events.data, l->events.len);
+    /* Find each event's offset and number. The encoding was checked when it was buffered. */
     for (size_t i = 0; i < count; i++) {
         list[i].at = (uint32_t)(l->events.len - reader_left(&r));
         (void)item_get_event(&r, &it);
@@ -186,12 +187,14 @@ static int link_order(struct store_loader *l, struct staged_order *staged, struc
 {
     struct store *s = l->store;
     struct order *o = staged->order;
+    /* The serial number and the ID must be new, and a live order's seats must be free. */
     if (staged->serial < s->next_serial || order_find(s, order_id(o)) != 0 ||
         !places_are_valid(l, o) ||
-        (order_live(o) && places_check(s, 0, o->places, o->places_count, true, NULL) != 0)) {
+        (order_live(o) &&
+         places_check(s, 0, o->places, o->places_count, true /* overbook */, NULL) != 0)) {
         return loader_corrupt(e, "invalid order");
     }
-    s->next_serial = staged->serial;
+    s->next_serial = staged->serial; /* order_slot() gives the order this serial number. */
     uint32_t slot = order_reserve(s, o) ? order_slot(s) : 0;
     if (slot == 0) {
         return no_memory(e);

@@ -307,6 +307,7 @@ static int load_counts(struct store_loader *l, struct reader *r, struct error *e
  * this point. */
 static int load_block(struct store_loader *l, uint8_t type, struct reader *r, struct error *e)
 {
+    /* BLOCK_META must come first and only once, and nothing may follow BLOCK_END. */
     if (l->ended || (type == BLOCK_META) == l->meta_seen) {
         return loader_corrupt(e, "a block out of order");
     }

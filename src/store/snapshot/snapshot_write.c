@@ -17,7 +17,7 @@
  *   charts, policies  Immutable. The snapshot holds a reference to each.
  *   cluster records   There are few, so they are written at the beginning.
  *
- * Running out of memory in the write barrier must not fail the store's change. The snapshot is
+ * Running out of memory in snapshot_before_*() must not fail the store's change. The snapshot is
  * marked as failed instead, and the next store_snapshot_next() reports it.
  *
  * Invariants
@@ -153,6 +153,7 @@ void snapshot_before_order(struct store *s, uint32_t slot)
 void snapshot_before_event(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
+    /* Skip an event that is newer than the snapshot, or that already has the snapshot's epoch. */
     if (n != NULL && ev->pub.number < n->meta.next_event && ev->fields_epoch != n->epoch) {
         ev->fields_epoch = n->epoch;
         item_put_event(&n->items, ev);
@@ -276,7 +277,7 @@ static bool start_snapshot(struct snapshot *n)
     n->meta = (struct snapshot_meta){ s->time_ms, s->index, s->next_serial, store_digest(s),
                                       s->next_event };
     n->names_end = s->names_len;
-    n->name = n->slot = n->event = 1;
+    n->name = n->slot = n->event = 1; /* Names, order slots and events are numbered from 1. */
     n->result = s->results.head;
     n->results_end = s->results.tail;
     n->ledger_end = ledger_count(s);
@@ -462,14 +463,15 @@ static void step_events(struct snapshot *n)
  * phase. */
 static void step_orders(struct snapshot *n)
 {
-    for (int i = 0, work = 0; i < STEP_SLOTS && work < STEP_ORDERS; i++) {
+    for (int examined = 0, written = 0; examined < STEP_SLOTS && written < STEP_ORDERS;
+         examined++) {
         if (n->slot >= n->slots_end) {
             n->phase++;
             return;
         }
         if (!is_written(n, n->slot) && record_at(n->store, n->slot)->v != NULL) {
             write_order(n, n->slot);
-            work++;
+            written++;
         }
         n->slot++;
     }
@@ -497,7 +499,7 @@ static void step_results(struct snapshot *n)
 {
     for (int i = 0; i < STEP_RESULTS; i++) {
         if (n->result == n->results_end) {
-            n->result = UINT64_MAX;
+            n->result = UINT64_MAX; /* The snapshot no longer keeps any result in memory. */
             n->phase++;
             results_free_dropped(n->store);
             return;
@@ -560,6 +562,8 @@ int store_snapshot_next(struct snapshot *n, size_t bytes, struct buf *out, bool 
                         struct error *e)
 {
     ASSERT(!n->store->rewound);
+    /* Write until `bytes` bytes are ready. `sealed` holds the finished blocks, of which the first
+     * `returned` bytes have already been passed to the caller. */
     for (int i = 0; i < STEPS_MAX && n->phase != PHASE_DONE && !n->failed &&
                     n->sealed.len - n->returned < bytes;
          i++) {

@@ -75,7 +75,7 @@ void *slab_alloc(struct slab *m, size_t bytes)
     size_t class = class_of(bytes), size = class * SLAB_STEP;
     void *p = m->free[class];
     if (p != NULL) {
-        memcpy(&m->free[class], p, sizeof p);
+        memcpy(&m->free[class], p, sizeof p); /* A free block starts with a link to the next. */
         return p;
     }
     if (m->bump_left[class] < size && !add_chunk(m, class)) {

@@ -52,10 +52,11 @@ static uint32_t top_bit(uint32_t v) { return 1u << (31 - __builtin_clz(v)); }
  * instead. */
 static struct table_bucket *bucket_of(const struct table *t, uint32_t hash)
 {
-    uint32_t m = top_bit(t->buckets);
-    uint32_t b = hash & (2 * m - 1);
+    /* `half` is the largest power of two that does not exceed the number of buckets. */
+    uint32_t half = top_bit(t->buckets);
+    uint32_t b = hash & (2 * half - 1);
     /* This avoids an `if`, because the CPU could not predict the branch. */
-    return bucket_at(t, b - (b >= t->buckets) * m);
+    return bucket_at(t, b - (b >= t->buckets) * half);
 }
 
 /* Adds a page of empty buckets to the table. Returns false if memory runs out. */
@@ -123,7 +124,7 @@ static uint32_t matching_slots(const struct table_bucket *b, uint32_t hash)
                                                  0x400, 0x800, 0x1000, 0x2000, 0x4000 };
     uint32_t slots = 0;
     for (size_t i = 0; i < BUCKET_SLOTS; i++) {
-        slots |= bits[i] & -(uint32_t)(b->hashes[i] == hash);
+        slots |= bits[i] & -(uint32_t)(b->hashes[i] == hash); /* -1 has all bits set. */
     }
     return slots & ((1u << b->used) - 1);
 }
@@ -132,6 +133,7 @@ static uint32_t matching_slots(const struct table_bucket *b, uint32_t hash)
 struct table_search table_search(const struct table *t, uint64_t hash)
 {
     const struct table_bucket *b = bucket_of(t, (uint32_t)hash);
+    /* The overflow chain is searched only if the bucket's filter (`marks`) includes this hash. */
     return (struct table_search){ .table = t,
                                   .numbers = b->numbers,
                                   .slots = matching_slots(b, (uint32_t)hash),

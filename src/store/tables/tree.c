@@ -68,6 +68,8 @@ static uint32_t size_of(const struct tree_node *t) { return t != NULL ? t->size 
  * `right` is true, and otherwise the leftmost path. Returns the tree's size. */
 static uint32_t recount_edge(struct tree_node *t, bool right)
 {
+    /* The subtrees beside the path are intact. First add up the total from them, and then go down
+     * again and give each node on the path the size that remains. */
     uint32_t total = 0;
     for (const struct tree_node *at = t; at != NULL; at = right ? at->right : at->left) {
         total += 1 + size_of(right ? at->left : at->right);
@@ -163,6 +165,8 @@ void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t
         paths[i].at = root;
         paths[i].key = keys[i];
     }
+    /* Each round descends one level on every path, and drops the paths that have ended. A single
+     * path has nothing to overlap with, so it is not followed. */
     while (root != NULL && count > 1) {
         size_t kept = 0;
         for (size_t i = 0; i < count; i++) {

@@ -102,7 +102,7 @@ void order_row_put(struct buf *out, enum order_field tag, const struct order_row
     const struct order_column *columns = definitions[tag].columns;
     size_t start = out->len;
     unsigned present = 0;
-    buf_put_u8(out, 0);
+    buf_put_u8(out, 0); /* A placeholder for the bit mask. */
     for (unsigned i = 0; columns[i].name != NULL; i++) {
         if (is_number(&columns[i]) && row->number[i] != 0) {
             buf_put_svarint(out, row->number[i]);
@@ -117,6 +117,8 @@ void order_row_put(struct buf *out, enum order_field tag, const struct order_row
     }
 }
 
+/* Appends one record (row) of an order field as a JSON object. Empty and zero columns are omitted,
+ * except for those of the type COLUMN_INT. */
 void order_row_put_json(struct buf *out, enum order_field tag, const struct order_row *row)
 {
     const struct order_column *columns = definitions[tag].columns;
@@ -126,7 +128,7 @@ void order_row_put_json(struct buf *out, enum order_field tag, const struct orde
             json_field_int(out, columns[i].name, row->number[i]);
         } else if (row->text[i].len > 0 && columns[i].type == COLUMN_TEXT) {
             json_field_string(out, columns[i].name, row->text[i]);
-        } else if (row->text[i].len > 0) {
+        } else if (row->text[i].len > 0) { /* COLUMN_JSON: the text is already JSON. */
             json_put_key(out, columns[i].name);
             buf_put(out, row->text[i].data, row->text[i].len);
         }
@@ -277,6 +279,7 @@ bool order_fields_valid(struct span fields, bool patch)
     struct span value;
     for (unsigned last = 0, tag; (tag = next_field(&r, &value)) != ORDER_FIELDS_END; last = tag) {
         const struct order_field_def *def = order_field_def(tag);
+        /* A value must be well-formed. An empty value, which deletes the field, needs `patch`. */
         if (def == NULL || tag <= last || !(value.len > 0 ? is_value(def, value) : patch)) {
             return false;
         }

@@ -94,20 +94,21 @@ static void list_restore(struct store *s, const struct list *l, uint32_t slot)
 static void list_insert(struct store *s, const struct list *l, uint32_t slot)
 {
     struct order_record *r = record_at(s, slot);
-    if (l->first == NULL) {
+    if (l->first == NULL) { /* The list's event has been removed. */
         *next_link(l, r) = *previous_link(l, r) = 0;
         return;
     }
-    uint32_t a = *l->last;
+    /* Search backward from the tail, unless the order is older than the head. */
+    uint32_t previous = *l->last;
     if (*l->first != 0 && record_at(s, *l->first)->serial > r->serial) {
-        a = 0;
+        previous = 0;
     }
-    while (a != 0 && record_at(s, a)->serial > r->serial) {
-        a = *previous_link(l, record_at(s, a));
+    while (previous != 0 && record_at(s, previous)->serial > r->serial) {
+        previous = *previous_link(l, record_at(s, previous));
     }
-    uint32_t b = a != 0 ? *next_link(l, record_at(s, a)) : *l->first;
-    join_slots(s, l, a, slot);
-    join_slots(s, l, slot, b);
+    uint32_t next = previous != 0 ? *next_link(l, record_at(s, previous)) : *l->first;
+    join_slots(s, l, previous, slot);
+    join_slots(s, l, slot, next);
 }
 
 /* ---- Orders with places at several events ---- */
@@ -118,6 +119,7 @@ static void list_insert(struct store *s, const struct list *l, uint32_t slot)
 static bool is_first_of_extra_event(const struct order *o, uint32_t i)
 {
     uint32_t event = o->places[i].event;
+    /* Check the two most likely matches first, and then the places between them. */
     if (event == o->places[0].event || event == o->places[i - 1].event) {
         return false;
     }
@@ -171,8 +173,8 @@ static void update_extra_arrays(struct store *s, uint32_t slot, const struct ord
     }
 }
 
-/* An order that spans several events is listed in the `extra` arrays of its second and later
- * events. This function reserves the memory for that. Returns false if out of memory. */
+/* Makes room for the order `to` in the `extra` arrays of its second and later events, if it has
+ * places at several events. Returns false if out of memory. */
 bool lists_reserve(struct store *s, const struct order *to)
 {
     for (uint32_t i = 1; i < to->places_count; i++) {
@@ -213,7 +215,7 @@ void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first
         list_restore(s, &by_customer, slot);
         list_restore(s, &all, slot);
     }
-    update_extra_arrays(s, slot, o, true);
+    update_extra_arrays(s, slot, o, true /* add */);
 }
 
 /* Removes an order from its events' order lists, from its customer's order list, and from the list
@@ -224,7 +226,7 @@ void lists_remove(struct store *s, uint32_t slot, const struct order *o)
     list_remove(s, &by_event, slot);
     list_remove(s, &by_customer, slot);
     list_remove(s, &all, slot);
-    update_extra_arrays(s, slot, o, false);
+    update_extra_arrays(s, slot, o, false /* add */);
 }
 
 /* Returns the event number of an order's first place, or 0 if it has no places. */
@@ -242,13 +244,13 @@ void lists_move(struct store *s, uint32_t slot, const struct order *from, const 
         list_remove(s, &a, slot);
         list_insert(s, &b, slot);
     }
-    update_extra_arrays(s, slot, from, false);
+    update_extra_arrays(s, slot, from, false /* add */);
     if (first_event(from) != first_event(to)) {
         struct list a = event_list(s, from), b = event_list(s, to);
         list_remove(s, &a, slot);
         list_insert(s, &b, slot);
     }
-    update_extra_arrays(s, slot, to, true);
+    update_extra_arrays(s, slot, to, true /* add */);
 }
 
 /* Repairs the order list of an event whose removal has just been undone. An order that was

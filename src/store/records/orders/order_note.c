@@ -103,8 +103,9 @@ static bool read_named_columns(struct json_scan *scan, struct parsed_row *p)
         while (columns[i].name != NULL && !span_is(scan->text, columns[i].name)) {
             i++;
         }
-        if (columns[i].name != NULL ? !read_column(scan, p, i)
-                                    : read_value(scan, &raw) == JSON_FAILED) {
+        bool is_column = columns[i].name != NULL;
+        bool ok = is_column ? read_column(scan, p, i) : read_value(scan, &raw) != JSON_FAILED;
+        if (!ok) {
             return false;
         }
     }
@@ -176,11 +177,14 @@ struct parsed_note {
  * `note`. An unknown or malformed member is kept as JSON in note->rest. */
 static void read_member(struct json_scan *scan, struct parsed_note *note)
 {
+    /* Find the field with this name. An unknown name gives ORDER_NOTE_REST. */
     unsigned tag = ORDER_CHARGES;
     while (tag < ORDER_NOTE_REST && !span_is(scan->text, member_names[tag])) {
         tag++;
     }
     bool is_time = span_is(scan->text, "booked_at");
+    /* Write the key to note->rest now, because reading the value overwrites scan->text. The key is
+     * removed again at the end if the member was converted. */
     size_t rest_len = note->rest.len;
     buf_put_u8(&note->rest, rest_len == 0 ? '{' : ',');
     json_put_string(&note->rest, scan->text);
@@ -280,6 +284,7 @@ void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
     struct span rest = order_fields_find(fields, ORDER_NOTE_REST);
     struct order_row row;
     buf_put_u8(out, '{');
+    /* The note's unrecognized members are stored as a JSON object. Copy them without the braces. */
     if (order_row_next(ORDER_NOTE_REST, &rest, &row) && row.text[0].len > 2) {
         buf_put(out, row.text[0].data + 1, row.text[0].len - 2);
     }
@@ -292,7 +297,7 @@ void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
     if (booked_ms > 0) {
         json_field_int(out, "booked_at", (int64_t)booked_ms);
     }
-    if (out->len == start + 1) {
+    if (out->len == start + 1) { /* Only the opening brace was written. */
         out->len = start;
     } else {
         buf_put_u8(out, '}');
@@ -358,6 +363,8 @@ static const struct order *migrated_version(const struct store *s, const struct 
 struct span store_order_field(const struct store *s, const struct order *o, enum order_field tag)
 {
     o = order_typed(o) ? o : migrated_version(s, o);
+    /* The fields after ORDER_CONTACT have no legacy form, so they are always in the order
+     * itself. */
     if (order_typed(o) || tag > ORDER_CONTACT) {
         return o->fields_len > 0 ? order_fields_find(order_fields(o), tag) : SPAN_EMPTY;
     }
@@ -393,6 +400,8 @@ uint64_t store_order_booked_ms(const struct store *s, const struct order *o)
         return o->booked_ms;
     }
     const struct order *newest = migrated_version(s, o);
+    /* The time from the JSON note is in the migrated version if there is one. Otherwise
+     * convert_order() reads it from the note. */
     return untyped_booked_ms(o, order_typed(newest) ? newest->booked_ms : convert_order(s, o));
 }
 

@@ -309,7 +309,7 @@ size_t store_holds_before(const struct store *s, uint64_t time_ms)
 {
     size_t count = 0;
     for (uint32_t i = 0; i < s->held.len; i++) {
-        count += s->held.entries[i].key <= time_ms >> 10;
+        count += s->held.entries[i].key <= (time_ms >> 10);
     }
     return count;
 }
