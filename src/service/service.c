@@ -256,7 +256,8 @@ void service_attach(struct service *s, struct cluster *c)
     cluster_status(c, &st);
     s->role = st.role;
     (void)snprintf(s->leader, sizeof s->leader, "%s", st.leader);
-    s->leaderless_ms = s->leader[0] == 0 ? service_now(s) : 0;
+    bool leader_unknown = s->leader[0] == 0;
+    s->leaderless_ms = leader_unknown ? service_now(s) : 0;
     active_policy_mark_stale(s);
     service_wake(s);
 }

@@ -179,8 +179,8 @@ static void reject_out_of_memory(struct service *s, struct response_group *g)
     response_groups_push(&s->ready, refused);
 }
 
-/* Keeps the event loop polling instead of sleeping until shortly after `commit_at_ns`, when the
- * commit is expected. It does nothing if commits are too slow for polling to pay off. */
+/* Keeps the event loop from sleeping until shortly after `commit_at_ns`, the expected time of the
+ * commit. It does nothing if commits are too slow for polling to pay off. */
 static void stay_awake(struct service *s, uint64_t commit_at_ns)
 {
     if (s->batches->commit_ns < QUICK_COMMIT_NS) {
@@ -245,6 +245,7 @@ static void reject_queued_writes(struct service *s, const struct error *e)
         if (p->may_be_in_log) {
             pending_respond_unknown(p, "the leader's disk is full");
         }
+        /* A request that got UNKNOWN above gets no second response. The group only frees it. */
         response_group_reject(g, p, e);
     }
     response_groups_push(&s->ready, g);
@@ -310,6 +311,7 @@ static bool should_wait_for_more(const struct service *s)
         s->env->ops->mono_ns(s->env) - all->newest_proposed_ns >= GATHER_NS) {
         return false;
     }
+    /* `p` ends up NULL if fewer than GATHER_REQUESTS requests are queued. */
     const struct pending *p = s->queue.first;
     for (int i = 1; p != NULL && i < GATHER_REQUESTS; i++) {
         p = p->next;
@@ -352,6 +354,7 @@ void batch_committed(struct service *s, uint64_t index)
     if (g != NULL) {
         uint64_t took_ns = s->env->ops->mono_ns(s->env) - g->proposed_ns;
         s->batches->commit_ns = took_ns;
+        /* Keep polling for a moment, because the clients' next requests are expected soon. */
         stay_awake(s, g->proposed_ns + took_ns);
         stage_waited(WAIT_MAJORITY, took_ns, 1);
         notify_entry_committed(s, took_ns);
@@ -374,6 +377,7 @@ static void retry_or_fail(struct pending *p)
         return;
     }
     bool has_id = p->id.len > 0 || (p->call.request.len > 0 && !p->call.dry_run);
+    /* For a forwarded request (`peer`), UNKNOWN makes the forwarding node retry it. */
     if (p->responded || !has_id || p->peer != NULL) {
         pending_respond_unknown(p, "leadership was lost before the request was committed");
         pending_free(p);

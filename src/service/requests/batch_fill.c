@@ -123,8 +123,9 @@ static bool replay_resent_result(struct service *s, const struct batch *b, const
 }
 
 /* Adds the store's open transaction to the log entry that is being built. If the entry is too full,
- * the function undoes the transaction and returns false. The request must then wait for the next
- * entry. */
+ * the function undoes the transaction and returns false, and the request must wait for the next
+ * entry. A transaction that does not even fit into an empty entry is undone and rejected with
+ * TOOBIG, and the result is true. */
 static bool add_transaction(struct service *s, struct batch *b, struct pending *p, struct span id)
 {
     struct store *store = cluster_store(s->cluster);
@@ -162,6 +163,7 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
  * replayed later when a new policy is tested against past requests. */
 static void record_rejection(struct service *s, const struct batch *b, const struct pending *p)
 {
+    /* Only real writes (READ_NONE) are recorded, and only if the failure was not transient. */
     if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&
         is_final_result(b->response->code)) {
         struct rejection_record r = {

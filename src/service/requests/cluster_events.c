@@ -16,16 +16,17 @@
 static void on_role(void *arg, int role, const char *leader, uint64_t term)
 {
     struct service *s = arg;
-    bool moved = strcmp(leader, s->leader) != 0 || role != s->role;
+    bool role_or_leader_changed = strcmp(leader, s->leader) != 0 || role != s->role;
     (void)snprintf(s->leader, sizeof s->leader, "%s", leader);
     s->role = role;
     s->leadership_check_failed = false;
+    /* `leaderless_ms` is the time since which no leader has been known. */
     if (s->leader[0] != 0) {
         s->leaderless_ms = 0;
     } else if (s->leaderless_ms == 0) {
         s->leaderless_ms = service_now(s);
     }
-    if (moved) {
+    if (role_or_leader_changed) {
         forward_requeue_all(s);
         housekeeping_schedule(s);
     }

@@ -60,6 +60,7 @@ static void reject_without_leader(struct pending *p)
 {
     struct error e;
     error_clear(&e);
+    /* A transaction is not an ordinary command, so it cannot be parsed here. */
     if (pending_is_transaction(p) || pending_parse(p, &e) == 0) {
         error_no_leader(p->service, &e);
     }
@@ -101,9 +102,9 @@ static void fail_overdue(const struct sweep *w, struct pending *p)
 }
 
 /* Sends an error to every overdue request. The overdue requests are collected first, because a
- * response callback may finish a node command, which frees that command's request during the loop.
- * Such commands run as scripts on this node and are never overdue, so none of the collected
- * requests is freed in this way. */
+ * response callback may free another request and so change the list. Only the request of a node
+ * command (a script on this node) can be freed that way. Those are never overdue, so the collected
+ * pointers stay valid. */
 void deadlines_check(struct service *s)
 {
     struct sweep w = { .now = service_now(s) };
@@ -136,6 +137,8 @@ bool is_outside_cluster(const struct service *s)
 static void error_bootstrapping(const struct cluster_status *st, struct error *e)
 {
     const char *waiting = st->waiting;
+    /* `waiting` says what this node is waiting for. If it ends with advice for the operator, report
+     * the cause as the message and the advice as the hint. */
     if (st->waiting_hint[0] != 0) {
         (void)error_set(e, ERR_NOTREADY, "this node has not joined a cluster yet: %.*s",
                         (int)st->waiting_cause_len, waiting);

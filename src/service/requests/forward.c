@@ -78,19 +78,21 @@ void forwarding_free(struct forwarding *f)
  * repeats in the response. Returns false if the table is full. */
 static bool acquire_slot(struct forwarding *f, struct pending *p)
 {
+    /* Try to grow the table once it is half full. If that fails, any free slot is still usable. */
     if (f->slots_used * 2 >= f->slots_count) {
-        uint32_t more = f->slots_count == 0 ? 1024 : f->slots_count * 2;
+        uint32_t new_count = f->slots_count == 0 ? 1024 : f->slots_count * 2;
         struct pending **slots =
-            more > SLOTS_MAX ? NULL : mem_realloc(f->slots, more * sizeof *slots);
+            new_count > SLOTS_MAX ? NULL : mem_realloc(f->slots, new_count * sizeof *slots);
         if (slots == NULL && f->slots_used == f->slots_count) {
             return false;
         }
         if (slots != NULL) {
-            memset(slots + f->slots_count, 0, (more - f->slots_count) * sizeof *slots);
+            memset(slots + f->slots_count, 0, (new_count - f->slots_count) * sizeof *slots);
             f->slots = slots;
-            f->slots_count = more;
+            f->slots_count = new_count;
         }
     }
+    /* Search for a free slot, starting after the one that was assigned last. */
     uint32_t at = f->slots_hint;
     while (f->slots[at & (f->slots_count - 1)] != NULL) {
         at++;
@@ -99,6 +101,8 @@ static bool acquire_slot(struct forwarding *f, struct pending *p)
     f->slots_hint = at + 1;
     f->slots[at] = p;
     f->slots_used++;
+    /* The number is a counter in the high bits and the slot in the low bits. FACTS_NUMBER is
+     * reserved. */
     do {
         p->number = (++f->generation << SLOT_BITS) | at;
     } while (p->number == FACTS_NUMBER);
@@ -130,7 +134,7 @@ static struct pending *find_slot(const struct forwarding *f, uint64_t number)
  * byte `mark`, which tells it apart from ordinary roles, and the NUL-terminated `text`. */
 static void put_marked_role(struct buf *b, char mark, const char *text)
 {
-    buf_put_varint(b, strlen(text) + 2);
+    buf_put_varint(b, strlen(text) + 2); /* The length includes the mark and the NUL. */
     buf_put_u8(b, (uint8_t)mark);
     buf_put(b, text, strlen(text) + 1);
 }
@@ -184,6 +188,7 @@ static void put_request(struct forwarding *f, struct pending *p)
     }
     p->frame = f->frame;
     p->sent = true;
+    /* The delay doubles with each of the first four resends. */
     p->resend_ms = now + ((uint64_t)RESEND_MS << (p->resends < 4 ? p->resends : 4));
     if (b->len >= FORWARD_BYTES_SOFT) {
         forward_flush(p->service);

@@ -133,6 +133,7 @@ static void put_response(struct pending *p, const struct answer *a)
         buf_put_u8(b, OUTCOME_OK);
         buf_put_span(b, a->json);
     } else {
+        /* Older followers recognize a reused request ID only by the text of this message. */
         bool reused = a->error->reason == REASON_REQUEST_ID_REUSED;
         buf_put_u8(b, OUTCOME_ERROR);
         buf_put_span(b, span_of(error_wire(a->code)));
@@ -221,9 +222,9 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
     return !r->failed;
 }
 
-/* Sets a user's roles from the NULL-terminated role list of a forwarded request. If the first entry
- * starts with a marker byte, it holds a guest ID or a staff role instead. An unknown staff role
- * grants nothing. */
+/* Sets a user's roles from the NULL-terminated role list of a forwarded request. The list may start
+ * with entries that are not roles, each identified by a marker byte: a staff role, or a guest ID
+ * and optionally the guest's `guest_share`. An unknown staff role grants nothing. */
 static void set_roles(struct policy_user *user, const char *const *roles)
 {
     bool guest = roles[0] != NULL && roles[0][0] == FORWARD_GUEST_MARK;
@@ -233,7 +234,7 @@ static void set_roles(struct policy_user *user, const char *const *roles)
     user->guest = guest ? roles[0] + 1 : NULL;
     user->guest_share = share ? roles[1] + 1 : NULL;
     user->staff_role = role >= 0 && role != STAFF_NONE ? role : STAFF_UNSET;
-    user->roles = roles + (guest || staff) + share;
+    user->roles = roles + (guest || staff) + share; /* Skip the marked entries. */
 }
 
 /* Queues a request that another node has forwarded. The request is dropped if the queue is full. */

@@ -24,7 +24,7 @@ static uint64_t count_seats(struct span order)
     json_scan_init(&s, list);
     if (json_next(&s) == JSON_LIST) {
         while (json_next_element(&s, &place)) {
-            seats += (uint64_t)json_find_int(place, "count", 1);
+            seats += (uint64_t)json_find_int(place, "count", 1); /* A seat has no "count". */
         }
     }
     json_scan_free(&s);
@@ -72,6 +72,7 @@ static void put_index(struct buf *facts, struct span json)
 void old_leader_result(struct buf *facts, struct span json)
 {
     char next[NEXT_BYTES_MAX];
+    /* An incomplete list ends with {"more":true,"next":...}, the command for its next page. */
     struct span last = json_last_element(json), more;
     if (json_find(last, "more", &more) && span_is(more, "true") &&
         json_find_string(last, "next", next, sizeof next)) {
@@ -87,21 +88,22 @@ void old_leader_error(struct buf *facts, int code, struct span message, struct s
                       struct span fields)
 {
     struct span reused = span_of(RELEASED_ID_REUSED);
-    struct buf all = BUF_INIT;
+    struct buf all_fields = BUF_INIT;
     if (code == ERR_CONFLICT && message.len >= reused.len &&
         span_eq(span_make(message.data, reused.len), reused)) {
         facts_put_number(facts, FACT_REASON, REASON_REQUEST_ID_REUSED);
     } else if (code == ERR_INTERNAL && span_is(message, "out of memory; nothing was done")) {
         facts_put_number(facts, FACT_REASON, REASON_OUT_OF_MEMORY);
     }
-    (void)offer_put_from_hint(&all, OFFER_FREE_NEARBY, hint);
-    (void)offer_put_from_hint(&all, OFFER_POSSIBLE, hint);
-    if (all.len > 0 && fields.len > 0) {
-        json_put_comma(&all);
+    /* Convert the seats that the hint suggests to JSON fields, and add the leader's own fields. */
+    (void)offer_put_from_hint(&all_fields, OFFER_FREE_NEARBY, hint);
+    (void)offer_put_from_hint(&all_fields, OFFER_POSSIBLE, hint);
+    if (all_fields.len > 0 && fields.len > 0) {
+        json_put_comma(&all_fields);
     }
-    buf_put(&all, fields.data, fields.len);
-    facts_put_text(facts, FACT_FIELDS, buf_span(&all));
+    buf_put(&all_fields, fields.data, fields.len);
+    facts_put_text(facts, FACT_FIELDS, buf_span(&all_fields));
     facts_put_text(facts, FACT_MESSAGE, message);
-    facts->failed = facts->failed || all.failed;
-    buf_free(&all);
+    facts->failed = facts->failed || all_fields.failed;
+    buf_free(&all_fields);
 }

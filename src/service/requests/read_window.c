@@ -291,6 +291,7 @@ static void close_window(struct service *s, struct window *w)
     response_groups_push(&s->ready, w->responses);
     while ((p = pending_pop(&w->waiting)) != NULL) {
         uint64_t now = service_now(s);
+        /* Wait until the read's deadline, but at most OTHERS_WAIT_MS for other clients' writes. */
         uint64_t left = p->deadline_ms > now ? p->deadline_ms - now : 1;
         left = p->waits_for_others && left > OTHERS_WAIT_MS ? OTHERS_WAIT_MS : left;
         cluster_wait_index(s->cluster, p->min_index, left, on_index_reached, p);

@@ -94,6 +94,7 @@ struct span resend_of(const struct store *store, struct span user, const struct 
                       uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {
     struct result known;
+    /* `back` says which earlier identical write is wanted: 1 is the most recent, and 0 is none. */
     uint64_t slice = time_ms / r->window_ms, back = r->back;
     /* Time is divided into intervals (slices) that are as long as the retry window, so the earlier
      * write can only be in the current or the previous interval. */

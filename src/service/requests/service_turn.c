@@ -36,11 +36,11 @@ static void forward_queue(struct service *s)
 static void send_ready_responses(struct service *s)
 {
     struct response_group *g;
-    enum stage before = stage_enter(STAGE_ANSWER);
+    enum stage previous_stage = stage_enter(STAGE_ANSWER);
     while ((g = response_groups_pop(&s->ready)) != NULL) {
         response_group_send(g);
     }
-    stage_leave(before);
+    stage_leave(previous_stage);
 }
 
 /* Processes the pending requests at the end of an event loop iteration: sends responses, evaluates

@@ -120,7 +120,8 @@ static void on_part_response(struct pending *part, const struct answer *a)
     char line[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 64];
     struct span text =
         a->code == 0 ? a->json : span_make(line, error_format(a->error, line, sizeof line));
-    t->results[part->number] = (struct part_result){ t->texts.len, text.len, a->code == 0 };
+    t->results[part->number] =
+        (struct part_result){ .at = t->texts.len, .len = text.len, .ok = a->code == 0 };
     buf_put(&t->texts, text.data, text.len);
     t->index = a->index > t->index ? a->index : t->index;
     finish_part(t);
@@ -273,6 +274,7 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
         return made ? 0 : error_set(e, ERR_NOMEM, "out of memory; nothing was done");
     }
     p->wrote = true;
+    /* Splice the commands in at the front of the queue. */
     parts.last->next = s->queue.first;
     s->queue.last = s->queue.first != NULL ? s->queue.last : parts.last;
     s->queue.first = parts.first;

@@ -16,8 +16,8 @@ struct event_guard {
     uint64_t index; /* The event counts as changed if it was modified after this log index. */
     bool exists;    /* The event existed when it was watched, so its removal counts as a change. */
 };
-/* A guard that treats the event as unchanged whatever happens to it. Use it if the only question is
- * whether the event exists. */
+/* A guard that always counts as unchanged. Use it to learn whether an event exists without making
+ * the transaction depend on that event. */
 #define EVENT_GUARD_NONE ((struct event_guard){ UINT64_MAX, false })
 
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event);
@@ -27,7 +27,7 @@ bool event_guard_holds(struct event_guard guard, const struct store *store, stru
 void transaction_put_guard(struct buf *b, struct span event, struct event_guard guard);
 void transaction_put_command(struct buf *b, const struct span *argv, size_t argc);
 
-/* The `json` of a successful response is binary:
+/* The successful response to a transaction has binary data in its `json` field:
  *
  *   no commands ran   TRANSACTION_BROKEN or TRANSACTION_HELD, then a byte for each guard that is 1
  *                     if its event exists
@@ -35,8 +35,8 @@ void transaction_put_command(struct buf *b, const struct span *argv, size_t argc
  *                     byte string: the command's JSON, or its error as error_format() writes it */
 enum { TRANSACTION_BROKEN, TRANSACTION_HELD, TRANSACTION_RAN };
 
-/* Returns whether a transaction that failed with `code` was rejected because the leader is too old
- * to support transactions. */
+/* Returns whether `code` is the error with which a leader that is too old to support transactions
+ * rejects one. */
 static inline bool transaction_is_unsupported(int code)
 {
     return code == ERR_BADARG || code == ERR_NOTFOUND;

@@ -357,6 +357,7 @@ void housekeeping_schedule(struct service *s)
         s->env->ops->timer_start(h->timer, h->failed ? PAUSE_MS : 1);
         return;
     }
+    /* Wait until the earliest of: a hold's expiry, a waiting room's turn and the policy's tick. */
     const struct order *o = store_next_expiry(store);
     uint64_t wait = LOOK_AHEAD_MS;
     if (o != NULL && o->expires_ms - now < wait) {

@@ -25,6 +25,7 @@ static bool is_path_char(char c)
 /* Returns the first NAME.lua:LINE in a message, or an empty span if there is none. */
 static struct span find_location(const char *message)
 {
+    /* Extend each ".lua:" (5 bytes) backward over the path and forward over the line number. */
     for (const char *at = message; (at = strstr(at, ".lua:")) != NULL; at += 5) {
         const char *begin = at, *end = at + 5;
         while (begin > message && is_path_char(begin[-1])) {

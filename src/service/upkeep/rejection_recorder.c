@@ -219,7 +219,8 @@ static int append_records(struct recorder *r, const char *path)
     return rc;
 }
 
-/* Appends the contents of a record file to r->bytes. A file that cannot be read is ignored. */
+/* Appends the contents of a record file to r->bytes. A file is ignored if it cannot be read or is
+ * much larger than the recorder would have made it. */
 static void read_records(struct recorder *r, const char *path)
 {
     const struct env_ops *ops = r->env->ops;
@@ -445,6 +446,7 @@ void recorder_frame(struct recorder *r, const struct transport_peer *peer, const
     if (data[0] == FRAME_REJECTIONS_REQUEST) {
         add_record_request(r, peer->address, number);
     } else if (r->cb != NULL && number == r->number && r->waiting > 0) {
+        /* The frame is a response for the collection that is running now. */
         struct span bytes = reader_bytes(&in);
         if (!in.failed) {
             buf_put(&r->all, bytes.data, bytes.len);

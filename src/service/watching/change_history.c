@@ -132,7 +132,8 @@ static struct stored_change *copy_change(const struct event_change *c)
 }
 
 /* Adds a copy of a change to the history, and drops the oldest changes if the history exceeds its
- * size limit. If memory runs out, it discards the history up to this change. */
+ * size limit. If the change is too large or memory runs out, it discards the history up to this
+ * change. */
 void history_put(struct change_history *h, const struct event_change *c)
 {
     begin_history(h, c->index);
@@ -241,6 +242,7 @@ static bool view_change(struct change_history *h, struct stored_change *k, struc
 bool history_next(struct change_history *h, struct span event, uint64_t after,
                   struct history_cursor *cursor, struct change_view *out)
 {
+    /* If the history has dropped any change since, the cursor may point to freed memory. */
     bool cursor_valid =
         cursor->at != NULL && cursor->drops == h->drops && cursor->at->index == after;
     struct stored_change *k =

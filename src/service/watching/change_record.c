@@ -24,6 +24,7 @@ void change_record_put(struct buf *record, const struct place_change *c)
 /* Decodes one changed seat or area from a change record, and appends it as a JSON object. */
 static void put_place(struct buf *out, struct reader *r)
 {
+    /* The first byte holds the old status (bits 0-1), the new status (bits 2-3) and AREA. */
     unsigned head = reader_u8(r);
     struct span name = reader_bytes(r);
     struct span status = span_of(seat_status_name(head >> 2 & 3));

@@ -225,6 +225,7 @@ static enum event_update_kind request_state(struct event_reader *r, bool newest,
         out->error = &forbidden;
         return UPDATE_FAILED;
     }
+    /* If `state_shared` is still set, another reader's state was too old, so do not share again. */
     r->state = event_state_get(r->service, event_of(r), r->after == EVENT_READER_NEW ? 0 : r->after,
                                newest, !r->state_shared);
     r->state_shared = r->state != NULL && r->state->shared;

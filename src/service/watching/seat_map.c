@@ -297,6 +297,8 @@ static struct span whole_text(struct seat_map *m)
     if (m->whole.version == m->version) {
         return buf_span(&m->whole.json);
     }
+    /* Try the run-length encoding, and use two bits per seat if that is smaller. A stamp of 0
+     * includes every seat. */
     bool runs = pack_runs(m, 0);
     if (!runs) {
         pack_bits(m);

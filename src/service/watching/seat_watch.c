@@ -233,6 +233,7 @@ static void free_dead(struct watching *all)
     all->any_dead = false;
 }
 
+/* Calls the watch's callback, which is `feed` for a script's subscription and otherwise `cb`. */
 static void notify_watch(struct watch *w, struct span event, uint64_t index, struct span json)
 {
     if (w->feed != NULL) {
@@ -245,7 +246,7 @@ static void notify_watch(struct watch *w, struct span event, uint64_t index, str
 /* Calls the callback of every active watch in one list. The callbacks may remove watches. */
 static void notify_list(struct watching *all, size_t list, uint64_t index, struct span json)
 {
-    bool outer = all->notifying;
+    bool nested = all->notifying;
     all->notifying = true;
     for (struct watch *w = all->lists[list], *next; w != NULL; w = next) {
         next = w->next; /* The callback may pause this watch, which moves it to another list. */
@@ -253,8 +254,9 @@ static void notify_list(struct watching *all, size_t list, uint64_t index, struc
             notify_watch(w, span_make(w->id, w->id_len), index, json);
         }
     }
-    all->notifying = outer;
-    if (!outer && all->any_dead) {
+    all->notifying = nested;
+    /* Watches that were closed by a callback are freed once the outermost notification ends. */
+    if (!nested && all->any_dead) {
         free_dead(all);
     }
 }
@@ -307,11 +309,14 @@ struct change_list {
     bool mixed;      /* The array is not sorted by event. */
 };
 
+/* Returns true if the watch is still open and covers this event. A watch without an event ID covers
+ * all events. */
 static bool follows_event(const struct watch *w, struct span event)
 {
     return !w->dead && (w->id_len == 0 || span_eq(span_make(w->id, w->id_len), event));
 }
 
+/* Returns true if an active watch follows this event or all events. */
 static bool is_watched(struct service *s, struct span event)
 {
     for (const struct watch *w = *list_of_event(s->watching, event); w != NULL; w = w->next) {
