@@ -209,6 +209,8 @@ uint64_t reader_varint_long(struct reader *r)
 {
     uint64_t v = 0;
     const uint8_t *p = r->failed ? r->end : r->p;
+    /* Each byte adds 7 bits, and its top bit says that more follow. The tenth byte may add only 1
+     * bit. */
     for (unsigned shift = 0; p < r->end && (shift < 63 || *p <= 1); shift += 7) {
         v |= (uint64_t)(*p & 0x7f) << shift;
         if (*p++ < 0x80) {

@@ -36,8 +36,7 @@ struct span {
 void buf_init(struct buf *b);
 void buf_free(struct buf *b);  /* Frees the memory and leaves an empty buffer. */
 void buf_clear(struct buf *b); /* Empties the buffer but keeps its memory. */
-/* Empties the buffer for reuse. `kept` is the largest capacity to keep, and a larger buffer is
- * freed. */
+/* Empties the buffer for reuse. Its memory is freed if its capacity exceeds `kept` bytes. */
 void buf_recycle(struct buf *b, size_t kept);
 /* Returns a copy of the buffer without spare capacity. The copy's `failed` flag is set if b->failed
  * is set or if memory runs out. */

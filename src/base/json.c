@@ -65,6 +65,7 @@ void json_put_string(struct buf *b, struct span s)
     buf_put_u8(b, '"');
 }
 
+/* Appends a comma, unless the buffer is empty or ends with '[', '{' or ':'. */
 void json_put_comma(struct buf *b)
 {
     if (b->len > 0 && strchr("[{:", b->data[b->len - 1]) == NULL) {

@@ -2,6 +2,7 @@
  * missing. */
 #include "base/json_find.h"
 
+/* Sets *raw to the JSON text of the object's member `name`. Returns false if there is none. */
 bool json_find(struct span object, const char *name, struct span *raw)
 {
     struct json_scan s;
@@ -16,6 +17,7 @@ bool json_find(struct span object, const char *name, struct span *raw)
     return valid && found;
 }
 
+/* Copies a string member to `out`. Returns false if it is missing, not a string or too long. */
 bool json_find_string(struct span object, const char *name, char *out, size_t cap)
 {
     struct span raw;

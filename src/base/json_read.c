@@ -59,6 +59,7 @@ static enum json_token scan_fail(struct json_scan *s, const char *what)
         size_t line = 1, column = 1;
         for (const char *p = s->start; p < s->p; p++) {
             line += *p == '\n';
+            /* Count characters, not bytes: UTF-8 continuation bytes (10xxxxxx) add no column. */
             column = *p == '\n' ? 1 : column + (((unsigned char)*p & 0xc0) != 0x80);
         }
         error_set(&s->error, ERR_BADARG, "JSON: %s at line %zu, column %zu", what, line, column);
@@ -311,6 +312,7 @@ static bool begins_with(const struct json_scan *s, const char *text)
  * comment. Returns `fallback` if it recognizes none. */
 static const char *explain_unexpected(const struct json_scan *s, const char *fallback)
 {
+    /* These are the typographic double quotes U+201C, U+201D and U+201E in UTF-8. */
     if (begins_with(s, "\xe2\x80\x9c") || begins_with(s, "\xe2\x80\x9d") ||
         begins_with(s, "\xe2\x80\x9e")) {
         return "a curly quote instead of \"";
@@ -322,6 +324,7 @@ static const char *explain_unexpected(const struct json_scan *s, const char *fal
         return "a comment, which JSON does not allow,";
     }
     bool at_start = s->p == s->start;
+    /* UTF-16 starts with a byte order mark or, in big-endian order, with a zero byte. */
     if (at_start && (begins_with(s, "\xff\xfe") || begins_with(s, "\xfe\xff") || *s->p == 0)) {
         return "UTF-16 text instead of UTF-8";
     }

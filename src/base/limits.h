@@ -212,8 +212,8 @@
 #define SCRIPTS_TICK_MS           200
 /* The time allowed for `stop` hooks, out of the 5 s that a node has for shutting down. */
 #define HOOK_STOP_MS              1500
-/* The timeout for a script function that runs a check for `usher doctor` or completes an
- * argument. */
+/* The timeout for a script function that runs a check for `usher doctor`, or that suggests values
+ * for tab completion. */
 #define SCRIPT_CHECK_MS           5000
 /* The limits of the script function append(), which writes to a file: the size of one text, and the
  * number of rotated files that are kept. */
@@ -420,8 +420,8 @@
 
 /* ---- Guests of the page (src/net/page) ---- */
 /* The maximum number of visitor addresses that are tracked, which covers an on-sale with 100,000
- * visitors. An address needs 160 bytes, plus 24 per hold and 8 per code that it has used. The least
- * recently seen address is evicted. */
+ * visitors. An address needs 160 bytes, plus 24 per hold and 8 per code (such as a discount code)
+ * that it has tried. The least recently seen address is evicted. */
 #define VISITORS_MAX            131072
 /* The longest e-mail address that mail servers accept (RFC 5321). */
 #define CONTACT_EMAIL_BYTES_MAX 254

@@ -72,6 +72,8 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
         log_sink(log_sink_arg, level, module, text);
         return;
     }
+    /* The line starts with the terminal codes that erase the console's prompt. If there is no
+     * prompt, the text overwrites them. */
     char line[1200] = "\r\33[K";
     bool erase_prompt = atomic_load(&log_shares);
     size_t n = erase_prompt ? strlen(line) : 0;

@@ -271,7 +271,8 @@ int text_hex_digit(char c)
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-/* Returns true if `c` can appear after the @ of an email address. */
+/* Returns true if `c` can appear after the @ of an email address: a letter (`| 32` converts it to
+ * lower case), a digit, a dot, a hyphen or a non-ASCII byte. */
 static bool is_domain_byte(char c)
 {
     return (unsigned char)c >= 128 || (c >= '0' && c <= '9') ||

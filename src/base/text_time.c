@@ -101,6 +101,8 @@ static int64_t take_seconds(struct date_text *r)
     int64_t ms = take_number(r, 2, 0, 59) * 1000;
     if (take_any(r, ".,")) {
         int digits = 0;
+        /* `unit` is the digit's value in milliseconds. It reaches 0 at the fourth digit, so further
+         * digits are ignored. */
         for (int unit = 100; next_char(r) >= '0' && next_char(r) <= '9'; unit /= 10, digits++) {
             ms += unit * (next_char(r) - '0');
             skip_char(r);

@@ -13,7 +13,7 @@ struct written_date {
     int32_t fraction_ms; /* The fraction of a second, truncated to milliseconds. */
     bool has_time;
     bool has_offset;  /* The text has a UTC offset or ends with "Z". */
-    struct span zone; /* the zone name at the end, which is not checked; empty if there is none */
+    struct span zone; /* The zone name at the end of the text, or empty. It is not validated. */
 };
 
 /* Parses "2026-05-01", "2026-05-01 10:00" and the forms of RFC 3339, such as

@@ -20,7 +20,7 @@ static int digit_value(char typed)
 {
     int c = typed >= 'a' && typed <= 'z' ? typed - 'a' + 'A' : typed;
     if (c == 'O' || c == 'I' || c == 'L') {
-        return c != 'O';
+        return c == 'O' ? 0 : 1;
     }
     const char *at = memchr(alphabet, c, sizeof alphabet - 1);
     return at != NULL ? (int)(at - alphabet) : -1;
@@ -145,7 +145,7 @@ bool ticket_decrypt(const uint8_t key[TICKET_KEY_BYTES], struct span text, struc
         return false;
     }
     EVP_CIPHER_CTX *aes = open_aes(key);
-    bool ok = aes != NULL && permute(aes, digits, true);
+    bool ok = aes != NULL && permute(aes, digits, true /* decrypt */);
     EVP_CIPHER_CTX_free(aes);
     out->serial = 0;
     for (int i = 0; i < DIGITS; i++) {
@@ -169,6 +169,7 @@ bool ticket_code_within(struct span text)
 {
     for (size_t i = 0; i + TICKET_CODE_BYTES <= text.len; i++) {
         const char *at = text.data + i;
+        /* A printed code has four groups of five digits, with hyphens between them. */
         if (at[5] == '-' && at[11] == '-' && at[17] == '-' &&
             ticket_code_valid(span_make(at, TICKET_CODE_BYTES))) {
             return true;

@@ -287,6 +287,7 @@ static int find_zone(struct span name, struct tzif *out, struct error *e)
         return unknown_zone(name, e);
     }
     struct cached_zone *zone = cached_zone(wanted.name);
+    /* The name may be in another letter case, so try again with the spelling in tzdata.zi. */
     int listed = zone == NULL ? index_find(wanted.name) : -1;
     if (listed >= 0) {
         memcpy(wanted.name, cache.names[listed], name.len);
@@ -305,7 +306,7 @@ static int find_zone(struct span name, struct tzif *out, struct error *e)
         *zone = wanted;
         cache.zones = zone;
     } else if (recheck_is_due(&zone->file)) {
-        (void)load_zone(zone, NULL);
+        (void)load_zone(zone, NULL); /* If reloading fails, the cached data stays in use. */
     }
     *out = zone->tzif;
     return 0;
