@@ -38,12 +38,12 @@ static void report_change(struct change_feed *f, const struct place *p, uint32_t
                           int to, const struct order *o)
 {
     if (count > 0) {
-        struct change c = { find_event_even_if_removed(f->s, p->event),
-                            p->number,
-                            count,
-                            (uint8_t)from,
-                            (uint8_t)to,
-                            o };
+        struct change c = { .event = find_event_even_if_removed(f->s, p->event),
+                            .number = p->number,
+                            .count = count,
+                            .from = (uint8_t)from,
+                            .to = (uint8_t)to,
+                            .order = o };
         f->cb(f->arg, &c);
         f->reported = true;
     }
@@ -163,7 +163,7 @@ static void report_group(struct store *s, bool with_details,
                          void (*cb)(void *arg, const struct change *c), void *arg)
 {
     ASSERT(store_groups_in_flight(s) > 0);
-    struct change_feed f = { s, cb, arg, false };
+    struct change_feed f = { .s = s, .cb = cb, .arg = arg, .reported = false };
     const struct undo_group *g = group_nth(s, 0);
     for (size_t i = 0; i < g->len; i++) {
         const struct undo *u = &g->records[i];
@@ -172,7 +172,7 @@ static void report_group(struct store *s, bool with_details,
             if (with_details && !f.reported) {
                 report_details_changed(&f, u->old.p, u->new.p);
             }
-        } else if (u->kind == UNDO_SEAT) {
+        } else if (u->kind == UNDO_SEAT) { /* The seat `word` was blocked or unblocked. */
             struct place p = { .event = u->number, .number = u->word, .count = 1 };
             report_change(&f, &p, 1, word_status((uint32_t)u->old.u),
                           word_status((uint32_t)u->new.u), NULL);

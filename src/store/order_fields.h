@@ -43,7 +43,7 @@ enum order_field {
     /* The names of the order's seats and areas at events that have been removed. */
     ORDER_REMOVED_PLACES = 10,
     ORDER_TICKET_STATE = 11, /* See policy/objects/orders/order_tickets.h. */
-    /* For each ticket, the data that identifies it and the time at which it was scanned. */
+    /* For each ticket: the data that identifies it, and when it was scanned at the entrance. */
     ORDER_TICKETS = 12,
     ORDER_PAYMENT_LOCK = 14, /* See lua/engine/payment_attempts.lua. */
     ORDER_FIELDS_END = 32

@@ -282,6 +282,7 @@ uint64_t store_index_shown(const struct store *s, bool undone)
         return s->index;
     }
     const struct undo_group *g = group_newest(s);
+    /* The entry that is being built counts only once it has changed something. */
     size_t changes = undone && s->tx_open ? s->tx_start : g->len;
     return changes > 0 ? g->index : g->index_before;
 }

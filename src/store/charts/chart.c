@@ -67,6 +67,8 @@ struct span chart_label(const struct chart *c, uint32_t seat)
 uint32_t chart_seat_row(const struct chart *c, uint32_t seat)
 {
     ASSERT(seat < c->seats);
+    /* row_marks has the row of every NAMES_STEP-th seat. The marks around this seat bound its
+     * row. */
     uint32_t mark = seat / NAMES_STEP;
     bool last = mark == (c->seats - 1) / NAMES_STEP;
     uint32_t low = c->row_marks[mark], high = last ? c->rows_count - 1 : c->row_marks[mark + 1];

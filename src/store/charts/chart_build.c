@@ -111,8 +111,10 @@ static bool set_add(struct name_set *s, struct span name, const char *what, stru
         (void)fail_no_memory(e);
         return false;
     }
+    /* Save the three buffers' lengths, so that a failure can restore them. */
     struct buf before[3] = { s->pool, s->lens, s->marks };
     uint32_t at = (uint32_t)s->pool.len;
+    /* `pool` has the names' texts, `lens` their lengths, and `marks` every NAMES_STEP-th offset. */
     if (s->lens.len % NAMES_STEP == 0) {
         buf_put(&s->marks, &at, sizeof at);
     }
@@ -376,6 +378,8 @@ int64_t chart_add_area(struct chart_builder *b, const struct chart_area *area, s
     return b->areas_count++;
 }
 
+/* Appends each row's name, section and number of seats. The section is written as the difference
+ * from the previous row's section. */
 static void encode_rows(struct chart_builder *b, struct buf *out)
 {
     struct reader names;

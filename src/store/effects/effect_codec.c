@@ -230,12 +230,13 @@ static void get_place(struct reader *r, struct place *p, bool prices)
  * as failed. */
 static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
 {
+    /* The header is count << 3 | has prices << 2 | format of the ticket types. */
     uint64_t head = reader_varint(r);
     uint64_t count = head >> 3;
     unsigned types = head & 3;
     bool prices = (head & 4) != 0, any_price = false, any_type = types != TYPES_NUMBER;
     if (r->failed || types > TYPES_NUMBER || count == 0 || count > CHART_SEATS_MAX ||
-        count > reader_left(r) / 2) {
+        count > reader_left(r) / 2) { /* A place takes at least 2 bytes. */
         r->failed = true;
         return;
     }
@@ -258,6 +259,7 @@ static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
             any_type |= places[i].type != 0;
         }
     }
+    /* The encoder announces prices or type numbers only if at least one of them is not 0. */
     if (prices != any_price || !any_type) {
         r->failed = true;
     }
@@ -298,6 +300,7 @@ int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struc
     }
     const uint8_t *list = members_by_kind[tag];
     f->kind = (enum effect_kind)tag;
+    /* Visit the set bits from lowest to highest. Bit i stands for the kind's i-th member. */
     for (; present != 0 && !r->failed; present &= present - 1) {
         int i = __builtin_ctzll(present);
         r->failed = i >= MEMBERS_MAX || list[i] == M_END;

@@ -47,7 +47,7 @@ int change_kv(struct store *s, struct kv_node *old, struct span key, struct span
             return no_memory(e);
         }
     } else if (old == NULL) {
-        return 0;
+        return 0; /* The key to delete does not exist. */
     }
     if (!undo_reserve(s, 1)) {
         kv_free(s, fresh);

@@ -326,7 +326,7 @@ static int change_body(struct store *s, struct event_object *ev, struct body *to
     const struct chart_move move = { ev->pub.chart, to->chart->chart, seats };
     bool new_chart = to->chart != ev->body->chart;
     int rc = 0;
-    if (!new_chart) {
+    if (!new_chart) { /* With the same chart, both versions share the seat and area arrays. */
         to->seats = ev->body->seats;
         to->areas = ev->body->areas;
     } else if (!body_alloc_seats(s, to)) {
@@ -384,7 +384,7 @@ int do_event_set(struct store *s, const struct effect *f, struct error *e)
     if (to == NULL) {
         return no_memory(e);
     }
-    rc = change_body(s, ev, to, NULL, e);
+    rc = change_body(s, ev, to, NULL /* match seats by label */, e);
     return rc != 0 ? rc : mark_event_changed(s, ev, false /* sold */, e);
 }
 
@@ -402,6 +402,7 @@ static int decode_seat_mapping(struct span text, const struct chart *from, const
     reader_init(&r, text.data, text.len);
     for (uint32_t i = 0; i < count && ok; i++) {
         uint64_t n = reader_varint(&r);
+        /* `n` is the new seat number plus 1, or 0 if the new chart lacks the seat. */
         ok = !r.failed && n <= new_count && (n == 0 || !taken[n]);
         if (ok) {
             seats[i] = (uint32_t)n;

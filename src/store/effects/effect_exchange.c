@@ -138,20 +138,24 @@ static void mark_exchanged(const struct store *s, const struct effect *f, struct
 static int exchange_orders(struct store *s, const struct effect *f, const uint32_t slot[2],
                            const struct effect_places *p, const struct exchange *x, struct error *e)
 {
-    const struct order *a = record_at(s, slot[0])->v, *b = record_at(s, slot[1])->v;
-    int64_t price = b->price + x->balance;
-    if (f->price != a->price - x->balance || price < 0) {
+    const struct order *first = record_at(s, slot[0])->v, *second = record_at(s, slot[1])->v;
+    int64_t second_price = second->price + x->balance;
+    if (f->price != first->price - x->balance || second_price < 0) {
         return error_set(e, ERR_BADARG,
                          "an exchange must not change the total price of both orders");
     }
+    /* The order version that each step installs. Step 1 is the second order, and the others are the
+     * first. */
     struct order *steps[3] = {
-        order_make(s, a, order_id(a), customer_of(a), x->kept, x->kept_count, order_metadata(a)),
-        order_make(s, b, order_id(b), customer_of(b), x->second, x->second_count,
-                   order_metadata(b)),
-        order_make(s, a, order_id(a), customer_of(a), p->places, p->count, order_metadata(a)),
+        order_make(s, first, order_id(first), customer_of(first), x->kept, x->kept_count,
+                   order_metadata(first)),
+        order_make(s, second, order_id(second), customer_of(second), x->second, x->second_count,
+                   order_metadata(second)),
+        order_make(s, first, order_id(first), customer_of(first), p->places, p->count,
+                   order_metadata(first)),
     };
     for (int i = 0; i < 3; i++) {
-        steps[i] = draft_follow_tickets(s, steps[i], i == 1 ? b : a, false);
+        steps[i] = draft_follow_tickets(s, steps[i], i == 1 ? second : first, false);
     }
     int rc = steps[0] == NULL || steps[1] == NULL || steps[2] == NULL ? no_memory(e) : 0;
     for (int i = 0; i < 3 && rc == 0; i++) {
@@ -159,7 +163,7 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
         ASSERT(to != NULL);
         steps[i] = NULL; /* change_order() takes ownership, even if it fails. */
         mark_exchanged(s, f, to);
-        to->price = i == 1 ? price : f->price;
+        to->price = i == 1 ? second_price : f->price;
         rc = change_order(s, slot[i == 1], to, e);
     }
     for (int i = 0; i < 3; i++) {

@@ -211,6 +211,7 @@ static int append_entry(struct store *s, uint32_t slot, struct ledger_entry *ent
         buf_clear(&l->totals);
         return no_memory(e);
     }
+    /* The undo record holds whether a refund is owed, the order's slot and its previous entry. */
     apply_change(s, (struct undo){ .kind = UNDO_LEDGER,
                                    .flags_new = entry->account.owed > 0,
                                    .number = slot,

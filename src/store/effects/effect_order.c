@@ -24,7 +24,7 @@ int mark_event_changed(struct store *s, struct event_object *ev, bool sold, stru
 {
     sold |= ev->sold;
     if (ev->pub.index == s->index && ev->sold == sold) {
-        return 0;
+        return 0; /* This log entry has already marked the event. */
     }
     if (!undo_reserve(s, 1)) {
         return no_memory(e);
@@ -72,7 +72,7 @@ int change_order(struct store *s, uint32_t slot, struct order *to, struct error 
     if (too_big || !order_reserve(s, to) || !undo_reserve(s, 1)) {
         order_free(s, to);
         if (from == NULL) {
-            pool_put(&s->records, slot);
+            pool_put(&s->records, slot); /* The slot was allocated for this new order. */
         }
         return too_big
                    ? error_set(e, ERR_TOOBIG, "the order's details exceed the limit of %d bytes",

@@ -63,6 +63,7 @@ void ledger_encode(const struct ledger_entry *entry, struct buf *out)
     }
     uint8_t *to = out->data + out->len;
     *to++ = (uint8_t)((unsigned)entry->kind | (a->elsewhere ? HEAD_ELSEWHERE : 0));
+    /* Earlier entries and the time are stored as distances, which make shorter varints. */
     to = put_number(to, entry->previous != 0 ? entry->serial - entry->previous : 0);
     to = put_number(to, entry->payment != 0 ? entry->serial - entry->payment : 0);
     to = put_number(to, entry->recorded_ms);

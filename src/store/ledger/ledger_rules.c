@@ -44,6 +44,8 @@ struct payment_share ledger_share(const struct store *s, uint32_t newest, uint32
     struct payment_share share = { 0 };
     struct ledger_entry entry = { .previous = newest }, before;
     read_previous(s, &entry, &before);
+    /* Walk back through the order's entries as far as the payment. Each entry that belongs to the
+     * payment contributes its change in the running totals. */
     while (payment != 0 && before.serial >= payment) {
         entry = before;
         read_previous(s, &entry, &before);
@@ -61,6 +63,8 @@ static int withdraw(const struct store *s, struct ledger_entry *entry, struct er
 {
     struct payment_share share = ledger_share(s, entry->previous, entry->payment);
     struct ledger_account *a = &entry->account;
+    /* Only an actual refund can draw on the amount that is owed. It settles that amount first,
+     * and the rest comes out of `paid`. */
     int64_t owed = entry->kind == LEDGER_REFUND ? share.owed : 0;
     if (entry->amount > share.paid + owed) {
         return error_set(e, ERR_CONFLICT, "order %.*s has only %lld left of payment %u",

@@ -120,7 +120,9 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
     struct chart_area info = chart_area(ev->pub.chart, area);
     struct area_use *use = &ev->body->areas[area];
     uint64_t used = (uint64_t)use->held + use->booked;
+    /* Overbooking ignores the capacity, but the 32-bit counts must still not overflow. */
     if (used + p->count > (overbook ? (uint64_t)UINT32_MAX / 2 : info.capacity)) {
+        /* `used` includes this request's earlier items, which the message must not count. */
         uint64_t others = used - count_earlier_in_area(places, i);
         uint64_t left = others < info.capacity ? info.capacity - others : 0;
         return error_set(e, ERR_TAKEN, "area %.*s of event %.*s has %llu places left",

@@ -233,6 +233,8 @@ bool item_get_result(struct reader *r, struct result_entry *out)
     }
     out->args[0] = reader_u32(r);
     out->args[1] = reader_u32(r);
+    /* To save memory, a result stores its index and time in 48 bits each, split into two
+     * members. */
     uint64_t index = reader_varint(r), time = reader_varint(r);
     out->index_low = (uint32_t)index;
     out->index_high = (uint16_t)(index >> 32);

@@ -148,6 +148,7 @@ static int link_blocked(struct store_loader *l, struct error *e)
         struct event_object *ev = number < UINT32_MAX ? event_at(s, (uint32_t)number) : NULL;
         for (uint64_t i = 0; i < count; i++) {
             uint64_t seat = reader_varint(&r), reason = reader_varint(&r);
+            /* The seat must exist and still be free, and the reason must be a known name ID. */
             if (r.failed || ev == NULL || seat >= chart_seats(ev->pub.chart) ||
                 ev->body->seats[seat] != 0 || reason >= s->names_len) {
                 return loader_corrupt(e, "invalid blocked seat");

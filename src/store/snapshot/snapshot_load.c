@@ -292,11 +292,11 @@ static int load_meta(struct store_loader *l, struct reader *r, struct error *e)
 static int load_counts(struct store_loader *l, struct reader *r, struct error *e)
 {
     int kinds = item_kinds_counted(l->counts);
-    bool same = !l->blob_open && reader_left(r) == (size_t)kinds * sizeof l->counts[0];
-    for (int i = 0; same && i < kinds; i++) {
-        same = reader_u64(r) == l->counts[i];
+    bool counts_match = !l->blob_open && reader_left(r) == (size_t)kinds * sizeof l->counts[0];
+    for (int i = 0; counts_match && i < kinds; i++) {
+        counts_match = reader_u64(r) == l->counts[i];
     }
-    if (!same) {
+    if (!counts_match) {
         return loader_corrupt(e, "objects are missing at the end");
     }
     l->ended = true;
@@ -400,7 +400,7 @@ int store_load_end(struct store_loader *l, struct store **out, struct error *e)
         *out = l->store;
         l->store = NULL;
     }
-    store_load_abort(l);
+    store_load_abort(l); /* After success, this frees only the loader. */
     return rc;
 }
 

@@ -489,6 +489,7 @@ static void step_kv(struct snapshot *n)
         }
         memcpy(n->key, at->key.data, at->key.len);
         n->key_len = at->key.len;
+        /* This writes the entry, unless it is already written or is newer than the snapshot. */
         snapshot_before_kv(n->store, (struct kv_node *)(void *)at, NULL);
     }
 }

@@ -60,7 +60,7 @@ static bool add_chunk(struct slab *m, size_t class)
     m->chunks = c;
     m->bytes += bytes;
     m->chunk[class] = (uint32_t)bytes;
-    m->bump[class] = (uint8_t *)(c + 1);
+    m->bump[class] = (uint8_t *)(c + 1); /* The blocks start after the chunk's header. */
     m->bump_left[class] = (uint32_t)(bytes - sizeof *c);
     return true;
 }
@@ -111,6 +111,7 @@ void slab_free(struct slab *m, void *p, size_t bytes)
         return;
     }
     size_t class = class_of(bytes);
+    /* Push the block onto its class's free list. Its first bytes become the link to the next. */
     memcpy(p, &m->free[class], sizeof p);
     m->free[class] = p;
 }

@@ -144,6 +144,7 @@ struct table_search table_search(const struct table *t, uint64_t hash)
 uint32_t table_next(struct table_search *q)
 {
     if (q->slots != 0) {
+        /* Return the matching slots first, lowest bit first, and then follow the overflow chain. */
         int slot = __builtin_ctz(q->slots);
         q->slots &= q->slots - 1;
         return q->numbers[slot];
@@ -255,7 +256,7 @@ void table_remove(struct table *t, uint64_t hash, uint32_t n)
     while (slot < b->used && b->numbers[slot] != n) {
         slot++;
     }
-    if (slot < b->used) {
+    if (slot < b->used) { /* Fill the gap with the bucket's last element. */
         b->used--;
         b->hashes[slot] = b->hashes[b->used];
         b->numbers[slot] = b->numbers[b->used];

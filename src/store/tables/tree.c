@@ -48,6 +48,7 @@ int span_compare(struct span a, struct span b)
 static void split_tree(struct tree_node *t, struct span key, struct tree_node **below,
                        struct tree_node **above)
 {
+    /* `below` and `above` point to the links at which each half takes its next node. */
     while (t != NULL) {
         if (span_compare(t->key, key) < 0) {
             *below = t;

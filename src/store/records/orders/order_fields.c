@@ -168,6 +168,8 @@ void order_tickets_read(struct span value, struct span *rows, uint32_t tickets)
     for (uint32_t i = 0; i < tickets;) {
         uint64_t run = reader_varint(&r);
         struct span row = reader_bytes(&r);
+        /* Once the field has ended, `row` is empty, and all remaining tickets get that empty
+         * row. */
         for (run = r.failed ? tickets : run; run > 0 && i < tickets; run--) {
             rows[i++] = row;
         }

@@ -194,6 +194,7 @@ static uint32_t count_pairs(const struct order *o)
 {
     uint32_t pairs = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
+        /* One for the customer whenever the event changes, and one for each ticket type. */
         pairs += i == 0 || o->places[i].event != o->places[i - 1].event;
         pairs += o->places[i].type != 0;
     }
