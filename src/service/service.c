@@ -140,7 +140,7 @@ static int accept_request(struct pending *p, struct error *e)
  * outside a cluster or is draining. */
 static int accept_transaction(struct pending *p, struct error *e)
 {
-    int rc = check_role(p->service, false, e);
+    int rc = check_role(p->service, false /* local_read */, e);
     if (rc == 0) {
         pending_make_id(p);
         pending_route(p);
@@ -220,6 +220,7 @@ static bool create_submodules(struct service *s, const struct service_options *o
     s->active = active_policy_new(o->first_policy, o->first_policy_path);
     s->watching = watching_new();
     s->commands = node_commands_new(o);
+    /* The recorder is optional, so it may be NULL. */
     return s->tick != NULL && s->housekeeping != NULL && s->resume != NULL && s->pool != NULL &&
            s->forwarding != NULL && s->batches != NULL && s->windows != NULL &&
            s->listeners != NULL && s->active != NULL && s->watching != NULL && s->commands != NULL;

@@ -410,8 +410,8 @@ void batch_undone(struct service *s, uint64_t first)
     struct response_group *g;
     while ((g = response_groups_pop(&old)) != NULL) {
         if (g->kind == GROUP_ENTRY && g->index < first) {
-            response_groups_push(&s->batches->flight,
-                                 g); /* This entry did commit; batch_committed() handles it. */
+            /* This entry did commit, so leave it for batch_committed(). */
+            response_groups_push(&s->batches->flight, g);
             s->batches->newest_in_flight = g->index;
             continue;
         }
@@ -421,7 +421,7 @@ void batch_undone(struct service *s, uint64_t first)
             retry_or_fail_group(g);
         }
         if (g->confirming) {
-            g->dead = true;
+            g->dead = true; /* The callback of the running leadership check frees it. */
         } else {
             response_group_free(g);
         }

@@ -200,6 +200,7 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         id = (struct span){ "", 0 };
     }
     if (!replay_known_result(s, b, p, id) && !replay_resent_result(s, b, p, id)) {
+        /* While no policy is loaded, only the `policy` commands are allowed, which can fix that. */
         if (active_policy_missing(s) && strcmp(p->call.def->group, "policy") != 0) {
             (void)error_set(&e, ERR_INTERNAL,
                             "policy %u failed to load on the leader; see the leader's log",
@@ -213,6 +214,7 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         if (b->response->code == ERR_INTERNAL) {
             active_policy_report_error(s, &b->response->error);
         }
+        /* A rejection without an ID leaves no result in the log, so record it separately. */
         if (b->response->code != 0 && id.len == 0) {
             record_rejection(s, b, p);
         }

@@ -77,7 +77,7 @@ struct sweep {
  * responds. */
 static bool is_overdue(const struct sweep *w, const struct pending *p)
 {
-    if (p->responded || p->state == PENDING_NODE) { /* Node commands have no deadline. */
+    if (p->responded || p->state == PENDING_NODE) { /* A node command is never overdue. */
         return false;
     }
     bool certainly_not_in_log =

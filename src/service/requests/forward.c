@@ -311,6 +311,7 @@ void forward_resend(struct service *s, uint64_t now)
             pending_free(p);
         } else if (s->leader[0] != 0 && (!p->sent || now >= p->resend_ms)) {
             mark_if_sent(p);
+            /* Count up to four resends, each of which doubles the delay before the next. */
             p->resends = p->sent && p->resends < 4 ? (uint8_t)(p->resends + 1) : p->resends;
             put_request(f, p);
         }

@@ -53,6 +53,7 @@ static struct node_run *node_run_new(const struct request *r)
     if (run == NULL) {
         return NULL;
     }
+    /* Copy the arguments and then the user name into one block, and point the copy into it. */
     for (size_t i = 0; i < r->argc; i++) {
         buf_put(&bytes, r->argv[i].data, r->argv[i].len);
     }

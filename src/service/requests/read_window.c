@@ -171,7 +171,8 @@ static void evaluate_read(struct service *s, struct window *w, struct pending *p
 }
 
 /* Returns the lowest log index that the read may be served from: the greater of --min-index and the
- * newest index that the client's session has seen. With --local, the session's index is ignored. */
+ * newest index that the client's session has seen. The session's index is ignored with --local
+ * (`any_age`), and for a linearizable read (`confirmed`), which is always new enough. */
 static uint64_t required_index(const struct pending *p)
 {
     const uint64_t *seen = p->r != NULL ? p->r->seen_index : NULL;

@@ -141,7 +141,7 @@ static const struct pending_origin from_transaction = { on_part_response, on_par
 
 /* The result of one pass over an encoded transaction. */
 struct transaction_scan {
-    bool holds;      /* None of the watched events has changed. */
+    bool unchanged;  /* None of the watched events has changed. */
     uint64_t oldest; /* The lowest log index at which any of the events was watched. */
     size_t first_at; /* The offset of the first command. */
     size_t commands, arg_count;
@@ -154,7 +154,7 @@ static bool scan_transaction(struct span encoded, const struct store *store,
                              struct transaction_scan *out, struct buf *exists)
 {
     struct reader r;
-    *out = (struct transaction_scan){ .holds = true, .oldest = UINT64_MAX };
+    *out = (struct transaction_scan){ .unchanged = true, .oldest = UINT64_MAX };
     reader_init(&r, encoded.data, encoded.len);
     while (reader_left(&r) > 0 && !r.failed) {
         uint8_t kind = reader_u8(&r);
@@ -163,7 +163,7 @@ static bool scan_transaction(struct span encoded, const struct store *store,
             struct span event = reader_bytes(&r);
             struct event_guard guard = { .index = reader_varint(&r) };
             guard.exists = reader_u8(&r) != 0;
-            out->holds = out->holds && event_guard_holds(guard, store, event);
+            out->unchanged = out->unchanged && event_guard_holds(guard, store, event);
             out->oldest = guard.index < out->oldest ? guard.index : out->oldest;
             out->first_at = encoded.len - reader_left(&r);
             buf_put_u8(exists, store_event(store, event) != NULL);
@@ -267,7 +267,7 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
     }
     bool made = t != NULL && make_parts(t, found, &parts);
     *started =
-        made && (found->holds || ran_before(&parts, cluster_store(s->cluster), found->oldest));
+        made && (found->unchanged || ran_before(&parts, cluster_store(s->cluster), found->oldest));
     if (!*started) {
         free_parts(&parts);
         mem_free(t);
@@ -281,9 +281,10 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
     return 0;
 }
 
-/* Evaluates a WATCH or EXEC on the leader. `found.holds` and TRANSACTION_HELD mean that the watched
- * events are unchanged, and have nothing to do with seat holds. In that case, start_parts() queues
- * the transaction's commands. If it queues none, the response is added to the batch at once. */
+/* Evaluates a WATCH or EXEC on the leader. If the watched events are unchanged, start_parts()
+ * queues the transaction's commands. If no command is queued, the response is added to the batch at
+ * once. Its first byte is then TRANSACTION_HELD (there are no commands, and the events are
+ * unchanged) or TRANSACTION_BROKEN (an event has changed). */
 void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
 {
     const struct store *store = cluster_store(s->cluster);
@@ -297,7 +298,7 @@ void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
         a.code = error_set(&a.error, ERR_NOMEM, "out of memory; nothing was done");
     } else if (found.commands > 0) {
         a.code = start_parts(s, p, &found, &started, &a.error);
-    } else if (found.holds) {
+    } else if (found.unchanged) {
         a.json.data[0] = TRANSACTION_HELD;
     }
     if (!started) {

@@ -212,7 +212,7 @@ static int append_records(struct recorder *r, const char *path)
     if (rc == 0) {
         rc = ops->file_write(f, size, r->bytes.data, r->bytes.len, &r->error);
         if (rc != 0) {
-            (void)ops->file_truncate(f, size, NULL);
+            (void)ops->file_truncate(f, size, NULL); /* Remove a partly written record. */
         }
     }
     ops->file_close(f);

@@ -71,6 +71,7 @@ static void drop_oldest(struct change_history *h)
     }
     h->bytes -= bytes_of(k);
     h->drops++;
+    /* The history is now complete only for the log entries after this change. */
     h->from = k->index > h->from ? k->index : h->from;
     mem_free(k->json);
     mem_free(k);

@@ -194,19 +194,21 @@ static enum need next_need(struct event_reader *r)
 {
     const struct change_history *h = watch_history(r->service);
     uint64_t from, reached;
-    enum need state = r->missing ? NEED_NEWEST : NEED_STATE;
+    enum need need_full_state = r->missing ? NEED_NEWEST : NEED_STATE;
     if (r->after == EVENT_READER_NEW) {
-        return state;
+        return need_full_state;
     }
     if (!watch_range(r->service, &from, &reached)) {
         return NEED_NOTHING; /* The node is starting. */
     }
+    /* The reader's index or event is unknown on this node, so ask the leader. */
     if (!r->index_valid && (r->after > reached || is_unknown_event(r))) {
         return NEED_CHECK;
     }
+    /* The history no longer has the missed changes, or they are too large to be worth sending. */
     if (r->after < from || (r->backlog_checked != reached &&
                             history_exceeds(h, event_of(r), r->after, EVENT_BACKLOG_BYTES_MAX))) {
-        return state;
+        return need_full_state;
     }
     r->backlog_checked = reached;
     return NEED_NOTHING;

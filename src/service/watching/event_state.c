@@ -113,6 +113,8 @@ static bool can_reuse(const struct event_state *st, struct span event, uint64_t 
     if (st->loading) {
         return true;
     }
+    /* A loaded state must be new enough, and the history must have all changes since then. Those
+     * changes must also stay well below the backlog at which a reader reloads the state. */
     const struct change_history *h = watch_history(st->service);
     return !newest && st->error.code == 0 && st->index >= index &&
            history_range(h, &from, &reached) && st->index >= from &&

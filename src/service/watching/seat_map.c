@@ -16,8 +16,8 @@
 #include "base/mem.h"
 
 #define BLOCK_SEATS 64
-/* The number of cached JSON messages with changes. A few are enough: streams are served in the
- * order in which they were last served, so consecutive streams need the same message. */
+/* The number of cached JSON messages with changes. A few are enough: clients are served in turn, so
+ * consecutive clients usually have the same version and need the same message. */
 #define TEXTS_KEPT  4
 /* A run of consecutive seats with the same code is encoded as the varint `length * RUN_CODES +
  * code`. The code is an enum seat_status, or RUN_SAME for unchanged seats. */
@@ -225,6 +225,7 @@ static bool pack_runs(struct seat_map *m, uint64_t oldest)
     for (uint32_t start = 0; start < m->seats_count && m->packed.len <= bits_size(m);
          start += BLOCK_SEATS) {
         uint32_t end = block_end(m, start);
+        /* Skip a whole block of seats if none of them has changed. */
         if (m->block_stamps[start / BLOCK_SEATS] < oldest) {
             extend_run(&m->packed, &run, RUN_SAME, end - start);
             continue;
@@ -306,9 +307,11 @@ static struct span whole_text(struct seat_map *m)
     return build_text(m, &m->whole, runs ? "runs" : "bits", 0);
 }
 
+/* Returns the JSON that brings a client from the version `since` to the current one: either the
+ * changes or the whole state. Recent results are cached. */
 struct span seat_map_text(struct seat_map *m, uint64_t since)
 {
-    if (since < m->first) {
+    if (since < m->first) { /* The map has been rebuilt since the client's version. */
         return whole_text(m);
     }
     for (const struct cached_text *t = m->changes; t < m->changes + TEXTS_KEPT; t++) {
@@ -317,7 +320,7 @@ struct span seat_map_text(struct seat_map *m, uint64_t since)
         }
     }
     struct cached_text *text = &m->changes[m->next_text++ % TEXTS_KEPT];
-    uint64_t oldest = since - m->first + 1;
+    uint64_t oldest = since - m->first + 1; /* The stamp of the first version after `since`. */
     text->since = since;
     if (pack_runs(m, oldest)) {
         return build_text(m, text, "changed", oldest);
