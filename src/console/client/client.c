@@ -82,9 +82,12 @@ static bool is_workbook(struct span bytes)
     if (bytes.len < 4) {
         return false;
     }
+    /* .xlsx and .ods files are ZIP archives ("PK"). An .xls or encrypted file has the OLE
+     * signature. */
     if (memcmp(bytes.data, "PK\x03\x04", 4) != 0) {
         return memcmp(bytes.data, "\xd0\xcf\x11\xe0", 4) == 0;
     }
+    /* Look for a file name that is typical of an .xlsx or .ods archive. */
     return memmem(bytes.data, bytes.len, "xl/", 3) != NULL ||
            memmem(bytes.data, bytes.len, "content.xml", 11) != NULL;
 }
@@ -97,8 +100,8 @@ static bool is_picture(struct span bytes)
             (memcmp(bytes.data, "RIFF", 4) == 0 && memcmp(bytes.data + 8, "WEBP", 4) == 0));
 }
 
-/* Reads a file for use as an argument. With TEXT_REFUSE_LEGACY, a binary spreadsheet or a picture
- * is converted to a base64 `data:` URL. */
+/* Reads a file for use as an argument. TEXT_REFUSE_LEGACY means that the result must be UTF-8. In
+ * that mode, a binary spreadsheet or a picture is converted to a base64 `data:` URL. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e)
 {
@@ -120,6 +123,7 @@ int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct
 int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e)
 {
     if (!client_names_file(arg)) {
+        /* A leading "@@" stands for a literal "@". */
         buf_put_str(out, arg[0] == '@' && arg[1] == '@' ? arg + 1 : arg);
         return 0;
     }
@@ -158,11 +162,11 @@ void client_next_address(struct client *c) { c->at = (c->at + 1) % c->count; }
 static redisContext *open_connection(const char *host, unsigned port)
 {
     struct timeval limit = { CONNECT_MS / 1000, 0 };
-    const char *other = address_fallback(host);
+    const char *fallback_host = address_fallback(host);
     redisContext *redis = redisConnectWithTimeout(host, (int)port, limit);
-    if (redis != NULL && redis->err != 0 && other != NULL) {
+    if (redis != NULL && redis->err != 0 && fallback_host != NULL) {
         redisFree(redis);
-        redis = redisConnectWithTimeout(other, (int)port, limit);
+        redis = redisConnectWithTimeout(fallback_host, (int)port, limit);
     }
     return redis;
 }
@@ -183,17 +187,17 @@ bool client_is_listening(const char *address)
 /* Parses an error reply of the form "CODE message; hint" into `e`, and returns the code. */
 int client_parse_error(const char *line, size_t len, struct error *e)
 {
-    size_t word = 0;
-    while (word < len && line[word] != ' ') {
-        word++;
+    size_t code_len = 0;
+    while (code_len < len && line[code_len] != ' ') {
+        code_len++;
     }
-    int code = error_from_wire(line, word);
-    size_t at = 0; /* Start of the message in `line`. It stays 0 if the line has no error code. */
+    int code = error_from_wire(line, code_len);
+    size_t message_at = 0; /* It stays 0 if the line has no error code. */
     if (code != 0) {
-        at = word < len ? word + 1 : len;
+        message_at = code_len < len ? code_len + 1 : len;
     }
     size_t semicolon = len;
-    for (size_t i = at; i + 1 < len; i++) {
+    for (size_t i = message_at; i + 1 < len; i++) {
         if (line[i] == ';' && line[i + 1] == ' ') {
             semicolon = i; /* Use the last semicolon, because the message may contain others. */
         }
@@ -201,7 +205,7 @@ int client_parse_error(const char *line, size_t len, struct error *e)
     if (code == 0) {
         code = ERR_INTERNAL;
     }
-    error_set(e, code, "%.*s", (int)(semicolon - at), line + at);
+    error_set(e, code, "%.*s", (int)(semicolon - message_at), line + message_at);
     if (semicolon < len) {
         error_hint(e, "%.*s", (int)(len - semicolon - 2), line + semicolon + 2);
     }
@@ -227,9 +231,9 @@ static int authenticate(redisContext *redis, const char *address, const char *us
     return code;
 }
 
-/* Sends PING to check that the node serves this connection. Returns ERR_UNREACHABLE if the node
- * accepted it but does not respond, for example because it is paused. Returns ERR_NOPERM if the
- * node rejects the connection. */
+/* Sends PING to check that the node serves this connection. Returns ERR_NOPERM if the node replies
+ * with that error, for example because it requires TLS. Returns ERR_UNREACHABLE for any other error
+ * reply, and if the node does not respond. */
 static int check_responds(redisContext *redis, const char *address, struct error *e)
 {
     struct timeval limit = { PING_TIMEOUT_MS / 1000, 0 }, none = { 0, 0 };
@@ -310,6 +314,7 @@ int client_dial(const char *address, const char *user, const char *password, red
     }
     redisContext *redis;
     int code = dial_host(host, port, tls, address, &redis, e);
+    /* `bare` equals `address` if the address has no scheme. */
     if (code == ERR_NOPERM && !tls && bare == address) {
         /* The node may require TLS, so try again with TLS. If the node does not support TLS, report
          * the error of the unencrypted attempt. */
@@ -412,12 +417,15 @@ void client_make_id(char out[CLIENT_ID_BYTES])
     }
 }
 
+/* Returns true if an error is temporary, so that the command should be retried. NOQUORUM counts
+ * only for CLIENT_QUORUM_MS after the command's start. */
 bool client_should_retry(int code, uint64_t started_ms)
 {
     return code == ERR_UNKNOWN || code == ERR_NOTREADY || code == ERR_BUSY ||
            (code == ERR_NOQUORUM && client_now_ms() - started_ms < CLIENT_QUORUM_MS);
 }
 
+/* Changes `e` to report that the request may or may not have been applied. Returns ERR_UNKNOWN. */
 int client_outcome_unknown(struct error *e)
 {
     e->code = ERR_UNKNOWN;
@@ -432,6 +440,8 @@ void client_hint_retry(struct error *e, size_t argc, const char **texts, const s
     for (size_t i = 0; i < argc; i++) {
         struct span word = span_make(texts[i], lens[i]);
         if (command_names_request(word)) {
+            /* The option is either `--request ID`, with the ID as a separate argument, or
+             * `--request=ID`. */
             bool separate = i + 1 < argc && span_is(word, "--request");
             struct span rest = separate ? span_make(texts[i + 1], lens[i + 1]) : SPAN_EMPTY;
             error_hint(e, "retry with %.*s%s%.*s, which applies it at most once", SPAN_ARG(word),
@@ -506,16 +516,17 @@ int client_call(struct client *c, size_t argc, const struct span *argv, struct b
     client_make_id(id);
     size_t total = client_request_args(argc, argv, id, &texts, &lens);
     uint64_t started = client_now_ms(), deadline = started + c->timeout_ms;
-    bool sent = false;
+    bool may_have_run = false;
     int code;
     while (true) {
         code = c->redis != NULL ? 0 : client_connect_any(c, e);
         if (code == 0) {
             code = call_once(c, total, texts, lens, deadline, json, e);
-            sent = sent || code == ERR_IO;
+            /* ERR_IO means that the connection failed while the request was in flight. */
+            may_have_run = may_have_run || code == ERR_IO;
         }
-        bool again = client_is_connection_error(code) || client_should_retry(code, started);
-        if (code == 0 || !again || client_now_ms() + CLIENT_RETRY_MS >= deadline) {
+        bool retryable = client_is_connection_error(code) || client_should_retry(code, started);
+        if (code == 0 || !retryable || client_now_ms() + CLIENT_RETRY_MS >= deadline) {
             break;
         }
         if (client_is_connection_error(code)) {
@@ -523,7 +534,7 @@ int client_call(struct client *c, size_t argc, const struct span *argv, struct b
         }
         client_pause_ms(CLIENT_RETRY_MS);
     }
-    if (sent && client_is_connection_error(code)) {
+    if (may_have_run && client_is_connection_error(code)) {
         code = client_outcome_unknown(e);
         client_hint_retry(e, total, texts, lens);
     }

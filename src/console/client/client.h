@@ -43,8 +43,8 @@ struct client_hooks {
     /* Called for each message (frame) that the node sends while a statement runs. `kind` is the
      * type of message, such as "out" for printed text or "progress". See docs/reference/resp.md. */
     void (*output)(void *arg, struct span kind, struct span text, struct span columns);
-    /* Called when the user presses Ctrl-C for the n-th time (n >= 2) and the statement is still
-     * running. */
+    /* Called when the user presses Ctrl-C a second time and the statement is still running. `n` is
+     * the number of presses. */
     void (*still_waiting)(void *arg, unsigned n);
     void *arg;
     /* Points to the number of times the user pressed Ctrl-C, or is NULL if interrupts are not
@@ -74,8 +74,8 @@ unsigned client_sessions(const struct client *c);
  * reachable or the user stops waiting. */
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback);
-/* Runs a whole script and returns its exit status. Returns -1 if the connection is lost. */
 struct client_script;
+/* Runs a whole script and returns its exit status. Returns -1 if the connection is lost. */
 int client_run(struct client *c, const struct client_script *script,
                const struct client_hooks *hooks, struct error *e, struct buf *traceback);
 
@@ -96,8 +96,8 @@ struct span client_prompt(const struct client *c);
 /* Returns how many milliseconds ago client_poll() asked the node for its status, or 0 if the node
  * has already replied. */
 uint64_t client_prompt_wait_ms(const struct client *c);
-/* Runs the command `word`, such as `commands`, without arguments on the current node, and appends
- * its response to `json`. It uses a short timeout and does not retry. */
+/* Runs a command that has no arguments, such as `commands`, on the current node, and appends its
+ * response to `json`. `word` is the command's name. It uses a short timeout and does not retry. */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e);
 /* Requests completions for `line`, the text up to the cursor, and stores them in `json` (see
  * docs/reference/resp.md). Returns ERR_UNKNOWN if the node does not respond quickly. */
@@ -112,9 +112,9 @@ uint64_t client_now_ms(void);
 
 /* Returns true if the argument has the form `@FILE`. */
 bool client_names_file(const char *arg);
-/* Reads a file like text_read(). If `legacy` is TEXT_REFUSE_LEGACY, the result must be UTF-8, so a
- * binary spreadsheet (.xlsx, .ods) or a picture is returned as a base64 `data:` URL. `add-chart`
- * and `--picture` accept such a URL. */
+/* Reads a file like text_read(), with one addition if `legacy` is TEXT_REFUSE_LEGACY: a spreadsheet
+ * (.xlsx, .ods) or a picture is converted to a base64 `data:` URL, instead of being rejected as
+ * invalid UTF-8. `add-chart` and `--picture` accept such a URL. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e);
 /* Appends the value of a command-line argument to `out`. `@FILE` stands for the file's text, and

@@ -65,7 +65,8 @@ bool client_should_retry(int code, uint64_t started_ms);
  * command name, unless the arguments already have a request ID. The caller frees both arrays. */
 size_t client_request_args(size_t argc, const struct span *argv, const char *id,
                            const char ***texts, size_t **lens);
-/* Sets a hint that tells the user to retry with the request ID found in these arguments. */
+/* Finds the request ID in a command's arguments, and sets a hint in `e` that tells the user to
+ * retry with that ID. */
 void client_hint_retry(struct error *e, size_t argc, const char **texts, const size_t *lens);
 
 #endif

@@ -71,7 +71,8 @@ static struct span reply_text(const redisReply *r, size_t i)
     return span_make(r->element[i]->str, r->element[i]->len);
 }
 
-/* Returns element `i` of an array reply as an integer, or 1 if it is missing or not a number. */
+/* Returns element `i` of an array reply as an integer. The element is an exit status, so the result
+ * is 1 (failure) if it is missing or not a number. */
 static int reply_integer(const redisReply *r, size_t i)
 {
     long long v = 1;
@@ -100,7 +101,7 @@ static bool consume_background_reply(struct client *c, const redisReply *r)
         c->prompts--;
         buf_clear(&c->prompt);
         buf_put(&c->prompt, r->str, r->len);
-    } else if (c->stale_streams > 0) {
+    } else if (c->stale_streams > 0) { /* Skip a timed-out request's output, up to its end. */
         c->stale_streams -= is_last_reply(r);
     } else if (c->prompts > 0) {
         c->prompts--; /* The prompt request failed, so the old prompt is kept. */
@@ -122,13 +123,14 @@ struct wait {
     unsigned silence_ms; /* If nonzero, each read resets the deadline to this many ms from now. */
 };
 
-/* Handles new Ctrl-C presses. Returns false and sets `e` if the connection was closed as a
- * result. */
+/* Handles new Ctrl-C presses. The first cancels the statement on the node, the second prints a
+ * notice, and the third closes the connection. With `close_on_interrupt`, the first already closes
+ * it. Returns false and sets `e` if the connection was closed. */
 static bool handle_interrupts(struct client *c, struct wait *w, struct error *e)
 {
-    unsigned now =
+    unsigned presses =
         w->hooks != NULL && w->hooks->interrupts != NULL ? (unsigned)*w->hooks->interrupts : 0;
-    while (w->seen < now) {
+    while (w->seen < presses) {
         w->seen++;
         if (w->hooks->close_on_interrupt) {
             error_set(e, ERR_CANCELED, "interrupted");
@@ -163,6 +165,7 @@ static int wait_readable(struct client *c, struct wait *w, struct error *e)
         if (n < 0 && errno != EINTR) {
             return error_set(e, ERR_IO, "%s: %s", client_address(c), strerror(errno));
         }
+        /* Ctrl-C wakes poll() through a pipe. Empty that pipe, so that the next poll() waits. */
         if (n > 0 && p[1].revents != 0) {
             char drain[64];
             (void)!read(p[1].fd, drain, sizeof drain);
@@ -200,7 +203,7 @@ static redisReply *next_reply(struct client *c, struct wait *w, struct error *e)
             if (w->silence_ms != 0) {
                 w->deadline_ms = client_now_ms() + w->silence_ms;
             }
-        } else if (consume_background_reply(c, reply)) {
+        } else if (consume_background_reply(c, reply)) { /* It belongs to another request. */
             freeReplyObject(reply);
         } else {
             return reply;
@@ -249,6 +252,7 @@ static bool store_resume_frame(struct client *c, struct wait *w, const redisRepl
     struct span words = reply_text(r, 1);
     buf_clear(&c->resume);
     buf_put(&c->resume, words.data, words.len);
+    /* The node sends this frame periodically, so a long silence now means that it has failed. */
     w->silence_ms = CLIENT_LIVE_SILENCE_MS;
     w->deadline_ms = client_now_ms() + CLIENT_LIVE_SILENCE_MS;
     return true;
@@ -260,10 +264,11 @@ static bool store_resume_frame(struct client *c, struct wait *w, const redisRepl
 static int read_stream(struct client *c, const struct client_hooks *hooks, struct error *e,
                        struct buf *traceback)
 {
+    enum { STILL_RUNNING = -2 };
     struct wait w = { .hooks = hooks };
     while (true) {
         redisReply *r = next_reply(c, &w, e);
-        int status = -2;
+        int status = STILL_RUNNING;
         if (r == NULL) {
             if (e->code == ERR_UNKNOWN) { /* The node was silent for too long. */
                 e->code = ERR_IO;
@@ -275,6 +280,7 @@ static int read_stream(struct client *c, const struct client_hooks *hooks, struc
             client_parse_error(r->str, r->len, e);
             status = 1;
         } else if (span_is(reply_text(r, 0), "done")) {
+            /* The message is ["done", status, error text, traceback]. */
             struct span line = reply_text(r, 2), trace = reply_text(r, 3);
             status = reply_integer(r, 1);
             if (line.len > 0) {
@@ -285,7 +291,7 @@ static int read_stream(struct client *c, const struct client_hooks *hooks, struc
             hooks->output(hooks->arg, reply_text(r, 0), reply_text(r, 1), reply_text(r, 2));
         }
         freeReplyObject(r);
-        if (status != -2) {
+        if (status != STILL_RUNNING) {
             return status;
         }
     }
@@ -312,9 +318,11 @@ static void report_retry(const struct client *c, const struct client_hooks *hook
  * connection. */
 static bool stream_lost_its_node(struct client *c, const struct client_hooks *hooks, int code)
 {
+    /* Only a streaming command saves arguments in `resume`. */
     if (c->resume.len == 0 || user_interrupted(hooks)) {
         return false;
     }
+    /* The PING is needed only for ERR_UNKNOWN, the ambiguous code, on an open connection. */
     if (code != ERR_UNKNOWN || c->redis == NULL) {
         return code == ERR_NOTREADY || client_is_connection_error(code);
     }
@@ -344,6 +352,7 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
         if (client_session(c, e) == 0) {
             const char *argv[] = { "USHER.LINE", line.data, id, "again" };
             const size_t lens[] = { strlen("USHER.LINE"), line.len, strlen(id), strlen("again") };
+            /* The fourth argument, "again", is included only when resending. */
             int status = send_args(c, sent ? 4 : 3, argv, lens, e) == 0
                              ? read_stream(c, hooks, e, traceback)
                              : -1;
@@ -360,6 +369,7 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
             client_next_address(c);
             report_retry(c, hooks, e);
         } else if (!sent || !client_is_connection_error(e->code) || user_interrupted(hooks)) {
+            /* No session could be opened. Keep trying only to resend a line that was sent. */
             return -1;
         }
         if (client_now_ms() + CLIENT_RETRY_MS >= deadline) {
@@ -380,6 +390,7 @@ int client_run(struct client *c, const struct client_script *script,
     if (client_session(c, e) != 0) {
         return -1;
     }
+    /* The request is USHER.RUN NAME TEXT ARG..., or USHER.SCRIPT MODE MODULES NAME TEXT ARG... */
     const char **texts = mem_must_alloc((script->args_count + 5) * sizeof *texts);
     size_t *lens = mem_must_alloc((script->args_count + 5) * sizeof *lens), n = 1;
     texts[0] = "USHER.RUN";
@@ -406,9 +417,9 @@ int client_run(struct client *c, const struct client_script *script,
 /* ---- Single commands with streamed output ---- */
 
 /* Waits for a command's response and appends it to `json`. Output that arrives before the response
- * is passed to the hooks. Sets *final if an error response must not be retried, which is the case
- * for a command that runs on the connected node only. Returns ERR_IO if the connection was lost. */
-static int read_response(struct client *c, const struct client_hooks *hooks, bool *final,
+ * is passed to the hooks. Sets *is_node_command if the command runs only on the connected node, in
+ * which case an error response must not be retried. Returns ERR_IO if the connection was lost. */
+static int read_response(struct client *c, const struct client_hooks *hooks, bool *is_node_command,
                          struct buf *json, struct error *e)
 {
     struct wait w = { .hooks = hooks, .silence_ms = SILENCE_MS };
@@ -423,14 +434,16 @@ static int read_response(struct client *c, const struct client_hooks *hooks, boo
             }
             return e->code;
         }
-        int code = -1;
+        int code = -1; /* It stays negative for output that precedes the response. */
         if (r->type == REDIS_REPLY_ERROR) {
             code = client_parse_error(r->str, r->len, e);
         } else if (r->type == REDIS_REPLY_ARRAY && store_resume_frame(c, &w, r)) {
-            *final = true;
+            *is_node_command = true;
         } else if (r->type == REDIS_REPLY_ARRAY) {
-            *final = *final || span_is(reply_text(r, 0), NODE_COMMAND);
-            if (*final && c->resume.len == 0) { /* A node command may run for any length of time. */
+            *is_node_command = *is_node_command || span_is(reply_text(r, 0), NODE_COMMAND);
+            /* A node command may be silent for any length of time, so remove the timeout. A
+             * streaming command (which has set `resume`) keeps it. */
+            if (*is_node_command && c->resume.len == 0) {
                 w.silence_ms = 0;
                 w.deadline_ms = 0;
             }
@@ -468,6 +481,7 @@ static size_t resume_args(const struct buf *from, const char ***texts, size_t **
 {
     struct span left = buf_span(from);
     size_t total = 1;
+    /* There cannot be more lines than bytes, so these arrays are large enough. */
     *texts = mem_must_alloc((left.len + 2) * sizeof **texts);
     *lens = mem_must_alloc((left.len + 2) * sizeof **lens);
     (*texts)[0] = "USHER.CALL";
@@ -490,19 +504,19 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
 {
     const char **texts;
     size_t *lens;
-    bool final = false;
+    bool is_node_command = false;
     /* Move the saved arguments out of c->resume, so that it can receive updated arguments from the
      * new node. */
-    struct buf words = c->resume;
-    size_t total = resume_args(&words, &texts, &lens);
+    struct buf saved = c->resume;
+    size_t total = resume_args(&saved, &texts, &lens);
     buf_init(&c->resume);
     int code = send_args(c, total, texts, lens, e);
-    code = code == 0 ? read_response(c, hooks, &final, json, e) : code;
-    if (c->resume.len == 0) {
+    code = code == 0 ? read_response(c, hooks, &is_node_command, json, e) : code;
+    if (c->resume.len == 0) { /* The new node sent no arguments, so keep the old ones. */
         buf_free(&c->resume);
-        c->resume = words;
+        c->resume = saved;
     } else {
-        buf_free(&words);
+        buf_free(&saved);
     }
     mem_free(texts);
     mem_free(lens);
@@ -534,8 +548,9 @@ static int resume_live_command(struct client *c, const struct client_hooks *hook
     return code;
 }
 
-/* Continues a console line's streaming command, such as `watch`, on another node. The command then
- * runs outside a session, so Ctrl-C cancels it by closing the connection. */
+/* Continues a streaming command that was typed in the console, such as `watch`, on another node.
+ * The command then runs outside a session, so Ctrl-C cancels it by closing the connection. Returns
+ * 0, or -1 on an error. */
 static int resume_console_line(struct client *c, const struct client_hooks *hooks, struct error *e)
 {
     struct client_hooks closing_hooks = *hooks;
@@ -560,9 +575,10 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
     size_t *lens;
     client_make_id(id);
     size_t total = client_request_args(argc, argv, id, &texts, &lens);
+    /* Make room at index 0 for USHER.CALL or USHER.AGAIN. */
     memmove(texts + 1, texts, total * sizeof *texts);
     memmove(lens + 1, lens, total * sizeof *lens);
-    bool sent = false, final = false;
+    bool may_have_run = false, is_node_command = false;
     char reported[ERROR_MESSAGE_BYTES] = "";
     uint64_t started = client_now_ms(), deadline = started + c->timeout_ms;
     int code;
@@ -572,21 +588,21 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
         (void)client_poll(c, false);
         code = c->redis != NULL ? 0 : client_connect_any(c, e);
         if (code == 0) {
-            texts[0] = sent ? "USHER.AGAIN" : "USHER.CALL";
+            texts[0] = may_have_run ? "USHER.AGAIN" : "USHER.CALL";
             lens[0] = strlen(texts[0]);
             code = send_args(c, total + 1, texts, lens, e);
             if (code == 0) {
-                code = read_response(c, hooks, &final, json, e);
+                code = read_response(c, hooks, &is_node_command, json, e);
             }
-            sent = sent || code == ERR_IO;
+            may_have_run = may_have_run || code == ERR_IO;
         }
         if (stream_lost_its_node(c, hooks, code)) {
             code = resume_live_command(c, hooks, json, e);
             break;
         }
-        bool again =
-            client_is_connection_error(code) || (!final && client_should_retry(code, started));
-        if (code == 0 || !again || user_interrupted(hooks) ||
+        bool retryable = client_is_connection_error(code) ||
+                         (!is_node_command && client_should_retry(code, started));
+        if (code == 0 || !retryable || user_interrupted(hooks) ||
             client_now_ms() + CLIENT_RETRY_MS >= deadline) {
             break;
         }
@@ -597,9 +613,9 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
         }
         client_pause_ms(CLIENT_RETRY_MS);
     }
-    if (sent && client_is_connection_error(code) && c->resume.len == 0) {
+    if (may_have_run && client_is_connection_error(code) && c->resume.len == 0) {
         code = client_outcome_unknown(e);
-        if (final) {
+        if (is_node_command) {
             error_hint(e, "check whether it took effect before you run it again");
         } else {
             client_hint_retry(e, total + 1, texts, lens);
@@ -643,6 +659,7 @@ bool client_poll(struct client *c, bool ask)
             }
         }
     }
+    /* Request the status only if no other reply is pending. */
     if (c->redis != NULL && ask && c->prompts == 0 && c->stale_streams == 0) {
         c->prompt_ms = client_now_ms();
         c->prompts = send_command(c, "USHER.PROMPT", &e) == 0;
@@ -677,7 +694,7 @@ int client_complete(struct client *c, struct span line, struct buf *json, struct
     while (code == 0) {
         redisReply *r = next_reply(c, &w, e);
         if (r == NULL) {
-            if (c->redis != NULL) {
+            if (c->redis != NULL) { /* Still connected, so this was a timeout. */
                 c->stale_streams++;
                 (void)send_command(c, "USHER.KILL", &(struct error){ 0 });
             }
@@ -709,7 +726,7 @@ int client_definitions(struct client *c, struct span word, struct buf *json, str
     }
     redisReply *r = send_args(c, 1, &word.data, &word.len, e) == 0 ? next_reply(c, &w, e) : NULL;
     if (r == NULL) {
-        /* Otherwise, a late reply would be mistaken for the reply to the next request. */
+        /* Disconnect, so that a late reply cannot be mistaken for the reply to the next request. */
         client_disconnect(c);
         return e->code;
     }

@@ -1,6 +1,5 @@
 /* Implements TLS for client connections with a relay thread.
- *
- * * The hiredis version in Debian 12 can only read from a file descriptor, and the console polls
+ * The hiredis version in Debian 12 can only read from a file descriptor, and the console polls
  * that descriptor together with the keyboard. Both therefore use one end of an unencrypted socket
  * pair. A background thread relays between the other end and the TLS connection to the node. */
 #include "console/client/client_tls.h"
@@ -76,6 +75,7 @@ int client_tls_trust_file(const char *path, struct error *e)
 static int trust_cluster_ca(char *const *secrets, struct error *e)
 {
     SSL_CTX *context;
+    /* Without any secret, check an empty one, to get the usual error message. */
     int code = secrets[0] == NULL ? authority_check_secret(SPAN_EMPTY, e) : 0;
     code = code != 0 ? code : context_new(&context, e);
     if (code != 0) {
@@ -113,6 +113,8 @@ int client_tls_profile(const struct config *config, bool always, struct error *e
     if (tls->authority != NULL) {
         return client_tls_trust_file(tls->authority, e);
     }
+    /* Without a configured certificate, the nodes use the cluster's own CA, which is derived from
+     * its secrets. With one, the system's CAs apply. */
     return tls->certificate == NULL ? trust_cluster_ca(config->secrets, e) : 0;
 }
 
@@ -134,6 +136,7 @@ static int trust_default(struct error *e)
         code = client_tls_profile(&config, trust.always, e);
         config_free(&config);
     } else if (trust.has_profile && trust.profile != NULL) {
+        /* A load failure is an error only if the user chose a profile by name. */
         *e = why;
         code = why.code;
     }
@@ -207,6 +210,7 @@ static bool relay_to_node(struct relay *r)
     struct relay_buffer *p = &r->up;
     if (p->len == 0) {
         ssize_t n = recv(r->local, p->bytes, sizeof p->bytes, MSG_DONTWAIT);
+        /* The relay is finished once the client closes its socket or the read fails. */
         r->finished = r->finished || n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR);
         p->len = n > 0 ? (size_t)n : 0;
         if (p->len == 0) {
@@ -228,6 +232,7 @@ static bool relay_to_node(struct relay *r)
 static bool relay_from_node(struct relay *r)
 {
     struct relay_buffer *p = &r->down;
+    /* Read more from the node only after the client has received all earlier bytes. */
     if (p->at == p->len) {
         p->at = p->len = 0;
         ERR_clear_error();
@@ -249,11 +254,13 @@ static void *run_relay(void *arg)
     struct relay *r = arg;
     while (!r->finished) {
         r->net_events = 0;
-        bool up = relay_to_node(r), down = !r->finished && relay_from_node(r);
-        if (!up && !down && !r->finished) {
-            bool full = r->down.at < r->down.len;
+        bool sent = relay_to_node(r), received = !r->finished && relay_from_node(r);
+        if (!sent && !received && !r->finished) {
+            /* Neither direction made progress, so wait. Wait to write to the client if there is
+             * output for it, and to read from the client if its previous input has been sent. */
+            bool has_output = r->down.at < r->down.len;
             struct pollfd p[2] = { { r->net, r->net_events, 0 },
-                                   { r->local, (short)(full ? POLLOUT : 0), 0 } };
+                                   { r->local, (short)(has_output ? POLLOUT : 0), 0 } };
             p[1].events |= r->up.len == 0 ? POLLIN : 0;
             (void)poll(p, 2, -1);
         }
@@ -320,6 +327,7 @@ static bool start_relay(struct relay *r)
 /* Makes the handshake verify that the certificate names `host`. Returns false on failure. */
 static bool expect_host(SSL *ssl, const char *host)
 {
+    /* An IP address is matched as an address. A host name is also sent to the server (SNI). */
     struct in6_addr ip;
     if (inet_pton(AF_INET, host, &ip) == 1 || inet_pton(AF_INET6, host, &ip) == 1) {
         return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host) == 1;
@@ -391,6 +399,7 @@ int client_tls_wrap(int fd, const char *host, const char *address, int *out, str
     memset(r, 0, sizeof *r);
     r->net = fd;
     int code = handshake(r, host, address, e);
+    /* Create a socket pair. The relay thread gets one end, and the caller gets the other. */
     if (code == 0 && (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0 ||
                       (r->local = ends[1], !start_relay(r)))) {
         code = error_set(e, ERR_INTERNAL, "cannot start a connection: %s", strerror(errno));
