@@ -30,8 +30,8 @@
  * status EXIT_USAGE, which has the same value. */
 #define STATUS_INCOMPLETE 2
 
-/* Prints one frame of a statement's output. A frame of the kind "exit" is not printed. It ends the
- * console, and its text is the exit status. */
+/* Prints one message (frame) of a statement's output. A frame of the kind "exit" is not printed. It
+ * ends the console, and its text is the exit status. */
 static void print_output(void *arg, struct span kind, struct span text, struct span columns)
 {
     struct console *c = arg;
@@ -121,10 +121,11 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
     struct error ignored;
     bool done = false;
     if (memmem(line->data, line->len, "timing o", strlen("timing o")) != NULL) {
-        /* Load the command definitions, to see whether a user-defined command named `timing`
-         * overrides the console's own `timing`. */
+        /* The line may be `timing on` or `timing off`. Load the command definitions, to see whether
+         * a user-defined command named `timing` overrides the console's own. */
         (void)load_commands(c, &ignored);
     }
+    /* If the console handles the line itself, own() returns the action and its argument. */
     if (call_line_help(c->render, "own", line, 1, &what, argument)) {
         struct span verb = buf_span(&what);
         if (span_is(verb, "exit")) {
@@ -132,7 +133,7 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
         } else if (span_is(verb, "format")) {
             set_format(c, argument);
             done = true;
-        } else if (span_is(verb, "formats")) {
+        } else if (span_is(verb, "formats")) { /* `set output` without a valid format. */
             (void)fputs("BADARG the output format is missing or unknown; use set output table, "
                         "json, lua or csv\n",
                         stderr);
@@ -156,6 +157,7 @@ static bool run_console_line(struct console *c, struct span *line, struct buf *a
 static void report_interrupt(struct console *c, const char *why)
 {
     struct buf text = BUF_INIT;
+    /* The default is line_help's explanation for this statement, or else "interrupted". */
     if (why != NULL || !call_line_help(c->render, "interrupted", &c->running, 1, &text, NULL)) {
         buf_put_str(&text, why != NULL ? why : "interrupted");
     }
@@ -171,6 +173,8 @@ static void report_result(struct console *c, int status, const struct error *e,
     if (e->code == 0) {
         return;
     }
+    /* After Ctrl-C, report the interruption instead of the error, unless the connection failed. A
+     * status of -1 means that the client stopped waiting, and its message explains that. */
     if (interrupt_count() > 0 && e->code != ERR_IO && e->code != ERR_UNREACHABLE) {
         report_interrupt(c, e->code == ERR_CANCELED && status == -1 ? e->message : NULL);
         return;
@@ -269,15 +273,19 @@ static void run_statement(struct console *c)
     int status = 0;
     bool incomplete = false;
     error_clear(&e);
+    /* Send the statement to the node, unless it needs local files and has just run locally. */
     if (!policy_line(c->o, c->running, &status) && !run_backup(c, &status, &e)) {
         status = client_line(c->client, c->running, &c->hooks, &e, &traceback);
         incomplete = status == STATUS_INCOMPLETE && e.code == 0;
         hint_to_use_shell(c, &e);
+        /* If the node does not know a help topic, try the local help texts. */
         if (e.code == ERR_NOTFOUND && (show_program_help(c) || show_lua_help(c))) {
             status = 0;
             error_clear(&e);
         }
     }
+    /* The client counts the sessions that it has opened. Any new one after the first is a
+     * reconnect. */
     if (client_sessions(c->client) > 1 && client_sessions(c->client) != c->sessions) {
         (void)fprintf(stderr, "connected to %s in a new session; your variables were lost\n",
                       client_address(c->client));
@@ -306,17 +314,17 @@ static void put_quoted(struct span text, struct buf *out)
 
 /* Expands one `@FILE` argument of a console line. Copies `line` to `out` from offset *at up to the
  * argument, appends the file's text in quotes, and advances *at past the argument. `word` is the
- * argument's text. `place` has the form "START END KIND", where START and END are the argument's
- * one-based offsets in the line. If KIND is "id" and the file cannot be read, the argument is
- * copied unchanged. */
-static int put_file(struct span line, struct buf *word, struct buf *place, size_t *at,
+ * argument's text. `location` has the form "START END KIND", where START and END are the argument's
+ * one-based offsets in the line. KIND is "id" if the command expects an ID there. An ID may start
+ * with "@", so it is copied unchanged if no such file can be read. */
+static int put_file(struct span line, struct buf *word, struct buf *location, size_t *at,
                     struct buf *out, struct error *e)
 {
     struct buf text = BUF_INIT;
     char *rest = NULL;
     buf_put_u8(word, 0);
-    buf_put_u8(place, 0);
-    size_t from = strtoul((char *)place->data, &rest, 10) - 1;
+    buf_put_u8(location, 0);
+    size_t from = strtoul((char *)location->data, &rest, 10) - 1;
     size_t end = strtoul(rest, &rest, 10) - 1;
     int code = client_argument((char *)word->data, TEXT_REFUSE_LEGACY, &text, e);
     buf_put(out, line.data + *at, from - *at);
@@ -335,21 +343,23 @@ static int put_file(struct span line, struct buf *word, struct buf *place, size_
 static int put_line_with_files(struct console *c, struct span line, struct buf *out,
                                struct error *e)
 {
-    struct buf word = BUF_INIT, place = BUF_INIT;
+    struct buf word = BUF_INIT, location = BUF_INIT;
     size_t at = 0;
     int code = 0;
     if (memmem(line.data, line.len, " @", 2) != NULL && load_commands(c, e)) {
+        /* line_help's file() finds the next `@FILE` argument. It takes the 1-based offset to search
+         * from as a string, and returns the argument and its location. */
         char from[24] = "1";
         struct span args[] = { line, span_of(from) };
-        while (code == 0 && call_line_help(c->render, "file", args, 2, &word, &place)) {
-            code = put_file(line, &word, &place, &at, out, e);
+        while (code == 0 && call_line_help(c->render, "file", args, 2, &word, &location)) {
+            code = put_file(line, &word, &location, &at, out, e);
             (void)snprintf(from, sizeof from, "%zu", at + 1);
             args[1] = span_of(from);
         }
     }
     buf_put(out, line.data + at, line.len - at);
     buf_free(&word);
-    buf_free(&place);
+    buf_free(&location);
     return code;
 }
 
@@ -397,8 +407,11 @@ static int replace_values(struct console *c, struct span *line, struct buf *stor
                           struct error *e)
 {
     struct buf query = BUF_INIT, values = BUF_INIT, problem = BUF_INIT;
+    /* args[0] will hold the values. The first call below takes only the other two. */
     struct span args[] = { SPAN_EMPTY, *line, span_of(c->typed ? "typed" : "") };
     int code = 0;
+    /* line_help's values_query() builds Lua code that prints the values as JSON. The node runs that
+     * code, and with_values() then inserts the values into the line. */
     if (memmem(line->data, line->len, " $", 2) != NULL && load_commands(c, e) &&
         call_line_help(c->render, "values_query", args + 1, 2, &query, NULL) &&
         (code = console_query(c, buf_span(&query), &values, e)) == 0) {
@@ -428,9 +441,11 @@ static void run_line(struct console *c, struct span line)
         buf_put_u8(&c->statement, '\n');
         buf_put(&c->statement, line.data, line.len);
     } else if (console_is_blank(line) || run_console_line(c, &line, &argument)) {
+        /* The line is empty, or the console has handled it without the node. */
         buf_free(&argument);
         return;
     } else if ((code = replace_values(c, &line, &replaced, &e)) == 0) {
+        /* The line starts a new statement. */
         code = put_line_with_files(c, line, &c->statement, &e);
     }
     buf_free(&replaced);
@@ -458,6 +473,7 @@ static int begin_redirection(struct console *c, struct span *line, struct buf *r
 {
     struct buf path = BUF_INIT;
     int code = 0;
+    /* The command definitions are needed to tell a redirection from a Lua comparison. */
     if (memmem(line->data, line->len, " > ", 3) != NULL) {
         (void)load_commands(c, e);
     }
@@ -485,11 +501,11 @@ static void end_redirection(struct console *c, bool failed)
     if (c->output == NULL) {
         return;
     }
-    /* Cut off what remains of the file's old contents. A pipe (size -1) and a device (EINVAL)
-     * cannot be truncated, which is not an error. */
+    /* `size` is the number of bytes written, or -1 for a pipe. A pipe or a device (EINVAL) cannot
+     * be truncated, which is not an error. */
     off_t size = ftello(c->output);
-    if ((size > 0 || (size == 0 && !failed)) && ftruncate(fileno(c->output), size) != 0 &&
-        errno != EINVAL) {
+    bool must_truncate = size > 0 || (size == 0 && !failed);
+    if (must_truncate && ftruncate(fileno(c->output), size) != 0 && errno != EINVAL) {
         (void)fprintf(stderr, "IO cannot truncate the output file: %s\n", strerror(errno));
         c->failed = true;
     }
@@ -502,7 +518,7 @@ static void end_redirection(struct console *c, bool failed)
 void console_discard(struct console *c)
 {
     buf_clear(&c->statement);
-    end_redirection(c, true);
+    end_redirection(c, /*failed=*/true);
 }
 
 static double monotonic_ms(void)
@@ -521,6 +537,8 @@ void console_feed(struct console *c, struct span line)
     bool failed_earlier = c->failed, timed = c->timing && !console_is_blank(line);
     double start_ms = monotonic_ms();
     error_clear(&e);
+    /* Until the end of this function, c->failed refers only to this line. Only the first line of a
+     * statement can have a redirection. */
     c->failed =
         c->statement.len == 0 && line.len > 0 && begin_redirection(c, &line, &rest, &e) != 0;
     if (c->failed) {
@@ -628,5 +646,6 @@ int console_main(const struct console_options *o)
     if (c.exited) {
         return c.exit_status;
     }
+    /* In an interactive console, a failed statement does not affect the exit status. */
     return c.failed && !terminal ? EXIT_FAILED : EXIT_DONE;
 }

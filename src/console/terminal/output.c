@@ -24,6 +24,7 @@ void output_open(void)
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
         /* If `fd` is closed, it is the lowest free descriptor, so open() reuses it. */
         if (fcntl(fd, F_GETFD) < 0) {
+            /* Standard output is opened read-only, so that writes to it still fail. */
             (void)open("/dev/null", fd == STDERR_FILENO ? O_WRONLY : O_RDONLY);
         }
     }

@@ -19,6 +19,7 @@ static int screen_lines(FILE *out)
     return size.ws_row;
 }
 
+/* Returns the number of newlines in the text, plus 1. */
 static size_t count_lines(struct span text)
 {
     size_t n = 1;
@@ -74,6 +75,7 @@ static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bo
     if (key == '\n' || key == '\r' || key == 'j') {
         return 1;
     }
+    /* Any key that does not quit shows the next page. */
     return key == 'q' || key == 'Q' || key == 3 || key == 4 || key == 27 ? 0 : (size_t)screen - 2;
 }
 
@@ -81,10 +83,11 @@ static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bo
  * standard input is not a terminal. */
 bool pager_show(FILE *out, struct span text, bool color)
 {
-    int screen = screen_lines(out);
+    int screen_height = screen_lines(out);
     size_t lines = count_lines(text);
     struct termios old, raw;
-    if (lines < (size_t)screen || isatty(STDIN_FILENO) != 1 || tcgetattr(STDIN_FILENO, &old) != 0) {
+    if (lines < (size_t)screen_height || isatty(STDIN_FILENO) != 1 ||
+        tcgetattr(STDIN_FILENO, &old) != 0) {
         return false;
     }
     raw = old;
@@ -92,13 +95,13 @@ bool pager_show(FILE *out, struct span text, bool color)
     raw.c_cc[VMIN] = 1;
     raw.c_cc[VTIME] = 0;
     (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
-    size_t at = 0, shown = 0, more = (size_t)screen - 1;
-    while (more > 0 && at < text.len) {
-        size_t to = skip_lines(text, at, more);
-        (void)fwrite(text.data + at, 1, to - at, out);
-        shown += more < lines - shown ? more : lines - shown;
-        at = to;
-        more = at < text.len ? ask_for_more(out, shown, lines, screen, color) : 0;
+    size_t at = 0, shown = 0, next_lines = (size_t)screen_height - 1;
+    while (next_lines > 0 && at < text.len) {
+        size_t end = skip_lines(text, at, next_lines);
+        (void)fwrite(text.data + at, 1, end - at, out);
+        shown += next_lines < lines - shown ? next_lines : lines - shown;
+        at = end;
+        next_lines = at < text.len ? ask_for_more(out, shown, lines, screen_height, color) : 0;
     }
     if (at == text.len && text.len > 0 && text.data[text.len - 1] != '\n') {
         (void)fputc('\n', out);

@@ -103,6 +103,7 @@ static int open_state(lua_State *L)
     luaL_openlibs(L);
     lua_getglobal(L, "package");
     lua_getfield(L, -1, "preload");
+    /* Add a loader to package.preload for each console module and for the modules that they use. */
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
         if (strncmp(f->name, "console/", strlen("console/")) == 0 ||
             strcmp(f->name, "usher/money") == 0 || strcmp(f->name, "engine/currencies") == 0 ||
@@ -243,6 +244,8 @@ static int render_protected(lua_State *L)
 {
     const struct render_job *job = lua_touserdata(L, 1);
     bool frame = job->kind.len > 0;
+    /* For a streamed message, call live_output.frame(render, kind, text, value, columns, context).
+     * For a response, call render.render(text, value, columns, context). */
     lua_getfield(L, LUA_REGISTRYINDEX, frame ? "console.live_output" : "console.render");
     lua_getfield(L, -1, frame ? "frame" : "render");
     if (frame) {
@@ -263,7 +266,7 @@ static void end_progress(struct render *r)
 {
     if (r->progress) {
         r->progress = false;
-        (void)fputs("\r\33[K", stderr);
+        (void)fputs("\r\33[K", stderr); /* Go to the start of the line, and erase it. */
     }
 }
 
@@ -275,14 +278,16 @@ static void print_job(struct render *r, const struct render_job *job, const char
     lua_pushlightuserdata(r->L, (void *)(uintptr_t)job);
     struct span text = job->json;
     const char *note = NULL;
-    int top = lua_gettop(r->L) - 2;
+    int top = lua_gettop(r->L) - 2; /* The stack's height before the two pushes above. */
     if (lua_pcall(r->L, 1, 2, 0) == LUA_OK) {
         text.data = lua_tolstring(r->L, -2, &text.len);
         note = lua_tostring(r->L, -1);
     } else {
-        end = "\n";
+        end = "\n"; /* Formatting failed, so the raw JSON is printed. */
     }
     end_progress(r);
+    /* Print directly unless the pager shows the text. Streamed messages, whose `end` is empty, are
+     * never paged. */
     if (!r->paged || !r->tty || end[0] == 0 || !pager_show(r->out, text, r->color)) {
         (void)fwrite(text.data, 1, text.len, r->out);
         (void)fputs(end, r->out);
@@ -364,7 +369,7 @@ void render_frame(struct render *r, struct span kind, struct span text, struct s
         buf_put(&r->columns, text.data, text.len);
     } else if (span_is(kind, "live") || span_is(kind, "change") || span_is(kind, "row")) {
         struct render_job job = { r, kind, text, columns };
-        job.columns = buf_span(&r->columns);
+        job.columns = buf_span(&r->columns); /* Use those of the last "columns" message. */
         print_job(r, &job, "");
     } else if (span_is(kind, "out")) {
         end_progress(r);
@@ -378,7 +383,7 @@ static int utf8_length(const char *text, size_t len)
 {
     int n = 0;
     for (size_t i = 0; i < len; i++) {
-        n += ((unsigned char)text[i] & 0xC0) != 0x80;
+        n += ((unsigned char)text[i] & 0xC0) != 0x80; /* Skip continuation bytes (10xxxxxx). */
     }
     return n;
 }
@@ -389,19 +394,19 @@ static void print_wrapped(const char *text, int width)
     int column = 0;
     while (*text != 0) {
         size_t len = strcspn(text, " \n");
-        int columns = utf8_length(text, len);
-        bool next = column > 0 && column + 1 + columns > width;
+        int word_width = utf8_length(text, len);
+        bool wraps = column > 0 && column + 1 + word_width > width;
         if (column > 0) {
-            (void)fputc(next ? '\n' : ' ', stderr);
+            (void)fputc(wraps ? '\n' : ' ', stderr);
         }
-        column = next || column == 0 ? columns : column + 1 + columns;
+        column = wraps || column == 0 ? word_width : column + 1 + word_width;
         (void)fwrite(text, 1, len, stderr);
         text += len;
         if (*text == '\n') {
             (void)fputc('\n', stderr);
             column = 0;
         }
-        text += *text != 0;
+        text += *text != 0; /* Skip the space or newline. */
     }
     (void)fputc('\n', stderr);
 }
@@ -428,7 +433,7 @@ struct line_help_call {
     const char *function;
     const struct span *args;
     size_t count;
-    bool json;
+    bool json; /* The first argument is JSON, and is decoded before the call. */
     struct buf *results[2];
     bool found;
 };
@@ -443,7 +448,7 @@ static int line_help_protected(lua_State *L)
     for (size_t i = 0; i < a->count; i++) {
         if (i > 0 || !a->json) {
             lua_pushlstring(L, a->args[i].data, a->args[i].len);
-        } else if (a->args[0].len == 0) {
+        } else if (a->args[0].len == 0) { /* Empty JSON is passed as nil. */
             lua_pushnil(L);
         } else {
             lua_json_decode(L, a->args[0]);
@@ -484,7 +489,11 @@ static bool run_line_help_call(struct render *r, struct line_help_call *a)
 bool call_line_help(struct render *r, const char *function, const struct span *args, size_t count,
                     struct buf *first, struct buf *second)
 {
-    struct line_help_call a = { function, args, count, false, { first, second }, false };
+    struct line_help_call a = { .function = function,
+                                .args = args,
+                                .count = count,
+                                .json = false,
+                                .results = { first, second } };
     return run_line_help_call(r, &a);
 }
 
@@ -493,6 +502,10 @@ bool call_line_help(struct render *r, const char *function, const struct span *a
 bool call_line_help_with_json(struct render *r, const char *function, const struct span *args,
                               size_t count, struct buf *first, struct buf *second)
 {
-    struct line_help_call a = { function, args, count, true, { first, second }, false };
+    struct line_help_call a = { .function = function,
+                                .args = args,
+                                .count = count,
+                                .json = true,
+                                .results = { first, second } };
     return run_line_help_call(r, &a);
 }

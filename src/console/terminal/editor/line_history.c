@@ -15,6 +15,8 @@
 
 #include "base/mem.h"
 
+/* Writes the path of the history file: $XDG_STATE_HOME/usher/history, whose folders are created if
+ * necessary, or else ~/.usher_history. Returns false if there is no usable location. */
 bool history_path(char *path, size_t cap)
 {
     const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
@@ -108,6 +110,7 @@ void history_load(const char *path, void (*cb)(void *arg, const char *statement)
     char **kept = mem_zalloc(HISTORY_LINES * sizeof *kept), *line = NULL;
     size_t cap = 0, total = 0;
     ssize_t n;
+    /* `kept` is a ring buffer, so only the newest statements remain in it. */
     while (in != NULL && kept != NULL && (n = getline(&line, &cap, in)) > 0) {
         if (line[n - 1] == '\n') {
             line[n - 1] = 0;

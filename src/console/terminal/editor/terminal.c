@@ -5,8 +5,7 @@
  * prompt therefore follows the node's role. After a lost connection it shows `not connected>`, and
  * the console reconnects automatically, to another address if necessary. While a statement runs,
  * input stays in the terminal's queue without echo, and becomes the next lines.
- *
- * * A hint with the command's remaining arguments is shown if it fits. It appears at the right
+ * A hint with the command's remaining arguments is shown if it fits. It appears at the right
  * edge, because libedit supports a prompt there but no hints next to the cursor. */
 #include <errno.h>
 #include <langinfo.h>
@@ -45,8 +44,8 @@ static void put_typed_text(struct terminal *t, struct buf *out)
     buf_put(out, li->buffer, (size_t)(li->cursor - li->buffer));
 }
 
-/* Handles the Tab key: asks the node for completions, and inserts the completion or lists the
- * candidates. */
+/* Handles the Tab key: asks the node how the typed text can continue, and then inserts the
+ * continuation or lists the candidates. Returns a CC_ code that tells libedit what to redraw. */
 static unsigned char on_tab(EditLine *el, int key)
 {
     struct terminal *t = terminal_of(el);
@@ -105,6 +104,7 @@ enum read_result terminal_read_line(struct terminal *t, struct span *out)
      * command. */
     clearerr(stdout);
     disable_echo();
+    /* A multi-line paste ends el_gets() without a line. Return the paste's first line. */
     if (line == NULL && terminal_next_pasted(t, out)) {
         return READ_LINE;
     }
@@ -134,8 +134,8 @@ static void add_to_history(void *arg, const char *statement)
     (void)history(t->history_list, &event, H_ENTER, statement);
 }
 
-/* Adds a statement to the history, and also to the history file if line_help.lua allows it to be
- * stored there. A statement that starts with a space is added to neither. */
+/* Adds a statement to the editor's history and to the history file. A statement that starts with a
+ * space is added to neither. */
 static void remember_statement(struct terminal *t, struct buf *statement)
 {
     struct span text = buf_span(statement);
@@ -143,6 +143,8 @@ static void remember_statement(struct terminal *t, struct buf *statement)
         return;
     }
     struct buf where = BUF_INIT, masked = BUF_INIT;
+    /* line_help's keep() decides where the statement may be stored, if anywhere. It also returns
+     * the text to write to the file. */
     if (call_line_help(t->c->render, "keep", &text, 1, &where, &masked)) {
         terminal_nul_terminate(statement);
         add_to_history(t, (const char *)statement->data);
@@ -164,6 +166,8 @@ static bool run_history_line(struct terminal *t, struct span line)
     if (is_history) {
         terminal_nul_terminate(&count);
         int left = count.len > 0 ? atoi((char *)count.data) : HISTORY_LINES;
+        /* In libedit, H_FIRST is the newest line and H_NEXT moves to an older one. Go back to the
+         * oldest requested line, and then print from there to the newest. */
         int rc = history(t->history_list, &event, H_FIRST);
         for (; rc >= 0 && left > 1; left--) {
             rc = history(t->history_list, &event, H_NEXT);
@@ -198,32 +202,32 @@ static void warn_if_no_effect(struct terminal *t, const struct buf *statement)
 static void handle_line(struct terminal *t, struct span line)
 {
     struct console *c = t->c;
-    struct buf text = BUF_INIT, whole = BUF_INIT;
+    struct buf text = BUF_INIT, whole_statement = BUF_INIT;
     buf_put(&text, line.data, line.len);
-    bool first = c->statement.len == 0;
-    buf_put(&whole, c->statement.data, c->statement.len);
-    if (!first) {
-        buf_put_u8(&whole, '\n');
+    bool is_first_line = c->statement.len == 0;
+    buf_put(&whole_statement, c->statement.data, c->statement.len);
+    if (!is_first_line) {
+        buf_put_u8(&whole_statement, '\n');
     }
     bool proceed = true;
-    if (first && !console_is_blank(line)) {
+    if (is_first_line && !console_is_blank(line)) {
         proceed = !run_history_line(t, line) && terminal_complete_arguments(t, &text) &&
                   terminal_confirm(t, &text);
     }
-    buf_put(&whole, text.data, text.len);
+    buf_put(&whole_statement, text.data, text.len);
     if (proceed) {
         console_feed(c, buf_span(&text));
         /* Refresh the prompt now, because the statement may have changed it. */
         t->prompt_requested_ms = 0;
     }
-    if (c->statement.len == 0 && !console_is_blank(buf_span(&whole))) {
-        warn_if_no_effect(t, &whole);
+    if (c->statement.len == 0 && !console_is_blank(buf_span(&whole_statement))) {
+        warn_if_no_effect(t, &whole_statement);
         buf_clear(&t->previous);
-        buf_put(&t->previous, whole.data, whole.len);
-        remember_statement(t, &whole);
+        buf_put(&t->previous, whole_statement.data, whole_statement.len);
+        remember_statement(t, &whole_statement);
     }
     buf_free(&text);
-    buf_free(&whole);
+    buf_free(&whole_statement);
 }
 
 /* Returns whether the session has a Lua variable named `edit`. If so, a line that says `edit`
@@ -248,6 +252,7 @@ static void run_edited(struct terminal *t, struct span text)
         (void)fflush(stdout);
         handle_line(t, buf_span(&chunk));
     } else {
+        /* Queue the text as pasted input, and make sure that it ends with a newline. */
         buf_clear(&t->pasted);
         t->pasted_at = 0;
         buf_put(&t->pasted, text.data, text.len);
@@ -260,6 +265,7 @@ static void run_edited(struct terminal *t, struct span text)
 static bool run_edit_line(struct terminal *t, struct span line)
 {
     struct buf verb = BUF_INIT, file = BUF_INIT, text = BUF_INIT;
+    /* Inside an unfinished statement, or if a Lua variable has that name, `edit` is Lua. */
     bool is_edit = t->c->statement.len == 0 &&
                    call_line_help(t->c->render, "own", &line, 1, &verb, &file) &&
                    span_is(buf_span(&verb), "edit") && !has_edit_variable(t);
@@ -329,8 +335,8 @@ static void close_editor(struct terminal *t)
     }
 }
 
-/* Waits up to a second for the node's prompt data, so that the first prompt is complete. Returns
- * whether the prompt changed. */
+/* Waits up to a second (20 times 50 ms) for the node to send its name and role, so that the first
+ * prompt can show them. Returns whether the prompt changed. */
 static bool wait_for_prompt(struct terminal *t)
 {
     for (int i = 0; i < 20 && t->connected && client_prompt(t->c->client).len == 0; i++) {
@@ -358,7 +364,7 @@ void terminal_run(struct console *c)
         render_error(&e, SPAN_EMPTY);
     } else {
         terminal_load_commands(&t);
-        (void)client_poll(c->client, true);
+        (void)client_poll(c->client, /*ask=*/true);
         (void)wait_for_prompt(&t);
     }
     while (!c->leave && !terminal_node_stopping(&t)) {

@@ -45,6 +45,7 @@ static int run_editor(const struct terminal *t, char *path, struct error *e)
     pid_t pid;
     int status = -1;
     (void)fflush(stdout);
+    /* Give the editor the terminal settings that were in effect before the console started. */
     if (t->has_shell_mode) {
         (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &t->shell_mode);
     }
@@ -94,6 +95,7 @@ void terminal_edit(const struct terminal *t, struct span file, struct buf *out)
     int code = 0;
     error_clear(&e);
     if (file.len > 0) {
+        /* Prefix a relative path with "./", so that the editor cannot mistake it for an option. */
         (void)snprintf(path, sizeof path, "%s%.*s", file.data[0] == '/' ? "" : "./",
                        SPAN_ARG(file));
         code = edit_file(t, path, out, &e);

@@ -32,7 +32,7 @@ static const struct key {
     { "\33OC", "ed-next-char" },
     { "\33[D", "ed-prev-char" },
     { "\33OD", "ed-prev-char" },
-    /* The right arrow with Ctrl, with Alt, and with Ctrl in rxvt. */
+    /* The sequences for Ctrl-Right, Alt-Right, and Ctrl-Right in the rxvt terminal. */
     { "\33[1;5C", "em-next-word" },
     { "\33[1;3C", "em-next-word" },
     { "\33Oc", "em-next-word" },
@@ -96,6 +96,7 @@ static bool wait_key(struct terminal *t)
         }
         bool draw = terminal_update_hint(t);
         draw = terminal_refresh(t) || draw;
+        /* terminal_draw_below_log() returns true if it has already redrawn the line. */
         if (!terminal_draw_below_log(t) && draw) {
             terminal_redraw(t);
         }
@@ -148,10 +149,10 @@ static bool read_escape_sequence(struct terminal *t)
          * or ESC [ is longer, and ends at the first byte in the range '@' to '~'. */
         ended = len == 2 ? c != '[' && c != 'O' : (c >= '@' && c <= '~');
     }
-    bool key = len > 2;
+    bool is_special_key = len > 2; /* For example an arrow key, as opposed to Alt with a key. */
     memcpy(t->queued, text, sizeof text);
-    t->queued_at = 1;
-    if (key && !is_bound(text)) {
+    t->queued_at = 1; /* The caller already has the ESC. */
+    if (is_special_key && !is_bound(text)) {
         t->queued[0] = t->queued[1] = 0;
         return false;
     }
@@ -170,6 +171,7 @@ int terminal_read_key(EditLine *el, wchar_t *out)
         t->queued_at = 0;
     }
     while (true) {
+        /* Use the bytes in `queued`, a NUL-terminated string, before reading from the terminal. */
         char byte = t->queued[t->queued_at];
         if (byte != 0) {
             t->queued_at++;
@@ -208,7 +210,7 @@ static void put_sanitized(struct span text, struct buf *out)
         char c = text.data[i];
         if (c == '\r' || c == '\n') {
             buf_put_u8(out, '\n');
-            i += c == '\r' && i + 1 < text.len && text.data[i + 1] == '\n';
+            i += c == '\r' && i + 1 < text.len && text.data[i + 1] == '\n'; /* CRLF counts once. */
         } else if (c == '\t' || ((unsigned char)c >= ' ' && c != 127)) {
             buf_put_u8(out, (uint8_t)c);
         }
@@ -269,6 +271,7 @@ static unsigned char on_paste(EditLine *el, int key)
         result = CC_EOF;
     }
     if (result == CC_REFRESH && text.len > 0 && memchr(text.data, '\n', text.len) != NULL) {
+        /* CC_EOF makes el_gets() return, so that the caller runs the queued lines. */
         queue_pasted_lines(t, buf_span(&text));
         result = CC_EOF;
     } else if (result == CC_REFRESH && text.len > 0) {
@@ -311,16 +314,18 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
         return false;
     }
     size_t len = (size_t)(end - rest.data);
-    struct buf bytes = BUF_INIT;
+    struct buf length_text = BUF_INIT;
+    /* At the start of a statement, line_help's pasted() may join several lines. It then returns the
+     * joined statement, and the number of pasted bytes that it used. */
     if (t->question == NULL && t->c->statement.len == 0 &&
-        call_line_help(t->c->render, "pasted", &rest, 1, &t->chunk, &bytes)) {
-        terminal_nul_terminate(&bytes);
-        len = (size_t)atoi((char *)bytes.data);
+        call_line_help(t->c->render, "pasted", &rest, 1, &t->chunk, &length_text)) {
+        terminal_nul_terminate(&length_text);
+        len = (size_t)atoi((char *)length_text.data);
         *out = buf_span(&t->chunk);
     } else {
         *out = span_make(rest.data, len);
     }
-    buf_free(&bytes);
+    buf_free(&length_text);
     echo_lines(t, span_make(rest.data, len));
     t->pasted_at += len + 1;
     return true;
@@ -336,6 +341,8 @@ void terminal_bind_keys(struct terminal *t)
     }
 }
 
+/* Turns the terminal's bracketed paste mode on or off. In that mode, the terminal surrounds pasted
+ * text with escape sequences. */
 void terminal_bracketed_paste(bool on)
 {
     (void)printf(on ? "\33[?2004h" : "\33[?2004l");

@@ -48,14 +48,16 @@ bool terminal_update_prompt(struct terminal *t)
     struct console *c = t->c;
     struct buf next = BUF_INIT;
     struct span status = t->connected ? client_prompt(c->client) : SPAN_EMPTY;
-    bool silent = client_prompt_wait_ms(c->client) > UNRESPONSIVE_MS;
+    bool unresponsive = client_prompt_wait_ms(c->client) > UNRESPONSIVE_MS;
     struct span args[] = { status, span_of(c->o->profile != NULL ? c->o->profile : ""),
                            span_of("yes") };
     if (t->connected && status.len == 0) {
         /* The node has not reported its status yet, so the prompt shows only its address. */
         buf_printf(&next, "%s> ", client_address(c->client));
     } else {
-        (void)call_line_help_with_json(c->render, "prompt", args, silent ? 3 : 2, &next, NULL);
+        /* The third argument, "yes", is passed only to mark the node as not responding. */
+        (void)call_line_help_with_json(c->render, "prompt", args, unresponsive ? 3 : 2, &next,
+                                       NULL);
     }
     terminal_nul_terminate(&next);
     if (next.failed || (t->prompt.data != NULL && span_eq(buf_span(&next), buf_span(&t->prompt)))) {
@@ -64,6 +66,7 @@ bool terminal_update_prompt(struct terminal *t)
     }
     buf_free(&t->prompt);
     t->prompt = next;
+    /* Derive the prompt for the continuation lines of a statement. */
     struct span arg = buf_span(&t->prompt);
     (void)call_line_help(c->render, "more", &arg, 1, &t->more, NULL);
     terminal_nul_terminate(&t->more);
@@ -78,10 +81,12 @@ bool terminal_update_hint(struct terminal *t)
     struct span line = span_make(li->buffer, (size_t)(li->lastchar - li->buffer));
     struct buf *out = &t->line;
     buf_clear(&t->hint);
+    /* A hint is shown only while the cursor is at the end of a statement's first and only line. */
     if (t->question == NULL && t->c->statement.len == 0 && line.len > 0 &&
         li->cursor == li->lastchar && memchr(line.data, '\n', line.len) == NULL) {
         (void)call_line_help(t->c->render, "hint", &line, 1, &t->hint, NULL);
     }
+    /* Keep a margin of 4 columns. A hint needs at least 8, and ends with "..." if it is cut. */
     int free_columns = t->size.ws_col - (int)t->prompt.len - (int)line.len - 4;
     bool color = getenv("NO_COLOR") == NULL;
     buf_clear(out);
@@ -147,7 +152,8 @@ void terminal_erase(const struct terminal *t)
     advance_cursor(span_of(t->drawn), columns, &row, &column);
     advance_cursor(span_make(li->buffer, (size_t)(li->cursor - li->buffer)), columns, &row,
                    &column);
-    row += column >= columns;
+    row += column >= columns; /* At the end of a full row, the cursor is on the next row. */
+    /* Move the cursor up to the prompt's row, and erase everything from the start of that row. */
     if (row > 0) {
         (void)printf("\33[%dA", row);
     }
@@ -163,8 +169,8 @@ void terminal_redraw(struct terminal *t)
     (void)el_set(t->el, EL_REFRESH);
 }
 
-/* Redraws the prompt if a node in this process has printed log lines over it. Returns whether it
- * did. */
+/* Redraws the prompt if a node in this process has printed log lines over it. Returns true if it
+ * redrew the prompt. */
 bool terminal_draw_below_log(struct terminal *t)
 {
     unsigned lines = log_shared_lines();
@@ -185,14 +191,14 @@ void terminal_load_commands(struct terminal *t)
     struct buf json = BUF_INIT;
     struct error e;
     struct span word = span_of("commands");
-    struct span now = client_prompt(t->c->client);
-    bool known = t->commands_session == client_sessions(t->c->client);
-    if (known && (now.len == 0 || span_eq(now, buf_span(&t->commands_prompt)))) {
+    struct span status = client_prompt(t->c->client);
+    bool same_session = t->commands_session == client_sessions(t->c->client);
+    if (same_session && (status.len == 0 || span_eq(status, buf_span(&t->commands_prompt)))) {
         return;
     }
     t->commands_session = client_sessions(t->c->client);
     buf_clear(&t->commands_prompt);
-    buf_put(&t->commands_prompt, now.data, now.len);
+    buf_put(&t->commands_prompt, status.data, status.len);
     if (client_definitions(t->c->client, word, &json, &e) == 0) {
         struct span text = buf_span(&json);
         (void)call_line_help_with_json(t->c->render, "define", &text, 1, NULL, NULL);
@@ -225,14 +231,14 @@ bool terminal_refresh(struct terminal *t)
     struct client *client = t->c->client;
     struct error e;
     uint64_t now = client_now_ms();
-    bool due = now - t->prompt_requested_ms >= PROMPT_INTERVAL_MS;
-    t->prompt_requested_ms = due ? now : t->prompt_requested_ms;
-    t->connected = client_poll(client, due);
-    if (!t->connected && due) {
+    bool status_due = now - t->prompt_requested_ms >= PROMPT_INTERVAL_MS;
+    t->prompt_requested_ms = status_due ? now : t->prompt_requested_ms;
+    t->connected = client_poll(client, status_due);
+    if (!t->connected && status_due) {
         t->connected = client_reconnect(client, &e);
         if (t->connected) {
             terminal_load_commands(t);
-            (void)client_poll(client, true);
+            (void)client_poll(client, /*ask=*/true);
         }
     } else if (t->connected) {
         terminal_load_commands(t);

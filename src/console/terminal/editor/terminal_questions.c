@@ -20,20 +20,24 @@ static bool prompt_line(struct terminal *t, const char *question, const char *pr
  * if the user cancels. */
 bool terminal_complete_arguments(struct terminal *t, struct buf *line)
 {
-    struct buf question = BUF_INIT, default_value = BUF_INIT, next = BUF_INIT, many = BUF_INIT;
-    bool started = false, ok = true;
+    struct buf question = BUF_INIT, default_value = BUF_INIT, next = BUF_INIT,
+               takes_many = BUF_INIT;
+    bool prompted = false, ok = true;
     while (ok) {
+        /* line_help's ask() returns the next question and its default answer. Its second argument
+         * is passed only after the first question. */
         struct span args[] = { buf_span(line), span_of("started") };
-        if (!call_line_help(t->c->render, "ask", args, started ? 2 : 1, &question,
+        if (!call_line_help(t->c->render, "ask", args, prompted ? 2 : 1, &question,
                             &default_value)) {
             break;
         }
-        (void)call_line_help(t->c->render, "asks_many", args, 1, &many, NULL);
+        /* `takes_many` stays empty unless the argument accepts several values. */
+        (void)call_line_help(t->c->render, "asks_many", args, 1, &takes_many, NULL);
         struct span answer;
         buf_put_str(&question, ": ");
         terminal_nul_terminate(&question);
         terminal_nul_terminate(line);
-        started = true;
+        prompted = true;
         ok = prompt_line(t, (char *)question.data, (char *)line->data, &answer);
         if (ok && console_is_blank(answer)) {
             answer = buf_span(&default_value);
@@ -42,20 +46,22 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line)
             (void)printf("canceled; nothing was done\n");
             ok = false;
         } else {
-            struct span parts[] = { buf_span(line), answer, buf_span(&many) };
-            (void)call_line_help(t->c->render, "add", parts, many.len > 0 ? 3 : 2, &next, NULL);
+            /* Build the line with the answer appended in `next`, and swap it with `line`. */
+            struct span parts[] = { buf_span(line), answer, buf_span(&takes_many) };
+            (void)call_line_help(t->c->render, "add", parts, takes_many.len > 0 ? 3 : 2, &next,
+                                 NULL);
             struct buf old = *line;
             *line = next;
             next = old;
         }
     }
-    if (ok && started) {
+    if (ok && prompted) {
         (void)printf("%.*s\n", (int)line->len, (char *)line->data);
     }
     buf_free(&question);
     buf_free(&default_value);
     buf_free(&next);
-    buf_free(&many);
+    buf_free(&takes_many);
     return ok;
 }
 
@@ -65,13 +71,14 @@ static bool show_dry_run(struct terminal *t, const struct buf *line)
 {
     struct console *c = t->c;
     struct buf dry = BUF_INIT;
-    bool failed = c->failed;
+    bool failed_before = c->failed;
     buf_put(&dry, line->data, line->len);
     buf_put_str(&dry, " --dry-run");
+    /* Clear the console's failure flag for a moment, to see whether the dry run sets it. */
     c->failed = false;
     console_feed(c, buf_span(&dry));
     bool ok = !c->failed;
-    c->failed = c->failed || failed;
+    c->failed = c->failed || failed_before;
     buf_free(&dry);
     return ok;
 }
@@ -80,28 +87,29 @@ static bool show_dry_run(struct terminal *t, const struct buf *line)
  * changes, it shows a dry run first. `--yes` skips the question and is removed from `line`. */
 bool terminal_confirm(struct terminal *t, struct buf *line)
 {
-    struct buf before = BUF_INIT, question = BUF_INIT, plain = BUF_INIT;
+    struct buf mode = BUF_INIT, question = BUF_INIT, without_yes = BUF_INIT;
     struct span arg = buf_span(line), answer = { "", 0 };
-    (void)call_line_help(t->c->render, "before", &arg, 1, &before, NULL);
-    bool none = span_is(buf_span(&before), "none");
-    bool proceed = !span_is(buf_span(&before), "show") || show_dry_run(t, line);
-    buf_free(&before);
-    if (!proceed || none) {
+    /* The mode is "none" (do not prompt), "show" (show a dry run, then prompt) or empty. */
+    (void)call_line_help(t->c->render, "before", &arg, 1, &mode, NULL);
+    bool skip_prompt = span_is(buf_span(&mode), "none");
+    bool proceed = !span_is(buf_span(&mode), "show") || show_dry_run(t, line);
+    buf_free(&mode);
+    if (!proceed || skip_prompt) {
         return proceed;
     }
-    if (call_line_help(t->c->render, "confirm", &arg, 1, &question, &plain)) {
+    if (call_line_help(t->c->render, "confirm", &arg, 1, &question, &without_yes)) {
         terminal_nul_terminate(&question);
         proceed = prompt_line(t, (char *)question.data, "", &answer) && answer.len > 0 &&
                   (answer.data[0] == 'y' || answer.data[0] == 'Y');
         if (!proceed) {
             (void)printf("canceled; nothing was done\n");
         }
-    } else if (plain.len > 0) { /* Use the line with --yes removed. */
+    } else if (without_yes.len > 0) { /* Use the line with --yes removed. */
         struct buf old = *line;
-        *line = plain;
-        plain = old;
+        *line = without_yes;
+        without_yes = old;
     }
     buf_free(&question);
-    buf_free(&plain);
+    buf_free(&without_yes);
     return proceed;
 }

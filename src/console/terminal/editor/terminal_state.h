@@ -25,9 +25,11 @@ struct terminal {
     const char *prefix;   /* The command typed so far, while `question` asks for an argument. */
     char drawn[512];      /* The prompt that is currently on the screen. */
     uint64_t prompt_requested_ms;
-    unsigned commands_session;  /* The session for which command definitions were loaded. */
-    struct buf commands_prompt; /* The node's status when the command definitions were loaded. */
-    unsigned logged;            /* Number of log lines printed when the prompt was last drawn. */
+    unsigned commands_session; /* The session for which command definitions were loaded. */
+    /* The node's status at the time when the command definitions were last loaded. A different
+     * status means that they may be out of date. */
+    struct buf commands_prompt;
+    unsigned logged; /* Number of log lines printed when the prompt was last drawn. */
     struct winsize size;
     /* The number of SIGCONT signals (`fg` after Ctrl-Z) that have been handled. */
     int continued_seen;
