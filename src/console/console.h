@@ -33,12 +33,12 @@ struct console_options {
 int oneshot_main(const struct console_options *o, int argc, char **argv);
 /* Runs `usher run [--dry-run] SCRIPT ARG...`. If SCRIPT is `-`, it is read from standard input. */
 int run_main(const struct console_options *o, bool dry_run, int argc, char **argv);
-/* Runs the console line `run SCRIPT ARG...` on the console's connection. Returns the script's exit
- * status, or -1 with `e` set. */
 struct buf;
 struct client;
 struct client_hooks;
 struct error;
+/* Runs the console line `run SCRIPT ARG...` on the console's connection. Returns the script's exit
+ * status, or -1 with `e` set. */
 int run_script_in_console(struct client *client, const struct client_hooks *hooks, int argc,
                           char **argv, struct error *e, struct buf *traceback);
 /* Runs `usher console`. It is interactive on a terminal, and otherwise runs each line of standard

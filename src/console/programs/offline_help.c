@@ -121,8 +121,8 @@ static void push_source(lua_State *L, const struct helper_call *c)
 }
 
 /* Calls a function of offline_help.lua and prints the text that it returns. If the Lua function
- * returns nil, message, code and hint instead, the call's error is set from them. Run this function
- * under lua_pcall(). */
+ * returns an error instead, stores its message and hint in c->e. Argument 1 is a struct
+ * helper_call. Run this function under lua_pcall(). */
 static int call_helper(lua_State *L)
 {
     struct helper_call *c = lua_touserdata(L, 1);
@@ -142,6 +142,7 @@ static int call_helper(lua_State *L)
         lua_pushnil(L);
     }
     lua_call(L, 3, 4);
+    /* The four results are the text, error message, error code and hint. */
     const char *text = lua_tostring(L, -4), *message = lua_tostring(L, -3);
     if (text == NULL) {
         error_set(c->e, ERR_NOTFOUND, "%s", message != NULL ? message : "?");

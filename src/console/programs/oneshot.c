@@ -48,7 +48,7 @@ static int arguments_read(struct arguments *a, int argc, char **argv, enum text_
     for (int i = 0; i < argc; i++) {
         struct buf *text = &a->texts[a->count];
         buf_init(text);
-        a->count++;
+        a->count++; /* Counted now, so that arguments_free() frees it even after an error. */
         int code = client_argument(argv[i], legacy, text, e);
         if (code != 0) {
             return code;
@@ -124,6 +124,7 @@ static struct span find_marker(const struct buf *json, struct span page)
         !json_find(last, "next", &more)) {
         return SPAN_EMPTY;
     }
+    /* `last` points into `page`. The same element is equally far from the end of `json`. */
     size_t from_end = (size_t)(page.data + page.len - last.data);
     return span_make((const char *)json->data + json->len - from_end, last.len);
 }
@@ -134,15 +135,15 @@ static size_t next_page_args(size_t argc, const struct span *argv, struct span a
                              struct span *out)
 {
     size_t count = 0;
-    bool options = true;
+    bool in_options = true;
     out[count++] = argv[0];
     out[count++] = span_of("--after");
     out[count++] = after;
     for (size_t i = 1; i < argc; i++) {
-        options = options && !span_is(argv[i], "--");
-        if (options && span_is(argv[i], "--after")) {
-            i++;
-        } else if (!options || !begins_with(argv[i], "--after=")) {
+        in_options = in_options && !span_is(argv[i], "--");
+        if (in_options && span_is(argv[i], "--after")) {
+            i++; /* Skip the option's value too. */
+        } else if (!in_options || !begins_with(argv[i], "--after=")) {
             out[count++] = argv[i];
         }
     }
@@ -173,6 +174,8 @@ static int list_add_pages(struct render *render, struct client *client,
     struct span *words = mem_must_alloc((argc + 3) * sizeof *words);
     struct span marker = find_marker(json, buf_span(json));
     int code = 0;
+    /* A truncated list ends with a marker element. From it, line_help's list_rest() returns the
+     * command line for the next page, and that command's --after cursor if it has one. */
     while (code == 0 && !has_limit(argc, argv) && marker.len > 0 &&
            call_line_help_with_json(render, "list_rest", &marker, 1, &line, &after)) {
         size_t count = after.len > 0 ? next_page_args(argc, argv, buf_span(&after), words)
@@ -180,6 +183,8 @@ static int list_add_pages(struct render *render, struct client *client,
         buf_clear(&page);
         code = client_stream(client, count, words, hooks, &page, e);
         if (code == 0 && page.len >= 2 && page.data[0] == '[') {
+            /* Replace the marker and the closing bracket with the page, minus its opening
+             * bracket. */
             json->len = (size_t)(marker.data - (char *)json->data);
             /* If the next page is the empty array "[]", remove the comma after the last element. */
             json->len -= page.len == 2 && json->data[json->len - 1] == ',';
@@ -234,12 +239,14 @@ static void put_args_json(const struct arguments *args, size_t count, struct buf
 static int run_command(struct render *render, struct client *client, struct client_hooks hooks,
                        const struct arguments *args, struct buf *json, struct error *e)
 {
-    struct buf words = BUF_INIT, text = BUF_INIT;
+    struct buf words = BUF_INIT, explanation = BUF_INIT;
     put_args_json(args, args->given, &words);
     struct span list = buf_span(&words);
-    bool caught = call_line_help_with_json(render, "interrupted_words", &list, 1, &text, NULL) &&
-                  interrupt_catch(false);
-    if (caught) {
+    /* Catch Ctrl-C only if line_help.lua has an explanation for this command. */
+    bool handles_ctrl_c =
+        call_line_help_with_json(render, "interrupted_words", &list, 1, &explanation, NULL) &&
+        interrupt_catch(false);
+    if (handles_ctrl_c) {
         hooks.close_on_interrupt = true;
         hooks.interrupts = interrupt_counter();
         hooks.wake_fd = interrupt_fd();
@@ -247,14 +254,15 @@ static int run_command(struct render *render, struct client *client, struct clie
     int code = client_stream(client, args->given, args->spans, &hooks, json, e);
     code = code == 0 ? list_add_pages(render, client, &hooks, args->given, args->spans, json, e)
                      : code;
-    if (caught && code != 0 && interrupt_count() > 0) {
-        (void)error_set(e, ERR_CANCELED, "%.*s", (int)text.len, (const char *)text.data);
+    if (handles_ctrl_c && code != 0 && interrupt_count() > 0) {
+        (void)error_set(e, ERR_CANCELED, "%.*s", (int)explanation.len,
+                        (const char *)explanation.data);
     }
-    if (caught) {
+    if (handles_ctrl_c) {
         interrupt_release();
     }
     buf_free(&words);
-    buf_free(&text);
+    buf_free(&explanation);
     return code;
 }
 
@@ -272,23 +280,25 @@ static int confirm_command(struct render *render, struct client *client,
                            const struct client_hooks *hooks, struct arguments *args,
                            struct error *e)
 {
-    struct buf words = BUF_INIT, question = BUF_INIT, yes_position = BUF_INIT, before = BUF_INIT;
+    struct buf words = BUF_INIT, question = BUF_INIT, yes_position = BUF_INIT, mode_text = BUF_INIT;
     int code = 0;
     put_args_json(args, args->count, &words);
     struct span text = buf_span(&words);
     bool needs_confirmation =
         call_line_help_with_json(render, "confirm_words", &text, 1, &question, &yes_position);
-    (void)call_line_help_with_json(render, "before_words", &text, 1, &before, NULL);
-    struct span first = buf_span(&before);
+    /* The mode is "none" (do not prompt), "show" (show a dry run, then prompt) or empty. */
+    (void)call_line_help_with_json(render, "before_words", &text, 1, &mode_text, NULL);
+    struct span mode = buf_span(&mode_text);
     buf_put_u8(&yes_position, 0);
-    size_t yes = yes_position.len > 1 ? (size_t)atoi((char *)yes_position.data) : 0;
-    if (yes > 1 && yes <= args->count) {
-        memmove(args->spans + yes - 1, args->spans + yes,
-                (args->count - yes) * sizeof *args->spans);
+    /* The 1-based position of --yes in the arguments, or 0 if it is absent. */
+    size_t yes_index = yes_position.len > 1 ? (size_t)atoi((char *)yes_position.data) : 0;
+    if (yes_index > 1 && yes_index <= args->count) {
+        memmove(args->spans + yes_index - 1, args->spans + yes_index,
+                (args->count - yes_index) * sizeof *args->spans);
         args->given--;
-    } else if (needs_confirmation && !span_is(first, "none") && isatty(STDIN_FILENO) == 1 &&
+    } else if (needs_confirmation && !span_is(mode, "none") && isatty(STDIN_FILENO) == 1 &&
                isatty(STDOUT_FILENO) == 1) {
-        code = span_is(first, "show") ? show_dry_run(render, client, hooks, args, e) : 0;
+        code = span_is(mode, "show") ? show_dry_run(render, client, hooks, args, e) : 0;
         if (code == 0 && !prompt_yes_no(&question)) {
             code = error_set(e, ERR_CANCELED, "canceled; nothing was done");
         }
@@ -296,7 +306,7 @@ static int confirm_command(struct render *render, struct client *client,
     buf_free(&words);
     buf_free(&question);
     buf_free(&yes_position);
-    buf_free(&before);
+    buf_free(&mode_text);
     return code;
 }
 
@@ -306,10 +316,10 @@ static int take_backup(struct client *client, const struct arguments *args, stru
                        struct error *e)
 {
     struct buf note = BUF_INIT;
-    bool caught = interrupt_catch(false);
+    bool handler_installed = interrupt_catch(false);
     int code = backup_download(client, args->given, args->spans,
-                               caught ? interrupt_counter() : NULL, json, &note, e);
-    if (caught) {
+                               handler_installed ? interrupt_counter() : NULL, json, &note, e);
+    if (handler_installed) {
         interrupt_release();
     }
     (void)fprintf(stderr, "%.*s%s", (int)note.len, note.len > 0 ? (char *)note.data : "",
@@ -322,13 +332,13 @@ static int take_backup(struct client *client, const struct arguments *args, stru
  * restore the terminal. */
 static void show_response(struct render *render, const struct buf *json)
 {
-    bool caught = interrupt_catch(false);
-    if (caught) {
+    bool handler_installed = interrupt_catch(false);
+    if (handler_installed) {
         interrupt_clear();
     }
-    render_paged(render, caught && isatty(STDIN_FILENO) == 1);
+    render_paged(render, handler_installed && isatty(STDIN_FILENO) == 1);
     render_print(render, buf_span(json), SPAN_EMPTY);
-    if (caught) {
+    if (handler_installed) {
         interrupt_release();
     }
 }
@@ -391,20 +401,21 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
         show_response(render, &json);
     } else if (strcmp(argv[0], "help") == 0 && argc <= 2 &&
                (code == ERR_UNREACHABLE || code == ERR_NOTFOUND)) {
-        /* Fall back to the built-in help. If the topic is not there either, report the node's
-         * error, because only the node knows the commands that the policy defines. */
-        struct error other;
-        code = offline_help(argc == 2 ? argv[1] : NULL, &other) == 0 ? 0 : code;
-        e = e.code == ERR_UNREACHABLE ? other : e;
+        /* Fall back to the built-in help. If that fails too, report the node's error if the node
+         * responded, because only the node knows the commands that the policy defines. Otherwise,
+         * report the error of the built-in help. */
+        struct error offline_error;
+        code = offline_help(argc == 2 ? argv[1] : NULL, &offline_error) == 0 ? 0 : code;
+        e = e.code == ERR_UNREACHABLE ? offline_error : e;
     }
     if (client != NULL) {
         client_close(client);
     }
-    int done = code == 0 && found_errors(argv[0], &json) ? EXIT_FAILED : EXIT_DONE;
+    int exit_status = code == 0 && found_errors(argv[0], &json) ? EXIT_FAILED : EXIT_DONE;
     buf_free(&json);
     arguments_free(&args);
     render_free(render);
-    return code == 0 ? done : report_error(&e);
+    return code == 0 ? exit_status : report_error(&e);
 }
 
 /* ---- Scripts ---- */
@@ -439,6 +450,7 @@ static int script_arguments(struct arguments *a, int argc, char **argv, struct e
         }
         text_unix_lines(&a->texts[i]);
         a->spans[i].len = a->texts[i].len;
+        /* Decode the text strictly this time, only to find out whether to warn. */
         if (text_decode(&a->texts[i], argv[i] + 1, TEXT_REFUSE_LEGACY, &note) != 0) {
             (void)fprintf(stderr, "warning: %s; %s\n", note.message, note.hint);
         }

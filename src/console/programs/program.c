@@ -18,16 +18,19 @@ static bool is_option(const char *word, const char *name, const char **value)
     if (strncmp(word, name, n) != 0) {
         return false;
     }
+    /* Only a long option (--NAME) can have its value attached. */
     bool joined = word[n] == '=' && name[1] == '-';
     *value = joined ? word + n + 1 : NULL;
     return joined || word[n] == 0;
 }
 
-/* Returns the definition of the option `word`, or NULL if it is not in `defs`. */
+/* Returns the definition of the option `word`, or NULL if it is not in `defs`. For `--name=value`,
+ * *value receives the text after the equals sign. */
 static const struct option_def *find_option(const struct option_def *defs, const char *word,
                                             const char **value)
 {
     for (const struct option_def *d = defs; d->name != NULL; d++) {
+        /* A flag takes no value, so `--flag=x` does not match it. */
         if (is_option(word, d->name, value) && (d->flag == NULL || *value == NULL)) {
             return d;
         }
@@ -58,7 +61,7 @@ int options_parse(struct program_options *o, int argc, char **argv, const struct
         const struct option_def *found = find_option(defs, argv[i], &value);
         if (found == NULL) {
             o->argv[o->argc++] = argv[i];
-            if (strcmp(argv[i], "--") == 0) {
+            if (strcmp(argv[i], "--") == 0) { /* No argument after this one is an option. */
                 while (++i < argc) {
                     o->argv[o->argc++] = argv[i];
                 }
@@ -82,23 +85,25 @@ int options_move_after_command(int argc, char **argv)
     static const char *const names[] = {
         "--user", "--at", "--config", "--file", "-w", "--ca", NULL
     };
-    int n = 0;
-    for (int taken = 1; taken > 0; n += taken) {
-        taken = 0;
-        for (const char *const *name = names; *name != NULL && 1 + n < argc; name++) {
+    int moved = 0;
+    /* Count the arguments that the leading options occupy: 1 for --NAME=VALUE, and 2 if the value
+     * is separate. Stop at the first argument that is not one of these options. */
+    for (int option_len = 1; option_len > 0; moved += option_len) {
+        option_len = 0;
+        for (const char *const *name = names; *name != NULL && 1 + moved < argc; name++) {
             const char *value;
-            if (is_option(argv[1 + n], *name, &value)) {
-                taken = value != NULL ? 1 : 2;
+            if (is_option(argv[1 + moved], *name, &value)) {
+                option_len = value != NULL ? 1 : 2;
             }
         }
     }
-    if (1 + n >= argc) {
-        return n == 0 ? 0 : -1;
+    if (1 + moved >= argc) {
+        return moved == 0 ? 0 : -1;
     }
-    char *word = argv[1 + n];
-    memmove(argv + 2, argv + 1, (size_t)n * sizeof *argv);
-    argv[1] = word;
-    return n;
+    char *command = argv[1 + moved];
+    memmove(argv + 2, argv + 1, (size_t)moved * sizeof *argv);
+    argv[1] = command;
+    return moved;
 }
 
 /* Appends the option `name` and its value to the `count` arguments in `argv`, unless `value` is

@@ -52,9 +52,10 @@ static int create_events(struct bench *b, struct client *client, struct error *e
     put_chart_rows(&rows);
     const struct span add_chart[] = { span_of("add-chart"), span_of(chart), buf_span(&rows) };
     int code = client_call(client, 3, add_chart, &response, e);
-    uint64_t places =
+    /* The other modes reuse their seats, so one event is enough for them. */
+    uint64_t seats_needed =
         b->load.mode == BENCH_BOOK || b->load.mode == BENCH_HOLD ? b->load.requests : 1;
-    for (uint64_t i = 0; code == 0 && i * BENCH_SEATS_PER_EVENT < places; i++) {
+    for (uint64_t i = 0; code == 0 && i * BENCH_SEATS_PER_EVENT < seats_needed; i++) {
         (void)snprintf(event, sizeof event, "bench-%s-%llu", b->run, (unsigned long long)i + 1);
         const struct span add_event[] = { span_of("add-event"), span_of(event), span_of(chart) };
         buf_clear(&response);
@@ -115,24 +116,26 @@ static void print_report(const struct bench *b, const char *address)
     const struct bench_load *l = &b->load;
     const struct histogram *h = &l->latency;
     const double seconds = (double)(l->end_ns - l->begin_ns) / 1e9;
+    /* The latencies in microseconds: p50, p99, p99.9 and the maximum. */
     const double us[] = { histogram_us(h, 0.50), histogram_us(h, 0.99), histogram_us(h, 0.999),
                           histogram_us(h, 1.0 - 1e-9) };
     double rate = seconds > 0 ? (double)h->count / seconds : 0;
     if (b->json) {
-        struct buf bars = BUF_INIT;
-        histogram_json(h, &bars);
+        struct buf json_tail = BUF_INIT;
+        histogram_json(h, &json_tail);
         if (b->stages != NULL) {
-            buf_put_str(&bars, ",\"stages\":");
-            bench_stages_json(b->stages, h->count, &bars);
+            buf_put_str(&json_tail, ",\"stages\":");
+            bench_stages_json(b->stages, h->count, &json_tail);
         }
-        (void)printf(
-            "{\"mode\":\"%s\",\"address\":\"%s\",\"clients\":%zu,\"pipeline\":%zu,"
-            "\"batch\":%zu,\"requests\":%" PRIu64 ",\"refused\":%" PRIu64 ",\"failed\":%" PRIu64 ","
-            "\"seconds\":%.3f,\"per_second\":%.0f,\"p50_us\":%.1f,\"p99_us\":%.1f,"
-            "\"p999_us\":%.1f,\"max_us\":%.1f,\"histogram_us\":%.*s}\n",
-            mode_names[l->mode], address, l->clients, l->pipeline, l->batch, h->count, l->rejected,
-            l->failed, seconds, rate, us[0], us[1], us[2], us[3], (int)bars.len, (char *)bars.data);
-        buf_free(&bars);
+        (void)printf("{\"mode\":\"%s\",\"address\":\"%s\",\"clients\":%zu,\"pipeline\":%zu,"
+                     "\"batch\":%zu,\"requests\":%" PRIu64 ",\"refused\":%" PRIu64
+                     ",\"failed\":%" PRIu64 ","
+                     "\"seconds\":%.3f,\"per_second\":%.0f,\"p50_us\":%.1f,\"p99_us\":%.1f,"
+                     "\"p999_us\":%.1f,\"max_us\":%.1f,\"histogram_us\":%.*s}\n",
+                     mode_names[l->mode], address, l->clients, l->pipeline, l->batch, h->count,
+                     l->rejected, l->failed, seconds, rate, us[0], us[1], us[2], us[3],
+                     (int)json_tail.len, (char *)json_tail.data);
+        buf_free(&json_tail);
         return;
     }
     char batch[40] = "";

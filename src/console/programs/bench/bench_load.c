@@ -29,12 +29,14 @@ struct bench_connection {
     /* The hiredis context is used only to connect and log in. Afterwards, the benchmark reads and
      * writes its socket directly. */
     redisContext *redis;
-    struct buf out;     /* Requests waiting to be sent. */
-    size_t out_at;      /* Number of bytes of `out` already sent. */
-    struct buf in;      /* Bytes of an incomplete reply. */
-    uint64_t *started;  /* Start time in ns of each pending request, as a ring buffer. */
-    size_t head, count; /* Ring index of the oldest pending request, and number pending. */
-    bool blocked;       /* True while waiting for the socket to become writable. */
+    struct buf out;    /* Requests waiting to be sent. */
+    size_t out_at;     /* Number of bytes of `out` already sent. */
+    struct buf in;     /* Bytes of an incomplete reply. */
+    uint64_t *started; /* Start time in ns of each pending request, as a ring buffer. */
+    /* `head` is the position of the oldest pending request in the ring buffer `started`. `count` is
+     * the number of pending requests. */
+    size_t head, count;
+    bool blocked; /* True while waiting for the socket to become writable. */
 };
 
 /* Returns the monotonic time in nanoseconds. */
@@ -72,7 +74,7 @@ static void put_resp_array(struct buf *out, const struct span *words, size_t cou
 /* Appends one request of a BATCH, as a single string with space-separated arguments. */
 static void put_batch_element(struct buf *out, const struct span *words, size_t count)
 {
-    size_t len = count - 1;
+    size_t len = count - 1; /* The spaces between the arguments. */
     for (size_t i = 0; i < count; i++) {
         len += words[i].len;
     }
@@ -112,22 +114,25 @@ static struct span span_between(const char *from, const char *to)
 static void put_request(struct bench_load *b, struct bench_connection *c, uint64_t now)
 {
     char event[64], seat[48], customer[32];
-    uint64_t k = b->sent++;
-    uint64_t seat_index = b->mode == BENCH_HOT ? k % 10 : k;
-    uint64_t in_event = seat_index % BENCH_SEATS_PER_EVENT;
+    uint64_t request_number = b->sent++;
+    /* In BENCH_HOT mode, all requests compete for 10 seats. Otherwise each has its own seat. */
+    uint64_t seat_index = b->mode == BENCH_HOT ? request_number % 10 : request_number;
+    uint64_t seat_in_event = seat_index % BENCH_SEATS_PER_EVENT;
     struct span words[BENCH_VERB_WORDS + 3];
     size_t count = 0;
     for (; count < BENCH_VERB_WORDS && b->verb[count].len > 0; count++) {
         words[count] = b->verb[count];
     }
+    /* The arguments are the event "bench-RUN-1" and, for a booking, a customer such as "u7" and a
+     * seat such as "R1-8". */
     char *run_end = stpcpy(stpcpy(event, "bench-"), b->run);
     words[count++] =
         span_between(event, put_number(run_end, '-', seat_index / BENCH_SEATS_PER_EVENT + 1));
     if (b->mode != BENCH_SEATS) {
-        char *row_end = put_number(seat, 'R', in_event / BENCH_SEATS_PER_ROW + 1);
-        words[count++] = span_between(customer, put_number(customer, 'u', k));
+        char *row_end = put_number(seat, 'R', seat_in_event / BENCH_SEATS_PER_ROW + 1);
+        words[count++] = span_between(customer, put_number(customer, 'u', request_number));
         words[count++] =
-            span_between(seat, put_number(row_end, '-', in_event % BENCH_SEATS_PER_ROW + 1));
+            span_between(seat, put_number(row_end, '-', seat_in_event % BENCH_SEATS_PER_ROW + 1));
     }
     (b->batch > 1 ? put_batch_element : put_resp_array)(&c->out, words, count);
     c->started[(c->head + c->count) % in_flight_max(b)] = now;
@@ -142,6 +147,7 @@ static void fill_pipeline(struct bench_load *b, struct bench_connection *c)
         uint64_t left = b->requests - b->sent;
         size_t count = b->batch < left ? b->batch : (size_t)left;
         if (b->batch > 1) {
+            /* Start a RESP array that holds the word BATCH, followed by `count` requests. */
             buf_printf(&c->out, "*%zu\r\n$5\r\nBATCH\r\n", count + 1);
         }
         for (size_t i = 0; i < count; i++) {
@@ -180,7 +186,7 @@ static int flush_out(int poll_fd, struct bench_connection *c)
 
 /* ---- Replies ---- */
 
-/* Returns the length of the first reply in p[0..len), or 0 if it is incomplete. */
+/* Returns the length of the first RESP reply in p[0..len), or 0 if it is incomplete. */
 static size_t reply_length(const uint8_t *p, size_t len)
 {
     const uint8_t *end = memchr(p, '\n', len);
@@ -188,6 +194,7 @@ static size_t reply_length(const uint8_t *p, size_t len)
         return 0;
     }
     size_t line = (size_t)(end - p) + 1;
+    /* A bulk string is "$LENGTH\r\nBODY\r\n". Any other reply here is a single line. */
     if (p[0] != '$') {
         return line;
     }
@@ -210,13 +217,14 @@ static void count_reply(struct bench_load *b, struct bench_connection *c, const 
     c->head = (c->head + 1) % in_flight_max(b);
     c->count--;
     histogram_add(&b->latency, latency_ns);
-    if (p[0] != '-') {
+    if (p[0] != '-') { /* In RESP, only an error starts with "-". */
         return;
     }
     if (len > 6 && memcmp(p, "-TAKEN", 6) == 0) {
         b->rejected++;
         return;
     }
+    /* Keep the text of the first failure, without its "-" and its CRLF. */
     if (b->failed++ == 0) {
         (void)snprintf(b->first_failure, sizeof b->first_failure, "%.*s", (int)(len - 3),
                        (const char *)p + 1);
@@ -270,6 +278,7 @@ static int poll_once(struct bench_load *b)
     int n = epoll_wait(b->poll_fd, events, 256, 1000);
     for (int i = 0; i < n; i++) {
         struct bench_connection *c = events[i].data.ptr;
+        /* Any event other than "writable" (data, an error or a hangup) calls for a read. */
         if ((events[i].events & ~(uint32_t)EPOLLOUT) != 0 && read_replies(b, c) != 0) {
             return -1;
         }
@@ -295,7 +304,7 @@ int bench_load_run(struct bench_load *b, struct error *e)
 {
     b->begin_ns = bench_now_ns();
     b->end_ns = b->begin_ns + b->seconds * 1000000000u;
-    uint64_t next_ns = b->begin_ns + 1000000000u;
+    uint64_t next_progress_ns = b->begin_ns + 1000000000u;
     int broken = 0;
     for (size_t i = 0; broken == 0 && i < b->clients; i++) {
         fill_pipeline(b, &b->connections[i]);
@@ -303,7 +312,7 @@ int bench_load_run(struct bench_load *b, struct error *e)
     }
     while (broken == 0 && has_outstanding(b)) {
         broken = poll_once(b);
-        show_progress(b, &next_ns);
+        show_progress(b, &next_progress_ns);
     }
     b->end_ns = bench_now_ns();
     if (b->progress) {

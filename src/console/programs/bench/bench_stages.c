@@ -46,8 +46,9 @@ static void read_fields(struct measured_node *n, const char *text)
     n->count = 0;
     for (const char *at = text; at != NULL && n->count < FIELDS_MAX; at = strchr(at, '\n')) {
         struct measured_field *f = &n->fields[n->count];
-        at += *at == '\n';
+        at += *at == '\n'; /* Skip the previous line's newline. */
         f->cpu_ns_or_count = 0;
+        /* A line is either "NAME:ns=NUMBER,KEY=NUMBER" or "NAME:NUMBER". Others are ignored. */
         if (sscanf(at, "%23[a-z_]:ns=%lf,%*[a-z_]=%lf", f->name, &f->ns, &f->cpu_ns_or_count) ==
                 3 ||
             sscanf(at, "%23[a-z_]:%lf", f->name, &f->ns) == 2) {
@@ -173,13 +174,14 @@ static bool is_stage(const struct measured_field *f)
 /* Returns the average duration of a wait, in microseconds. */
 static double wait_us(const struct measured_field *f)
 {
+    /* For a wait, `cpu_ns_or_count` is the number of times that it occurred. */
     return f->cpu_ns_or_count > 0 ? f->ns / f->cpu_ns_or_count / 1e3 : 0;
 }
 
 /* Prints a table of the time that each node spent per request in each processing stage. */
 void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *out)
 {
-    const double divisor = requests > 0 ? 1e3 * (double)requests : 1;
+    const double divisor = requests > 0 ? 1e3 * (double)requests : 1; /* ns to us per request */
     (void)fprintf(out, "\nus/request: CPU, total ");
     for (size_t i = 0; i < s->count; i++) {
         (void)fprintf(out, "  %20s", s->nodes[i].address);
@@ -209,7 +211,7 @@ void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *o
 /* Appends a JSON array with the time that each node spent per request in each processing stage. */
 void bench_stages_json(const struct bench_stages *s, uint64_t requests, struct buf *out)
 {
-    const double divisor = requests > 0 ? 1e3 * (double)requests : 1;
+    const double divisor = requests > 0 ? 1e3 * (double)requests : 1; /* ns to us per request */
     buf_put_u8(out, '[');
     for (size_t i = 0; i < s->count; i++) {
         const struct measured_node *n = &s->nodes[i];

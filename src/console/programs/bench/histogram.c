@@ -22,6 +22,8 @@ static size_t bucket_of(uint64_t ns)
 /* Returns the lower bound of a bucket, in microseconds. */
 static double bucket_us(size_t bucket)
 {
+    /* The buckets form rows of HISTOGRAM_STEPS. In rows 0 and 1, each bucket is 1 ns wide. The
+     * width then doubles with each row. */
     uint64_t power = bucket / HISTOGRAM_STEPS, step = bucket % HISTOGRAM_STEPS;
     uint64_t ns = power == 0 ? step : (HISTOGRAM_STEPS + step) << (power - 1);
     return (double)ns / 1000.0;
@@ -58,31 +60,35 @@ static uint64_t power_count(const struct histogram *h, size_t power)
     return n;
 }
 
+/* Prints one line for each non-empty row of buckets, with the row's upper bound, its number of
+ * samples, and a bar that is scaled to the largest row. */
 void histogram_print(const struct histogram *h, FILE *out)
 {
     uint64_t largest = 1;
-    for (size_t p = 0; p < 63; p++) {
-        largest = power_count(h, p) > largest ? power_count(h, p) : largest;
+    for (size_t row = 0; row < 63; row++) {
+        largest = power_count(h, row) > largest ? power_count(h, row) : largest;
     }
-    for (size_t p = 0; p < 63; p++) {
-        uint64_t n = power_count(h, p);
+    for (size_t row = 0; row < 63; row++) {
+        uint64_t n = power_count(h, row);
         if (n > 0) {
             int bar = 1 + (int)(n * (BAR_CHARS - 1) / largest);
             (void)fprintf(out, "under %10.0f us  %10llu  %.*s\n",
-                          bucket_us((p + 1) * HISTOGRAM_STEPS), (unsigned long long)n, bar,
+                          bucket_us((row + 1) * HISTOGRAM_STEPS), (unsigned long long)n, bar,
                           "##################################################");
         }
     }
 }
 
+/* Appends a JSON list with a pair [upper bound in microseconds, number of samples] for each
+ * non-empty row of buckets. */
 void histogram_json(const struct histogram *h, struct buf *out)
 {
     buf_put_u8(out, '[');
-    for (size_t p = 0; p < 63; p++) {
-        uint64_t n = power_count(h, p);
+    for (size_t row = 0; row < 63; row++) {
+        uint64_t n = power_count(h, row);
         if (n > 0) {
             json_put_comma(out);
-            buf_printf(out, "[%.0f,%llu]", bucket_us((p + 1) * HISTOGRAM_STEPS),
+            buf_printf(out, "[%.0f,%llu]", bucket_us((row + 1) * HISTOGRAM_STEPS),
                        (unsigned long long)n);
         }
     }

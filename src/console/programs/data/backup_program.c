@@ -168,7 +168,7 @@ static int finish_file(struct backup_copy *t, struct error *e)
     if (rc == 0) {
         rc = publish_file(t, e);
     }
-    (void)unlink(t->part);
+    (void)unlink(t->part); /* Remove the temporary name, also after an error. */
     return rc != 0 ? rc : sync_parent(t->file, e);
 }
 
@@ -242,6 +242,7 @@ static int read_stream(struct backup_copy *t, struct error *e)
                 client_disconnect(t->c);
             }
         } else if (span_is(kind, "done")) {
+            /* The frame is ["done", status, error text, metadata]. */
             struct span line = reply_text(r, 2), metadata = reply_text(r, 3);
             done = true;
             rc = line.len > 0 ? client_parse_error(line.data, line.len, e) : 0;
@@ -349,6 +350,7 @@ static void put_response(const struct backup_copy *t, struct buf *json, struct b
                "%s is complete: it contains everything that was acknowledged before the backup "
                "began. To create a new cluster from it, run: usher restore %s --id 0",
                t->file, t->file);
+    /* A backup taken with --stale may lack recent writes, so it gets a different note. */
     if (t->stale) {
         buf_clear(note);
         buf_printf(note,
@@ -368,7 +370,7 @@ int backup_download(struct client *c, size_t argc, const struct span *argv,
     char *file = NULL;
     int rc = parse_args(&t, argc, argv, &file, e);
     if (rc == 0) {
-        size_t len = strlen(file) + 6;
+        size_t len = strlen(file) + sizeof ".part";
         t.file = file;
         t.part = mem_must_alloc(len);
         (void)snprintf(t.part, len, "%s.part", file);
@@ -400,9 +402,11 @@ int backup_download(struct client *c, size_t argc, const struct span *argv,
 bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t *interrupts,
                  struct buf *json, struct buf *note, int *code, struct error *e)
 {
-    struct span list[8];
-    size_t n = 0;
-    for (size_t at = 0; at < line.len && n < sizeof list / sizeof list[0];) {
+    struct span words[8];
+    size_t count = 0;
+    /* Split the line into words. A word ends at a blank or, if it is quoted, at its closing
+     * quote. */
+    for (size_t at = 0; at < line.len && count < sizeof words / sizeof words[0];) {
         while (at < line.len && (line.data[at] == ' ' || line.data[at] == '\t')) {
             at++;
         }
@@ -415,14 +419,14 @@ bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t
             at++;
         }
         if (at > from) {
-            list[n++] = span_make(line.data + from, at - from);
+            words[count++] = span_make(line.data + from, at - from);
         }
-        at += quote != '\0';
+        at += quote != '\0'; /* Skip the closing quote. */
     }
     /* A line such as `backup = 3` is Lua code, not the `backup` command. */
-    if (!backup_is_local(n, list) || strchr("=([.:,", list[1].data[0]) != NULL) {
+    if (!backup_is_local(count, words) || strchr("=([.:,", words[1].data[0]) != NULL) {
         return false;
     }
-    *code = backup_download(c, n, list, interrupts, json, note, e);
+    *code = backup_download(c, count, words, interrupts, json, note, e);
     return true;
 }

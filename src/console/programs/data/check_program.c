@@ -62,6 +62,7 @@ static void put_log(struct buf *b, const struct journal_inspection *in)
         } else {
             put_raw(b, "vote", "null");
         }
+        /* The vote is stored twice. `vote_bad` is negative unless one copy is damaged. */
         json_field_int(b, "vote_copies", in->vote_bad < 0 ? 2 : 1);
     }
     json_field_int(b, "segments", (int64_t)in->segments);
@@ -126,6 +127,7 @@ static void put_other_files(struct buf *b, const struct journal_inspection *in)
     }
     json_put_key(b, "other_files");
     buf_put(b, "[", 1);
+    /* `others` holds the file names as consecutive NUL-terminated strings. */
     for (size_t at = 0; at < in->others.len;) {
         struct span name = span_of((const char *)in->others.data + at);
         json_put_comma(b);

@@ -131,7 +131,7 @@ static void build_command(const struct join *j, char *argv[WORDS_MAX])
     size_t n = 0;
     argv[n++] = j->program;
     argv[n++] = (char *)(uintptr_t) "replace-node";
-    argv[n++] = j->address;
+    argv[n++] = j->address; /* The old member and its replacement have the same address. */
     argv[n++] = j->address;
     argv[n++] = (char *)(uintptr_t) "--yes";
     n = options_append(argv, n, "--at", j->others);
@@ -147,15 +147,17 @@ static void put_shell_word(struct buf *out, const char *word)
     for (const char *c = word; *c != 0; c++) {
         quote = quote || (!isalnum((unsigned char)*c) && strchr("-_.,:/", *c) == NULL);
     }
+    /* With a length of `quote`, this appends the character only if quotes are needed. */
     buf_put(out, "'", quote);
     for (const char *c = word; *c != 0; c++) {
         buf_put_u8(out, (uint8_t)*c);
-        buf_put_str(out, *c == '\'' ? "\\''" : "");
+        buf_put_str(out, *c == '\'' ? "\\''" : ""); /* Inside quotes, ' is written as '\''. */
     }
     buf_put(out, "'", quote);
 }
 
-/* Prints the `replace-node` command after the text `why`, for the operator to run manually. */
+/* Prints the text `why`, followed by the `replace-node` command for the operator to run
+ * manually. */
 static void print_command(const struct join *j, const char *why)
 {
     char *argv[WORDS_MAX];
@@ -236,7 +238,7 @@ void rebuild_join(const struct rebuild_options *o)
     struct join *j = mem_must_alloc(sizeof *j);
     for (size_t i = 0; o->nodes[i] != NULL; i++) {
         if (strcmp(o->nodes[i], o->address) != 0) {
-            buf_put(&others, ",", others.len > 0);
+            buf_put(&others, ",", others.len > 0); /* A comma, except before the first. */
             buf_put(&others, o->nodes[i], strlen(o->nodes[i]));
         }
     }

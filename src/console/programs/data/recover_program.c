@@ -199,35 +199,37 @@ static const char *probe_text(enum probe a)
 static int check_no_member_running(const struct recovery *r, struct error *e)
 {
     const struct recover_facts *f = &r->facts[0];
-    unsigned voters = 0, running = 0;
-    char first[ADDRESS_BYTES_MAX + 1] = "";
+    unsigned running_voters = 0, running = 0;
+    char running_address[ADDRESS_BYTES_MAX + 1] = "";
     bool self_votes = false;
     for (unsigned i = 0; i < f->members_count; i++) {
         const struct recover_member *m = &f->members[i];
-        int64_t last = 0;
+        int64_t last_index = 0;
         if (m->self) {
             self_votes = m->voter;
             continue;
         }
-        enum probe a = probe_member(r, m, &last);
-        (void)printf("%s: %s\n", m->address, probe_text(a));
-        if (a == PROBE_MEMBER || a == PROBE_UNRESPONSIVE) {
+        enum probe outcome = probe_member(r, m, &last_index);
+        (void)printf("%s: %s\n", m->address, probe_text(outcome));
+        /* A member that accepts connections counts as running, even if it does not respond. */
+        if (outcome == PROBE_MEMBER || outcome == PROBE_UNRESPONSIVE) {
             running++;
-            voters += m->voter;
-            (void)snprintf(first, sizeof first, "%s", m->address);
+            running_voters += m->voter;
+            (void)snprintf(running_address, sizeof running_address, "%s", m->address);
         }
     }
-    if (voters + self_votes >= f->quorum) {
+    if (running_voters + self_votes >= f->quorum) {
         error_set(
             e, ERR_CONFLICT,
             "the majority is not lost: %u other voters of %u are running, and a majority is %u",
-            voters, f->voters, f->quorum);
+            running_voters, f->voters, f->quorum);
         error_hint(e, "start this node normally with `usher node --id N`; if it is damaged, use "
                       "`usher replace-node`");
         return ERR_CONFLICT;
     }
     if (running > 0) {
-        error_set(e, ERR_CONFLICT, "%s is still running as a member of the old cluster", first);
+        error_set(e, ERR_CONFLICT, "%s is still running as a member of the old cluster",
+                  running_address);
         error_hint(e, "stop it first, and also pass its data directory if it is readable, so that "
                       "the node with the newest log is recovered");
         return ERR_CONFLICT;
@@ -242,27 +244,29 @@ static void print_consequences(const struct recovery *r)
 {
     const struct recover_facts *f = &r->facts[0];
     char when[TIME_TEXT];
-    unsigned seen = 0;
+    unsigned voters_compared = 0;
     format_time(f->time_ms, when);
+    /* Count the voters whose data directories were given. If they are a majority, at least one of
+     * them has every acknowledged entry. */
     for (unsigned i = 0; i < f->members_count; i++) {
-        bool here = false;
+        bool has_directory = false;
         for (size_t k = 0; k < r->count && f->members[i].voter; k++) {
-            here = here || r->facts[k].node_id == f->members[i].node_id;
+            has_directory = has_directory || r->facts[k].node_id == f->members[i].node_id;
         }
-        seen += here;
+        voters_compared += has_directory;
     }
     (void)printf("\nKept: everything up to entry %" PRIu64 " (%s): %" PRIu64 " events, %" PRIu64
                  " live and %" PRIu64 " ended orders.\n",
                  f->last_index, when, f->stats.events, f->stats.orders_live, f->stats.orders_ended);
-    if (seen >= f->quorum) {
+    if (voters_compared >= f->quorum) {
         (void)printf(
             "Lost: nothing that was acknowledged; the logs of %u of %u voters were compared.\n",
-            seen, f->voters);
+            voters_compared, f->voters);
     } else {
         (void)printf("Lost: entries from %" PRIu64
                      " on, if any exist on the %u voters whose data was not compared. That means "
                      "bookings acknowledged after %s.\n",
-                     f->last_index + 1, f->voters - seen, when);
+                     f->last_index + 1, f->voters - voters_compared, when);
     }
     (void)printf("Result: %s becomes a single-node cluster with a new cluster ID. The other "
                  "members can never rejoin it with their old data, so empty their data directories "
@@ -299,6 +303,7 @@ static int rewrite_membership(struct recovery *r, struct error *e)
     bool pending = false;
     int rc = recover_write(r->o->env, r->options->dirs[0], &r->facts[0], &result, offline_done,
                            r->o, &pending, e);
+    /* If the write continues in the background, run the event loop until it has set `result`. */
     if (pending) {
         offline_run(r->o);
     }

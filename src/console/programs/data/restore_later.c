@@ -21,7 +21,7 @@ static void begin_item(struct buf *out)
 }
 
 /* Appends the JSON fields `event`, which is the event of the order's first seat, and `seats`. A
- * seat at a different event is written as EVENT/SEAT. */
+ * seat at a different event is written as EVENT/SEAT. A standing area is written as AREA:COUNT. */
 static void put_seats(const struct comparison *c, const struct order *o)
 {
     struct buf labels = BUF_INIT;
@@ -31,6 +31,8 @@ static void put_seats(const struct comparison *c, const struct order *o)
     for (uint32_t i = 0; i < o->places_count; ticket += o->places[i++].count) {
         const struct place *p = &o->places[i];
         const struct event *ev = store_event_number(c->newest, p->event);
+        /* If the event has been removed, the order has saved the event's ID and the seat's label in
+         * a row for this ticket. */
         struct span saved = order_ticket_row(removed, ticket);
         struct order_row row;
         (void)order_row_next(ORDER_REMOVED_PLACES, &saved, &row);
@@ -62,7 +64,7 @@ static bool put_order(void *arg, const struct order *o)
     const struct comparison *c = arg;
     const struct order *before = store_order(c->restored, order_id(o));
     struct order_row contact;
-    if (o->index <= c->index) {
+    if (o->index <= c->index) { /* The order's last change is part of the restored state. */
         return true;
     }
     begin_item(c->out);
@@ -107,10 +109,11 @@ static void put_payments(const struct comparison *c)
 static bool put_finished_jobs(void *arg, const struct job_queue *q)
 {
     const struct comparison *c = arg;
-    struct job job, same;
+    struct job job, in_newest;
+    /* Visit the jobs in every pending state. Each jobs_next() returns the job after job.id. */
     for (enum job_state state = JOB_WAITING; state < JOB_DEAD; state++) {
         for (job.id = SPAN_EMPTY; jobs_next(c->restored, q, state, job.id, &job);) {
-            if (!jobs_find(c->newest, q, job.id, &same)) {
+            if (!jobs_find(c->newest, q, job.id, &in_newest)) {
                 begin_item(c->out);
                 json_field_string(c->out, "job", job.id);
                 json_put_key(c->out, "queue");
@@ -133,6 +136,7 @@ void restore_put_later(struct buf *out, const struct store *restored, uint64_t i
                        const struct store *newest)
 {
     struct comparison c = { out, restored, newest, index };
+    /* A status of -1 matches orders of any status. */
     const struct order_filter all = { .customer = SPAN_EMPTY, .status = -1, .after = SPAN_EMPTY };
     begin_list(out, "later_orders");
     store_orders(newest, &all, put_order, &c);

@@ -51,13 +51,13 @@ static void put_result(struct buf *b, const struct restore_options *o,
     json_field_int(b, "results", (int64_t)r->stats.results);
 }
 
-/* Parses the value of --until. A time must include its UTC offset, because reading a local time as
- * UTC would silently restore the wrong moment. */
+/* Parses the value of --until, which is a log index, a time or "end". A time must include its UTC
+ * offset, because reading a local time as UTC would silently restore the wrong moment. */
 static bool parse_point(struct span text, struct restore_point *out)
 {
     struct written_date date;
     int64_t n;
-    *out = (struct restore_point){ UINT64_MAX, UINT64_MAX };
+    *out = (struct restore_point){ UINT64_MAX, UINT64_MAX }; /* No limit on the index or time. */
     if (text_int64(text, &n)) {
         out->index = (uint64_t)n;
         return n > 0;
@@ -74,17 +74,18 @@ static bool parse_point(struct span text, struct restore_point *out)
 static void put_later(struct buf *json, struct archive *archive, const char *file,
                       struct restore_result *result, const struct store *restored)
 {
-    struct restore_result end;
+    struct restore_result archive_end;
     struct store *newest = NULL;
     struct error e = { 0 };
-    if (archive_load_newest(archive, file, &result->head, &end, &newest, &e) != 0) {
+    if (archive_load_newest(archive, file, &result->head, &archive_end, &newest, &e) != 0) {
         json_field_string(json, "incomplete", span_of(e.message));
     }
-    if (newest != NULL && end.head.index >= result->head.index) {
-        json_field_int(json, "archive_index", (int64_t)end.head.index);
+    /* Compare the two states if the archive could be read at least up to the restore point. */
+    if (newest != NULL && archive_end.head.index >= result->head.index) {
+        json_field_int(json, "archive_index", (int64_t)archive_end.head.index);
         restore_put_later(json, restored, result->head.index, newest);
-        result->last_index =
-            end.head.index > result->last_index ? end.head.index : result->last_index;
+        result->last_index = archive_end.head.index > result->last_index ? archive_end.head.index
+                                                                         : result->last_index;
     }
     store_free(newest);
 }
@@ -112,14 +113,17 @@ static int load_state(struct env *env, const struct restore_options *o, struct r
 static int write_directory(struct offline *loop, const struct restore_options *o,
                            struct store *store, struct restore_result *result, struct error *e)
 {
-    struct restore *x = NULL;
-    int rc = restore_write(loop->env, store, o->dir, o->address, result, &x, offline_done, loop, e);
-    if (x != NULL) {
+    struct restore *restore = NULL;
+    int rc = restore_write(loop->env, store, o->dir, o->address, result, &restore, offline_done,
+                           loop, e);
+    /* If writing has begun, wait for it to end even after an error, and then finish or abandon
+     * it. */
+    if (restore != NULL) {
         offline_run(loop);
         if (rc == 0) {
-            rc = restore_finish(x, e);
+            rc = restore_finish(restore, e);
         } else {
-            restore_abandon(x);
+            restore_abandon(restore);
         }
     }
     return rc;
@@ -136,6 +140,7 @@ static int run_restore(const struct restore_options *o, struct restore_point unt
         return rc;
     }
     buf_put_str(json, "{");
+    /* A dry run only loads the state. It neither checks nor writes the data directory. */
     rc = o->dry_run ? 0 : restore_check_directory(loop.env, o->dir, e);
     rc = rc != 0 ? rc : load_state(loop.env, o, until, result, &store, json, e);
     rc = rc != 0 || o->dry_run ? rc : write_directory(&loop, o, store, result, e);

@@ -52,6 +52,7 @@ int config_program(const struct program_options *o)
 static int print_authority(const struct config *config, struct error *e)
 {
     struct buf text = BUF_INIT;
+    /* The cluster has its own CA only if TLS is on and no certificate file is configured. */
     if (!config->tls.on || config->tls.certificate != NULL) {
         (void)error_set(e, ERR_NOTFOUND,
                         "%s: %s.tls is not \"auto\", so the cluster has no CA of its own",

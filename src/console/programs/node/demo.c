@@ -63,9 +63,11 @@ static bool claim_ports(struct demo *d)
     struct sockaddr_un name = { .sun_family = AF_UNIX };
     int n =
         snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "usher-demo-%s", d->config.nodes[0]);
+    /* An abstract name starts with a NUL byte. Use at most 90 more bytes, which always fit. */
     socklen_t len =
         (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (n < 90 ? (size_t)n : (size_t)90));
     d->claim = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    /* Only EADDRINUSE shows that another demo has the ports. Any other failure is ignored. */
     if (d->claim < 0 || bind(d->claim, (struct sockaddr *)&name, len) == 0 || errno != EADDRINUSE) {
         return true;
     }
@@ -79,16 +81,17 @@ static bool claim_ports(struct demo *d)
 static bool find_address_in_use(const struct config *c, char *out, size_t cap)
 {
     char host[256] = "", digits[ADDRESS_PORT_BYTES];
-    unsigned web =
+    unsigned http_port =
         c->web.listen != NULL ? address_split(c->web.listen, host, sizeof host, digits) : 0;
     for (unsigned i = 0; i < c->nodes_count; i++) {
         (void)snprintf(out, cap, "%s", c->nodes[i]);
         if (client_is_listening(out)) {
             return true;
         }
-        bool v6 = strchr(host, ':') != NULL;
-        (void)snprintf(out, cap, "%s%s%s:%u", v6 ? "[" : "", host, v6 ? "]" : "", web + i);
-        if (web != 0 && client_is_listening(out)) {
+        bool is_ipv6 = strchr(host, ':') != NULL;
+        (void)snprintf(out, cap, "%s%s%s:%u", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "",
+                       http_port + i);
+        if (http_port != 0 && client_is_listening(out)) {
             return true;
         }
     }
@@ -105,14 +108,15 @@ static bool is_on_loopback(const char *address)
  * nodes are on a loopback address. */
 static int choose_ports(struct demo *d, struct error *e)
 {
-    char first[300] = "", taken[300];
+    char first_in_use[300] = "", in_use[300];
     for (unsigned i = 0; i < DEMO_PORT_SETS; i++) {
+        /* The ports are usable if no other demo has reserved them and nothing listens on them. */
         if (claim_ports(d)) {
-            if (!find_address_in_use(&d->config, taken, sizeof taken)) {
+            if (!find_address_in_use(&d->config, in_use, sizeof in_use)) {
                 return 0;
             }
-            if (first[0] == 0) {
-                memcpy(first, taken, sizeof first);
+            if (first_in_use[0] == 0) {
+                memcpy(first_in_use, in_use, sizeof first_in_use);
             }
             (void)close(d->claim);
             d->claim = -1;
@@ -131,7 +135,7 @@ static int choose_ports(struct demo *d, struct error *e)
         d->config = shifted;
         d->profile = d->config.profile;
     }
-    error_set(e, ERR_CONFLICT, "%s is in use by another program", first);
+    error_set(e, ERR_CONFLICT, "%s is in use by another program", first_in_use);
     error_hint(
         e, "stop that program, or choose a profile with free ports: usher demo --config PROFILE");
     return ERR_CONFLICT;
@@ -146,8 +150,8 @@ _Noreturn static void exec_node(const struct demo *d, size_t id)
     char number[24], shift[16];
     (void)snprintf(number, sizeof number, "%zu", id);
     (void)snprintf(shift, sizeof shift, "%u", d->shift);
-    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-    (void)setpgid(0, 0); /* Ctrl-C in the console must not reach the nodes. */
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM); /* Stop the node if the demo is killed. */
+    (void)setpgid(0, 0);                    /* Ctrl-C in the console must not reach the nodes. */
     int null = open("/dev/null", O_RDONLY);
     int log = open(d->logs[id], O_WRONLY | O_CREAT | O_APPEND, 0644);
     if (null >= 0 && log >= 0) {
@@ -289,7 +293,7 @@ static int wait_ready(struct demo *d, struct client **out, struct error *e)
             client_close(*out);
             *out = NULL;
         }
-        i += code == 0;
+        i += code == 0; /* Move on to the next node only after a success. */
         if (code == ERR_DENIED || code == ERR_NOPERM) {
             return code;
         }
@@ -311,8 +315,8 @@ static void print_output(void *arg, struct span kind, struct span text, struct s
     (void)fprintf(stderr, "%.*s", SPAN_ARG(text));
 }
 
-/* Writes the date of the first show, followed by the local UTC offset. The date is today, or
- * tomorrow if it is 20:00 or later. */
+/* Writes the date of the first show, followed by the local UTC offset, as in "2030-05-01+02:00".
+ * The date is today, or tomorrow if it is 20:00 or later. */
 static void format_show_date(char out[32])
 {
     enum { LAST_HOUR = 20 };
@@ -369,7 +373,7 @@ static const char *local_zone(char link[PATH_MAX])
     static const char folder[] = "zoneinfo/";
     const char *variable = getenv("TZ");
     if (variable != NULL && variable[0] != 0) {
-        return variable + (variable[0] == ':');
+        return variable + (variable[0] == ':'); /* Skip the optional leading colon. */
     }
     ssize_t len = readlink("/etc/localtime", link, PATH_MAX - 1);
     link[len > 0 ? len : 0] = 0;
@@ -480,7 +484,7 @@ static int run_demo(struct demo *d)
     stop_nodes(d);
     password_free(d->password);
     config_free(&d->config);
-    if (d->claim >= 0) {
+    if (d->claim >= 0) { /* Let another demo use these ports. */
         (void)close(d->claim);
     }
     return status;

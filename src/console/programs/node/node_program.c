@@ -113,7 +113,7 @@ static int run_node(const struct program_options *o, const struct config *config
         choose_console(o, config, &console, &with_console, &e) != 0 ||
         (with_console && client_tls_profile(config, true, &e) != 0) ||
         node_start(&no, &node, &e) != 0) {
-        if (e.code == ERR_CORRUPT && config->nodes[1] == NULL) {
+        if (e.code == ERR_CORRUPT && config->nodes[1] == NULL) { /* There is only one node. */
             error_hint(&e,
                        "the profile has no other node to rebuild it from: put back a copy of its "
                        "files, or restore the last backup: usher restore FILE --id %zu",
@@ -146,7 +146,7 @@ static bool find_node(const struct program_options *o, int64_t fallback, struct 
                       size_t *id, int *status)
 {
     struct error e;
-    int64_t n = fallback, shift = 0;
+    int64_t number = fallback, shift = 0;
     if (o->shift != NULL &&
         (!text_int64(span_of(o->shift), &shift) || shift < 0 || shift > 65535)) {
         *status =
@@ -159,9 +159,10 @@ static bool find_node(const struct program_options *o, int64_t fallback, struct 
         *status = program_fail(&e);
         return false;
     }
-    if ((o->id == NULL || text_int64(span_of(o->id), &n)) && n >= 0 &&
-        (uint64_t)n < config->nodes_count) {
-        *id = (size_t)n;
+    /* The number, from --id or else `fallback`, must be an index into the profile's nodes. */
+    if ((o->id == NULL || text_int64(span_of(o->id), &number)) && number >= 0 &&
+        (uint64_t)number < config->nodes_count) {
+        *id = (size_t)number;
         return true;
     }
     error_set(&e, ERR_BADARG, "--id %s: profile %s in %s has %zu nodes", o->id, config->profile,
@@ -187,7 +188,7 @@ int node_program(const struct program_options *o)
             "");
     }
     int status;
-    if (find_node(o, -1, &config, &id, &status)) {
+    if (find_node(o, /*fallback=*/-1, &config, &id, &status)) {
         status = run_node(o, &config, id);
         config_free(&config);
     }
@@ -200,6 +201,7 @@ int restore_program(const struct program_options *o)
     struct config config;
     size_t id;
     char dir[4096];
+    /* Reject several arguments, an unknown option, or a call with neither FILE nor --until. */
     if (o->argc > 1 || (o->argc == 1 ? o->argv[0][0] == '-' : o->until == NULL)) {
         return usage_error("restore", "restore takes one FILE, --until, or both", "");
     }
@@ -207,7 +209,7 @@ int restore_program(const struct program_options *o)
         return usage_error("restore", "--archive needs --until", "");
     }
     int status;
-    if (!find_node(o, 0, &config, &id, &status)) {
+    if (!find_node(o, /*fallback=*/0, &config, &id, &status)) {
         return status;
     }
     const char *address = config.nodes[id];

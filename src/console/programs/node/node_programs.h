@@ -22,8 +22,8 @@ void password_free(char *password);
  * status. */
 int password_main(void);
 
-/* Integration with systemd (Type=notify). The node reports readiness, reloads, shutdown and its
- * role over the socket in $NOTIFY_SOCKET. See sd_notify(3). */
+/* The functions below integrate with systemd (Type=notify). The node reports readiness, reloads,
+ * shutdown and its role over the socket in $NOTIFY_SOCKET. See sd_notify(3). */
 
 /* Prefixes log lines with their priority, such as `<4>`, if stderr goes to the systemd journal. */
 void notify_mark_log(void);

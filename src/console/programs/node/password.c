@@ -88,6 +88,8 @@ static int read_password_file(const char *path, char line[LINE_BYTES], struct er
     return code;
 }
 
+/* Sets *out to the user's password, from $USHER_PASSWORD, from the file $USHER_PASSWORD_FILE, or
+ * from a prompt, in that order. If `user` is NULL, *out is NULL. */
 int password_get(const char *user, char **out, struct error *e)
 {
     char line[LINE_BYTES], prompt[ID_BYTES_MAX + 32];

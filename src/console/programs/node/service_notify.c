@@ -50,11 +50,12 @@ void notify_mark_log(void)
 {
     const char *stream = getenv("JOURNAL_STREAM");
     struct stat s;
-    char own[64];
+    char stderr_id[64];
+    /* systemd sets the variable to the "DEVICE:INODE" of the journal's stream. */
     if (stream != NULL && fstat(STDERR_FILENO, &s) == 0) {
-        (void)snprintf(own, sizeof own, "%llu:%llu", (unsigned long long)s.st_dev,
+        (void)snprintf(stderr_id, sizeof stderr_id, "%llu:%llu", (unsigned long long)s.st_dev,
                        (unsigned long long)s.st_ino);
-        log_mark_priority(strcmp(own, stream) == 0);
+        log_mark_priority(strcmp(stderr_id, stream) == 0);
     }
 }
 

@@ -19,6 +19,8 @@ struct draw_check {
     struct error error;
 };
 
+/* Returns true if an argument ends in ".json". `usher verify-draw` then checks
+ * that file, and needs no cluster. */
 bool draw_is_local(int argc, char **argv)
 {
     for (int i = 0; i < argc; i++) {
@@ -44,6 +46,7 @@ static int call_verifier(lua_State *L)
     lua_pushstring(L, check->commitment);
     lua_pushstring(L, check->position);
     lua_call(L, 5, 3);
+    /* The three results are the report as JSON, or else nil, an error message and an error code. */
     if (lua_isstring(L, -3)) {
         buf_put_str(&check->result, lua_tostring(L, -3));
     } else {

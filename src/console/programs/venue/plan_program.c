@@ -1,6 +1,5 @@
 /* Implements `usher plan`.
- *
- * * Both subcommands run `add-chart` in a private policy VM with a private store. `check` then
+ * Both subcommands run `add-chart` in a private policy VM with a private store. `check` then
  * draws the chart, and `import` sends it to the cluster in its stored form. The plan is read in the
  * client because a stadium's plan takes seconds to read, which would pause bookings if the leader
  * did it. */
@@ -47,26 +46,29 @@ static int option_words(const char *word)
  * other arguments. */
 static bool parse_request(int argc, char **argv, struct plan_request *r)
 {
-    const char *words[3] = { "" };
+    const char *positional[3] = { "" };
     size_t count = 0;
     *r = (struct plan_request){ 0 };
     for (int i = 0; i < argc;) {
-        int n = option_words(argv[i]);
-        if (n == 0 && count < 3) {
-            words[count++] = argv[i++];
+        int option_len = option_words(argv[i]);
+        /* An argument that is not an option is positional: the verb, the ID or the file. */
+        if (option_len == 0 && count < 3) {
+            positional[count++] = argv[i++];
             continue;
         }
-        if (n == 0 || i + n > argc || r->options_count + (size_t)n > OPTION_WORDS_MAX) {
+        /* Reject a fourth positional argument, an option without its value, or too many options. */
+        if (option_len == 0 || i + option_len > argc ||
+            r->options_count + (size_t)option_len > OPTION_WORDS_MAX) {
             return false;
         }
-        for (; n > 0; n--) {
+        for (; option_len > 0; option_len--) {
             r->options[r->options_count++] = span_of(argv[i++]);
         }
     }
-    r->import = count == 3 && strcmp(words[0], "import") == 0;
-    r->id = r->import ? words[1] : CHECKED_ID;
-    r->path = words[r->import ? 2 : 1];
-    return r->import || (count == 2 && strcmp(words[0], "check") == 0);
+    r->import = count == 3 && strcmp(positional[0], "import") == 0;
+    r->id = r->import ? positional[1] : CHECKED_ID;
+    r->path = positional[r->import ? 2 : 1];
+    return r->import || (count == 2 && strcmp(positional[0], "check") == 0);
 }
 
 /* ---- The private VM and store ---- */
@@ -119,9 +121,10 @@ static int draft_run(struct draft *d, size_t count, const struct span *words, st
     if (code != 0) {
         return code;
     }
-    store_group_begin(d->store, 0, ++d->index);
+    /* Run the command in a log entry of its own, and commit that entry immediately. */
+    store_group_begin(d->store, /*time_ms=*/0, ++d->index);
     store_tx_begin(d->store);
-    policy_evaluate(d->policy, d->store, &d->call, &user, 0, d->index, &d->answer);
+    policy_evaluate(d->policy, d->store, &d->call, &user, /*now_ms=*/0, d->index, &d->answer);
     store_tx_end(d->store);
     store_group_seal(d->store);
     store_group_commit(d->store);
@@ -180,7 +183,7 @@ static void put_warnings(struct buf *out, struct span response)
 }
 
 /* Appends the summary that `usher plan check` prints last: the numbers of seats, rows, sections and
- * areas, and the warnings. d->answer must be the response of add-chart. */
+ * areas, and the warnings. d->answer must hold the response of `add-chart`. */
 static void put_summary(struct buf *out, const struct draft *d)
 {
     const struct chart *chart = store_chart(d->store, span_of(CHECKED_ID));
@@ -202,6 +205,7 @@ static int check_plan(struct draft *d, const struct plan_request *r, const char 
     if (code != 0 || (code = render_new(format, stdout, &render, e)) != 0) {
         return code;
     }
+    /* The seat map is drawn by `seats`, which needs an event, so create a temporary one. */
     const struct span event[] = { span_of("add-event"), span_of(CHECKED_ID), span_of(CHECKED_ID) };
     const struct span seats[] = { span_of("seats"), span_of(CHECKED_ID), span_of("--full") };
     struct buf summary = BUF_INIT;
@@ -246,8 +250,8 @@ static int import_plan(struct draft *d, struct client *client, const struct plan
     if (code == 0) {
         buf_put_str(&plan, "{\"encoded\":\"");
         base64_put(&plan, chart_encoded(store_chart(d->store, span_of(r->id))));
-        /* The response of the local add-chart is sent too, so that the cluster can repeat its
-         * warnings in its own response. */
+        /* read_plan() has run `add-chart` locally. Its response is sent too, so that the cluster
+         * can repeat the warnings from it. */
         buf_put_str(&plan, "\",\"answer\":");
         buf_put(&plan, d->answer.json.data, d->answer.json.len);
         buf_put_u8(&plan, '}');
@@ -332,6 +336,7 @@ int plan_main(const struct console_options *o, const char *format, int argc, cha
         }
         return show_usage();
     }
+    /* `check` needs no cluster, so it runs even if the connection above has failed. */
     if (!request.import) {
         code = check_plan(&draft, &request, format, &e);
     } else if (code == 0) {

@@ -121,6 +121,7 @@ static int read_source(const char *word, struct buf *out, struct error *e)
 static int evaluate_in_empty_store(struct policy *p, const struct call *call,
                                    struct policy_response *response, struct error *e)
 {
+    /* The feature level is stored as a 32-bit little-endian number. */
     const char level[4] = { LEVEL_ORDERS_AND_PLUGINS, 0, 0, 0 };
     const struct effect raise = { .kind = EFFECT_RECORD_SET,
                                   .id = span_of(FEATURE_RECORD),
@@ -130,11 +131,11 @@ static int evaluate_in_empty_store(struct policy *p, const struct call *call,
     if (s == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    store_group_begin(s, 0, 1);
+    store_group_begin(s, /*time_ms=*/0, /*index=*/1);
     store_tx_begin(s);
     int rc = store_do(s, &raise, e);
     if (rc == 0) {
-        policy_evaluate(p, s, call, &admin, 0, 1, response);
+        policy_evaluate(p, s, call, &admin, /*now_ms=*/0, /*index=*/1, response);
         *e = response->error;
         rc = response->code;
     }
@@ -145,8 +146,8 @@ static int evaluate_in_empty_store(struct policy *p, const struct call *call,
 }
 
 /* Loads a plugin in a local VM as a node would, and fills `response` with its name, version and
- * requested permissions. `word` is the folder's path, for error messages. */
-static int check_locally(const char *word, struct span source, struct policy_response *response,
+ * requested permissions. `folder` is used only in error messages. */
+static int check_locally(const char *folder, struct span source, struct policy_response *response,
                          struct error *e)
 {
     const struct policy_options o = { .seed = { 1, 2 } };
@@ -162,7 +163,7 @@ static int check_locally(const char *word, struct span source, struct policy_res
         rc = evaluate_in_empty_store(p, &call, response, e);
     }
     if (rc == ERR_BADARG && e->hint[0] == 0) {
-        error_hint(e, "in %s", word);
+        error_hint(e, "in %s", folder);
     }
     call_free(&call);
     policy_free(p);
@@ -179,6 +180,7 @@ static void print_list(FILE *out, struct span response, const char *member, cons
     (void)json_find(response, member, &list);
     json_scan_init(&scan, list);
     bool is_list = json_next(&scan) == JSON_LIST;
+    /* The heading is printed only before the first item. */
     for (; is_list && json_next(&scan) == JSON_STRING; heading = "") {
         (void)fprintf(out, "%s  - ", heading);
         /* Replace control characters, so that a plugin cannot send escape sequences to the
@@ -201,6 +203,7 @@ static void print_permissions(FILE *out, struct span response, const char *state
     (void)json_find_string(response, "version", version, sizeof version);
     (void)fprintf(out, "%s %s %s\n", name, version, state);
     print_list(out, response, "permissions", "It asks to:\n");
+    /* "before" is the revision that is already installed, or 0 if the plugin is new. */
     if (json_find_int(response, "before", 0) > 0) {
         print_list(out, response, "adds", "Of these, the upgrade adds:\n");
     }
@@ -234,12 +237,12 @@ static int test_program(int argc, char **argv)
 {
     struct error e;
     error_clear(&e);
-    int status = check_program(argv[0], true);
+    int status = check_program(argv[0], /*quiet=*/true);
     if (status != EXIT_DONE) {
         return status;
     }
     if (!is_shipped(argv[0])) {
-        return plugin_run_specs(argv[0], argc - 1, argv + 1, false);
+        return plugin_run_specs(argv[0], argc - 1, argv + 1, /*to_stderr=*/false);
     }
     int rc = plugin_run_shipped_specs(argv[0], argc - 1, argv + 1, &status, &e);
     return rc == 0 ? status : report_error(&e);
@@ -250,7 +253,7 @@ static int test_program(int argc, char **argv)
 /* Runs the specs in a plugin's folder, and returns ERR_DENIED if they fail. */
 static int require_passing_specs(const char *folder, struct error *e)
 {
-    if (plugin_run_specs(folder, 0, NULL, true) == EXIT_DONE) {
+    if (plugin_run_specs(folder, /*argc=*/0, /*argv=*/NULL, /*to_stderr=*/true) == EXIT_DONE) {
         return 0;
     }
     error_set(e, ERR_DENIED, "the specs of %s failed, so nothing was installed", folder);
@@ -282,7 +285,8 @@ static int send_installation(struct client *c, struct span source, int argc, cha
                              struct buf *json, struct error *e)
 {
     struct span *words = mem_must_alloc(((size_t)argc + 8) * sizeof *words), ignored;
-    bool yes = is_option_given(argc, argv, "--yes"), dry = is_option_given(argc, argv, "--dry-run");
+    bool yes = is_option_given(argc, argv, "--yes"),
+         dry_run = is_option_given(argc, argv, "--dry-run");
     char revision[24];
     size_t n = 0;
     words[n++] = span_of(INSTALL_COMMAND);
@@ -297,18 +301,20 @@ static int send_installation(struct client *c, struct span source, int argc, cha
         words[n++] = span_of("--author");
         words[n++] = span_of(author_name());
     }
-    words[n] = span_of("--dry-run");
+    words[n] = span_of("--dry-run"); /* `n` is not advanced, so the real command omits this. */
     int rc = client_call(c, n + 1, words, json, e);
-    int64_t before = rc == 0 ? json_find_int(buf_span(json), "before", 0) : 0;
+    int64_t installed_revision = rc == 0 ? json_find_int(buf_span(json), "before", 0) : 0;
+    /* "already" means that the installation changes nothing, so there is nothing to confirm. */
     if (rc == 0 && !json_find(buf_span(json), "already", &ignored)) {
         print_permissions(stderr, buf_span(json),
-                          before > 0 ? "replaces the installed revision" : "is a new plugin");
-        rc = yes || dry ? 0 : confirm_installation(e);
+                          installed_revision > 0 ? "replaces the installed revision"
+                                                 : "is a new plugin");
+        rc = yes || dry_run ? 0 : confirm_installation(e);
     }
-    if (rc == 0 && !dry) {
+    if (rc == 0 && !dry_run) {
         words[n++] = span_of("--yes");
         if (!is_option_given(argc, argv, "--expect")) {
-            (void)snprintf(revision, sizeof revision, "%lld", (long long)before);
+            (void)snprintf(revision, sizeof revision, "%lld", (long long)installed_revision);
             words[n++] = span_of("--expect");
             words[n++] = span_of(revision);
         }
@@ -320,7 +326,7 @@ static int send_installation(struct client *c, struct span source, int argc, cha
 }
 
 /* Implements `usher plugin install`, and returns the exit status. argv[0] is a folder or the name
- * of a built-in plugin. */
+ * of a plugin that is shipped with Usher. */
 static int install_program(struct client *c, const char *format, int argc, char **argv)
 {
     struct buf source = BUF_INIT, json = BUF_INIT;
@@ -367,17 +373,18 @@ static bool has_user_command(struct client *c, const char *wanted)
     char name[ID_BYTES_MAX];
     struct json_scan list;
     struct error ignored;
-    bool own = false, known = client_definitions(c, span_of("commands"), &json, &ignored) == 0;
+    bool user_defined = false,
+         have_list = client_definitions(c, span_of("commands"), &json, &ignored) == 0;
     json_scan_init(&list, buf_span(&json));
-    known = known && json_next(&list) == JSON_LIST;
-    while (known && json_next_element(&list, &command)) {
+    have_list = have_list && json_next(&list) == JSON_LIST;
+    while (have_list && json_next_element(&list, &command)) {
         if (json_find_string(command, "name", name, sizeof name) && strcmp(name, wanted) == 0) {
-            own = !json_find(command, "since", &since);
+            user_defined = !json_find(command, "since", &since);
         }
     }
     json_scan_free(&list);
     buf_free(&json);
-    return own;
+    return user_defined;
 }
 
 /* Returns true if a node responds quickly and has a user-defined command called `name`. */
@@ -391,9 +398,9 @@ bool cluster_defines(const struct console_options *o, const char *name)
     if (client_open(&co, &c, &ignored) != 0) {
         return false;
     }
-    bool own = has_user_command(c, name);
+    bool defined = has_user_command(c, name);
     client_close(c);
-    return own;
+    return defined;
 }
 
 /* Returns true if the command needs no cluster. That is the case for `usher plugin test` and `usher
@@ -412,8 +419,9 @@ int plugin_main(const struct console_options *o, int argc, char **argv)
 {
     if (o == NULL) {
         return strcmp(argv[0], "test") == 0 ? test_program(argc - 1, argv + 1)
-                                            : check_program(argv[1], false);
+                                            : check_program(argv[1], /*quiet=*/false);
     }
+    /* The argument of `install` is a folder or a plugin's name, unless it is JSON or an option. */
     if (argc > 1 && strcmp(argv[0], "install") == 0 && argv[1][0] != '{' && argv[1][0] != '-') {
         const struct client_options co = { .addresses = o->addresses,
                                            .user = o->user,
@@ -424,6 +432,7 @@ int plugin_main(const struct console_options *o, int argc, char **argv)
         if (client_open(&co, &c, &e) != 0) {
             return report_error(&e);
         }
+        /* If a policy or script defines its own command `plugin`, send the arguments to that. */
         bool builtin = !has_user_command(c, "plugin");
         int status = builtin ? install_program(c, o->format, argc - 1, argv + 1) : EXIT_DONE;
         client_close(c);

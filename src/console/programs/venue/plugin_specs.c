@@ -10,6 +10,8 @@
 #include "base/mem.h"
 #include "console/programs/venue/venue_programs.h"
 
+/* Runs a plugin's specs by starting `usher policy test FOLDER ARG...` as a child process, and
+ * returns its exit status. A plugin without specs passes. */
 int plugin_run_specs(const char *folder, int argc, char **argv, bool to_stderr)
 {
     if (count_specs(folder) == 0) {
@@ -44,7 +46,7 @@ int plugin_run_shipped_specs(const char *word, int argc, char **argv, int *statu
     }
     int rc = plugin_copy_shipped(word, folder, e);
     if (rc == 0) {
-        *status = plugin_run_specs(folder, argc, argv, false);
+        *status = plugin_run_specs(folder, argc, argv, /*to_stderr=*/false);
     }
     folder_remove(folder);
     return rc;

@@ -100,11 +100,12 @@ static int check_text(struct span bundle, struct error *e)
     while (policy_bundle_next(&r, &name, &text) == 0) {
         size_t line = find_non_utf8_line(text);
         bool has_bom = text.len >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0;
-        if (line > 0 || has_bom) {
+        bool invalid = line > 0; /* `line` is 0 if the whole file is valid UTF-8. */
+        if (invalid || has_bom) {
             return error_set(
-                e, ERR_BADARG, "%.*s:%zu: %s", SPAN_ARG(name), line > 0 ? line : 1,
-                line > 0 ? "the file is not valid UTF-8; save it as UTF-8"
-                         : "the file starts with a byte order mark; save it as UTF-8 without one");
+                e, ERR_BADARG, "%.*s:%zu: %s", SPAN_ARG(name), invalid ? line : 1,
+                invalid ? "the file is not valid UTF-8; save it as UTF-8"
+                        : "the file starts with a byte order mark; save it as UTF-8 without one");
         }
     }
     return 0;
@@ -122,7 +123,7 @@ static int compile_bundle(struct span bundle, struct error *e)
         rc = policy_new(&o, r, &p, e);
     }
     if (rc == 0) {
-        rc = policy_load(p, 1, bundle, e);
+        rc = policy_load(p, /*version=*/1, bundle, e);
     }
     policy_free(p);
     registry_free(r);
@@ -248,6 +249,7 @@ static bool folder_of(const char *path, char *out)
     return true;
 }
 
+/* Returns the number of *_spec.lua files in the folder of the policy or plugin at `path`. */
 size_t count_specs(const char *path)
 {
     char folder[PATH_MAX], pattern[PATH_MAX + 16];
@@ -263,33 +265,33 @@ size_t count_specs(const char *path)
     return n;
 }
 
-/* Runs the specs of the policy at `path`, and returns ERR_DENIED if they fail. A single file
- * NAME.lua is tested only by NAME_spec.lua, because other specs in its folder may belong to other
- * policies. */
+/* Runs the specs of the policy at `path`, and returns ERR_DENIED if they fail. For a folder or a
+ * policy.lua, all specs in the folder run. Any other file NAME.lua is tested only by NAME_spec.lua,
+ * because other specs in its folder may belong to other policies. */
 static int run_specs(const char *path, struct error *e)
 {
     struct stat s;
     char spec[PATH_MAX];
-    bool folder = stat(path, &s) == 0 && S_ISDIR(s.st_mode);
-    const char *end = strrchr(path, '/');
-    bool main_file = strcmp(end != NULL ? end + 1 : path, "policy.lua") == 0;
+    bool is_folder = stat(path, &s) == 0 && S_ISDIR(s.st_mode);
+    const char *slash = strrchr(path, '/');
+    bool main_file = strcmp(slash != NULL ? slash + 1 : path, "policy.lua") == 0;
     (void)snprintf(spec, sizeof spec, "%s", path);
-    if (!folder && !main_file) {
+    if (!is_folder && !main_file) {
         size_t len = strlen(path);
         len -= len > 4 && strcmp(path + len - 4, ".lua") == 0 ? 4 : 0;
         (void)snprintf(spec, sizeof spec, "%.*s_spec.lua", (int)len, path);
     }
-    bool any = folder || main_file ? count_specs(path) > 0 : stat(spec, &s) == 0;
+    bool has_specs = is_folder || main_file ? count_specs(path) > 0 : stat(spec, &s) == 0;
     if (stat(path, &s) != 0 && errno == ENOENT) {
         return 0; /* This is a built-in policy, which Usher's own tests cover. */
     }
-    if (!any) {
+    if (!has_specs) {
         (void)fprintf(stderr, "%s has no specs, so it is deployed untested\n", path);
         return 0;
     }
     char program[] = "usher", policy[] = "policy", test[] = "test";
     char *argv[] = { program, policy, test, spec, NULL };
-    if (spawn_self(argv, true) != EXIT_DONE) {
+    if (spawn_self(argv, /*to_stderr=*/true) != EXIT_DONE) {
         error_set(e, ERR_DENIED, "the specs of %s failed, so nothing was deployed", path);
         error_hint(e,
                    "fix the policy or its specs, or use --no-test to deploy without running them");
@@ -328,14 +330,15 @@ static int check_option(const char *verb, int argc, char **argv, int *i, struct 
     struct span name = span_make(word, equals != NULL ? (size_t)(equals - word) : strlen(word));
     bool deploy = strcmp(verb, "deploy") == 0;
     bool deploy_only = span_is(name, "--no-test") || span_is(name, "--yes");
-    bool flag = deploy_only || span_is(name, "--dry-run"), known = deploy || !deploy_only;
+    bool is_flag = deploy_only || span_is(name, "--dry-run");
+    bool allowed_for_verb = deploy || !deploy_only;
     const char *near = text_nearest(name, options);
-    if (!known || near == NULL || !span_is(name, near)) {
+    if (!allowed_for_verb || near == NULL || !span_is(name, near)) {
+        bool suggest = allowed_for_verb && near != NULL;
         return error_set(e, ERR_BADARG, "policy %s has no option %.*s%s%s%s", verb, SPAN_ARG(name),
-                         known && near != NULL ? "; did you mean " : "",
-                         known && near != NULL ? near : "", known && near != NULL ? "?" : "");
+                         suggest ? "; did you mean " : "", suggest ? near : "", suggest ? "?" : "");
     }
-    if (flag) {
+    if (is_flag) {
         return 0;
     }
     const char *value = equals != NULL ? equals + 1 : NULL;
@@ -355,13 +358,13 @@ static int check_option(const char *verb, int argc, char **argv, int *i, struct 
 static int check_args(const char *verb, int argc, char **argv, struct error *e)
 {
     bool deploy = strcmp(verb, "deploy") == 0;
-    int words = 0, rc = 0;
+    int versions_seen = 0, rc = 0;
     for (int i = 0; rc == 0 && i < argc; i++) {
         if (strncmp(argv[i], "--", 2) == 0) {
             rc = check_option(verb, argc, argv, &i, e);
         } else if (deploy) {
             rc = error_set(e, ERR_BADARG, "policy deploy takes one path, but also got %s", argv[i]);
-        } else if (words++ > 0) {
+        } else if (versions_seen++ > 0) {
             rc = error_set(e, ERR_BADARG, "policy rollback takes at most one version");
         } else if (!is_version(argv[i])) {
             rc =
@@ -418,6 +421,7 @@ static bool deploy_rehearse(struct client *c, struct render *r, struct span bund
         (void)call_line_help_with_json(r, "rehearsal", args, 1, &lines, &rejected);
         (void)fprintf(stderr, "%.*s\n", (int)lines.len, (const char *)lines.data);
     }
+    /* `rejected` is empty unless the new policy rejected a request that had succeeded. */
     bool interactive = ask && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
     bool proceed = rejected.len == 0 || !interactive || confirm_rejections();
     buf_free(&report);
@@ -465,8 +469,8 @@ static int call_and_print(struct policy_session *s, const struct span *words, si
     return rc;
 }
 
-/* Writes the number of the newest policy version to `out`, or "0" if there is none. It is the first
- * entry in the response of the `policies` command. */
+/* Writes the number of the newest policy version to `out`, or "0" if there is none. The newest
+ * version is the first entry in the response of the `policies` command. */
 static int newest_version(struct policy_session *s, char out[24], struct error *e)
 {
     struct buf json = BUF_INIT;
@@ -540,6 +544,7 @@ static int deploy_program(const struct console_options *o, const char *path, int
         struct span *words = mem_must_alloc(((size_t)argc + 8) * sizeof *words);
         words[0] = span_of("deploy-policy");
         words[1] = buf_span(&json);
+        /* --no-test skips the rehearsal, and --yes skips only its confirmation prompt. */
         if (is_option_given(argc, argv, "--no-test") ||
             deploy_rehearse(s.client, s.render, words[1], !is_option_given(argc, argv, "--yes"))) {
             rc = send_change(&s, words, 2, argc, argv, &e);
@@ -636,7 +641,7 @@ bool policy_is_local(int argc, char **argv)
 int policy_main(const struct console_options *o, int argc, char **argv)
 {
     const char *verb = argc > 0 ? argv[0] : "";
-    bool path = argc > 1 && is_path(argv[1]);
+    bool has_path = argc > 1 && is_path(argv[1]);
     if (strcmp(verb, "test") == 0) {
         return policy_test_main(argc - 1, argv + 1);
     }
@@ -649,14 +654,15 @@ int policy_main(const struct console_options *o, int argc, char **argv)
     if (is_debugger_verb(verb)) {
         return policy_debug_main(o, argc, argv);
     }
+    /* An argument that starts with "{" is the policy itself as JSON, and not a path. */
     if (strcmp(verb, "deploy") == 0 && argc > 1 && argv[1][0] != '{') {
         return argv[1][0] == '-' ? fail_usage() : deploy_program(o, argv[1], argc - 2, argv + 2);
     }
     if (strcmp(verb, "rollback") == 0) {
         return rollback_program(o, argc - 1, argv + 1);
     }
-    if (path && (strcmp(verb, "diff") == 0 || strcmp(verb, "rehearse") == 0 ||
-                 strcmp(verb, "profile") == 0)) {
+    if (has_path && (strcmp(verb, "diff") == 0 || strcmp(verb, "rehearse") == 0 ||
+                     strcmp(verb, "profile") == 0)) {
         return run_with_bundle(o, verb, argv[1], argc - 2, argv + 2);
     }
     char **words = mem_must_alloc(((size_t)argc + 2) * sizeof *words);
@@ -693,6 +699,7 @@ static bool is_policy_line(size_t n, char **words)
         return true;
     }
     if (n >= 3 && strcmp(words[0], "plugin") == 0) {
+        /* The argument is a path unless it starts like JSON, an option or a quoted string. */
         bool installs = strcmp(words[1], "install") == 0 && strchr("{-\"'", words[2][0]) == NULL;
         return installs || plugin_is_local((int)n - 1, words + 1);
     }
@@ -715,7 +722,7 @@ static bool is_policy_line(size_t n, char **words)
 bool policy_line(const struct console_options *o, struct span line, int *status)
 {
     char text[4096], addresses[4096];
-    char *words[74] = { NULL };
+    char *words[74] = { NULL }; /* The program, 60 words, 6 options with values, and NULL. */
     static char program[] = "usher";
     if (line.len >= sizeof text) {
         return false;
@@ -737,6 +744,8 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
         len += (size_t)snprintf(addresses + len, sizeof addresses - len, "%s%s%s",
                                 len > 0 ? "," : "", tls ? "rediss://" : "", tls ? address : *a);
     }
+    /* Pass on the console's connection options, except to `test` and `check` of a policy or plugin,
+     * which need no cluster. */
     if (!policy_is_local(1, words + 2) || folder_is_command(words[1], words[2])) {
         n = options_append(words, n, "--at", addresses);
         n = options_append(words, n, "-w", o->format);
@@ -746,6 +755,6 @@ bool policy_line(const struct console_options *o, struct span line, int *status)
         (void)options_append(words, n, "--config", o->profile);
     }
     (void)fflush(stdout);
-    *status = spawn_self(words, false);
+    *status = spawn_self(words, /*to_stderr=*/false);
     return true;
 }

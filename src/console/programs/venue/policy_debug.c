@@ -141,6 +141,7 @@ static int in_child(lua_State *L)
         run_child(L);
     }
     (void)close(ends[1]);
+    /* Read the child's reply until it closes the pipe. */
     for (ssize_t n; (n = read(ends[0], part, sizeof part)) > 0 || (n < 0 && errno == EINTR);) {
         buf_put(&d->data, part, n > 0 ? (size_t)n : 0);
     }
@@ -239,10 +240,12 @@ static int run_protected(lua_State *L)
     const struct debugger *d = lua_touserdata(L, 1);
     spec_host_open(L);
     replay_lib_open(L);
+    /* Add the functions to the table that replay_lib_open() pushed, with `d` as their upvalue. */
     lua_pushvalue(L, 1);
     luaL_setfuncs(L, functions, 1);
     lua_pushboolean(L, isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
     lua_setfield(L, -2, "on_terminal");
+    /* Store that table in package.loaded as the module "usher.debugger". */
     (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
     lua_insert(L, -2);
     lua_setfield(L, -2, "usher.debugger");

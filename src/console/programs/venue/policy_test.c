@@ -23,6 +23,7 @@
  * compiled as a function. Otherwise pushes nothing and returns false. [-0, +1] */
 static bool push_override(lua_State *L, const char *name)
 {
+    /* The override may also have the name that the file had in an earlier release. */
     const char *names[] = { name, embed_former_name(name), NULL }, *dir = getenv("USHER_LUA");
     for (const char *const *n = names; dir != NULL && *n != NULL; n++) {
         const char *path = lua_pushfstring(L, "%s/%s.lua", dir, *n);
@@ -62,6 +63,7 @@ static void push_globals(lua_State *L)
     lua_newtable(L);
     lua_pushcfunction(L, spec_host_require);
     lua_setfield(L, -2, "require");
+    /* The metatable forwards all other reads and writes to the real globals. */
     lua_newtable(L);
     lua_pushglobaltable(L);
     lua_pushvalue(L, -1);
@@ -117,7 +119,8 @@ int spec_host_require(lua_State *L)
     return 1;
 }
 
-/* The package.searchers entry that finds built-in modules such as "usher.test". */
+/* The package.searchers entry that finds built-in modules such as "usher.test", and overrides in
+ * $USHER_LUA. Returns a loader and the file's name, or a message if it finds neither. */
 static int search_built_in(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
@@ -139,6 +142,7 @@ void spec_host_open(lua_State *L)
     luaL_openlibs(L);
     lua_getglobal(L, "package");
     lua_getfield(L, -1, "searchers");
+    /* Insert search_built_in() at position 2 of package.searchers, after the preload searcher. */
     for (lua_Integer i = luaL_len(L, -1); i >= 2; i--) {
         lua_rawgeti(L, -1, i);
         lua_rawseti(L, -2, i + 1);
@@ -164,8 +168,9 @@ static int add_traceback(lua_State *L)
     return 1;
 }
 
-/* Runs the specs. This function is called through lua_pcall(), with a struct test_run as its
- * argument. */
+/* Runs the specs with lua/usher/test/runner.lua. This function is called through lua_pcall(), with
+ * a struct test_run as its argument. Its argv[0] is the path to test, and the other entries are
+ * options for the runner. */
 static int run_protected(lua_State *L)
 {
     const struct test_run *run = lua_touserdata(L, 1);
@@ -190,13 +195,14 @@ int policy_test_main(int argc, char **argv)
 {
     struct stat s;
     if (argc < 1 || argv[0][0] == '-') {
-        bool asked = argc > 0 && (strcmp(argv[0], "--help") == 0 || strcmp(argv[0], "-h") == 0);
+        bool wants_help =
+            argc > 0 && (strcmp(argv[0], "--help") == 0 || strcmp(argv[0], "-h") == 0);
         (void)fprintf(
-            asked ? stdout : stderr,
+            wants_help ? stdout : stderr,
             "usage: usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]\n"
             "Runs the *_spec.lua files in a policy's folder, or a single spec file.\n"
             "--customers N makes every test.property simulate at least N customers.\n");
-        return asked ? EXIT_DONE : EXIT_USAGE;
+        return wants_help ? EXIT_DONE : EXIT_USAGE;
     }
     if (stat(argv[0], &s) != 0) {
         (void)fprintf(stderr, "usher: there is no policy folder or spec file %s\n", argv[0]);
@@ -211,7 +217,7 @@ int policy_test_main(int argc, char **argv)
     lua_pushcfunction(L, add_traceback);
     lua_pushcfunction(L, run_protected);
     lua_pushlightuserdata(L, &run);
-    int status = lua_pcall(L, 1, 0, 1);
+    int status = lua_pcall(L, 1, 0, 1); /* Index 1 is the message handler, add_traceback(). */
     if (status != LUA_OK) {
         (void)fprintf(stderr, "usher: %s\n", lua_tostring(L, -1));
     }

@@ -1,6 +1,5 @@
 /* Implements the verbs `new` and `types` of `usher policy`, `usher plugin` and `usher script`.
- *
- * * `new` copies a template or a shipped plugin into a new folder, and removes that folder again if
+ * `new` copies a template or a shipped plugin into a new folder, and removes that folder again if
  * it fails. Both verbs write the Lua type annotations and settings for code editors, which
  * lua/console/editor_files.lua generates. An existing folder of annotations is replaced, but an
  * existing .luarc.json is kept. */
@@ -37,6 +36,7 @@ static int remove_entry(const char *path, const struct stat *s, int kind, struct
     return remove(path);
 }
 
+/* Removes a folder with everything in it. It does not follow symbolic links. */
 void folder_remove(const char *path)
 {
     (void)nftw(path, remove_entry, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS);
@@ -63,6 +63,7 @@ static int write_file(const char *folder, const char *file, struct span text, co
         return error_set(e, ERR_BADARG, "the folder's path is too long");
     }
     make_parents(path, strlen(folder) + 1);
+    /* Mode "x" fails if the file exists, and "e" closes it on exec. */
     FILE *out = fopen(path, "wxe");
     if (out == NULL) {
         return error_set(e, ERR_IO, "cannot write %s: %s", path, strerror(errno));
@@ -97,7 +98,7 @@ static int copy_built_in(const char *prefix, const char *folder, const char *nam
     return rc;
 }
 
-/* Copies a plugin that is shipped with Usher into `folder`. `word` is the plugin's name. */
+/* Copies a plugin that is shipped with Usher into `folder`. `word` is NAME or usher:NAME. */
 int plugin_copy_shipped(const char *word, const char *folder, struct error *e)
 {
     char prefix[ID_BYTES_MAX];
@@ -135,6 +136,7 @@ static void push_sources(lua_State *L)
 {
     lua_newtable(L);
     (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_PRELOAD_TABLE);
+    /* For each file, add a loader to package.preload, and add the text to the result below it. */
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
         luaL_gsub(L, f->name, "/", ".");
         lua_pushlightuserdata(L, (void *)(uintptr_t)f);
@@ -166,6 +168,7 @@ static int write_editor_files(lua_State *L)
     lua_pushliteral(L, "console.editor_files");
     lua_call(L, 1, 1);
     int module = lua_gettop(L);
+    /* Call editor_files.files(kind, sources, commands), which maps each file name to its text. */
     lua_getfield(L, module, "files");
     lua_pushstring(L, r->kind);
     lua_pushvalue(L, sources);
@@ -173,6 +176,8 @@ static int write_editor_files(lua_State *L)
     lua_call(L, 3, 1);
     int files = lua_gettop(L);
     folder_remove(lua_pushfstring(L, "%s/" TYPES_FOLDER, r->folder));
+    /* lua_next() pushes a file's name and text, and the loop body pushes the file's path. The text
+     * is then at index -2. */
     for (lua_pushnil(L); rc == 0 && lua_next(L, files) != 0; lua_pop(L, 2)) {
         const char *file = lua_pushfstring(L, TYPES_FOLDER "/%s", lua_tostring(L, -2));
         rc = write_file(r->folder, file, string_at(L, -2), NULL, r->e);
@@ -297,6 +302,7 @@ int folder_main(const char *kind, int argc, char **argv)
         return rc == ERR_BADARG ? EXIT_USAGE : EXIT_FAILED;
     }
     if (creates) {
+        /* If the folder has the name of a shipped plugin, "./" makes the command use the folder. */
         (void)printf("Created %s. Run its specs with `usher %s test %s%s`.\n", folder, kind,
                      is_plugin && plugin_shipped(span_of(folder), NULL) ? "./" : "", folder);
     } else {

@@ -81,10 +81,8 @@ bool plugin_is_local(int argc, char **argv);
  * arguments are sent to that command instead. */
 int plugin_main(const struct console_options *o, int argc, char **argv);
 
-/* `usher plan`: reads a seating plan on this machine, with the same commands that a node uses. */
-
-/* Returns true if the arguments are `check FILE [OPTION...]` and the file exists. Such a check
- * needs no cluster. */
+/* Returns true if the arguments of `usher plan` are `check FILE [OPTION...]` and the file exists.
+ * Such a check needs no cluster, because it runs the node's commands on this machine. */
 bool plan_is_local(int argc, char **argv);
 /* Runs `usher plan check FILE` or `usher plan import ID FILE`, and returns the exit status. `o` is
  * NULL if no cluster is needed (see plan_is_local()). If the cluster's policy defines a command
