@@ -50,6 +50,7 @@ static struct stored_row *stored_row_at(const struct row_table *t, uint32_t at)
     return (struct stored_row *)(void *)t->rows.data + at;
 }
 
+/* Decodes the table's row number `at`, counted from 0, into `out`. */
 void row_table_read(const struct row_table *t, uint32_t at, struct report_row *out)
 {
     const struct stored_row *row = stored_row_at(t, at);
@@ -77,7 +78,7 @@ static void link_row(struct row_table *t, uint32_t at)
     struct stored_row *row = stored_row_at(t, at);
     uint32_t *bucket = &t->buckets[row->hash & (t->buckets_count - 1)];
     row->next = *bucket;
-    *bucket = at + 1;
+    *bucket = at + 1; /* Links count from 1, because 0 ends a chain. */
 }
 
 /* Grows the hash table if necessary, so that it has more buckets than rows. Returns false if memory
@@ -105,6 +106,7 @@ static bool reserve_buckets(struct row_table *t)
  * NULL if memory runs out. */
 static struct stored_row *find_or_add_group(struct row_table *t, const struct report_row *row)
 {
+    /* Encode the row's key at the end of t->keys. It is removed again if the group exists. */
     size_t start = t->keys.len;
     buf_put_varint(&t->keys, row->interval);
     for (int i = 0; i < REPORT_FIELDS; i++) {
@@ -115,19 +117,20 @@ static struct stored_row *find_or_add_group(struct row_table *t, const struct re
         return NULL;
     }
     const uint8_t *key = t->keys.data + start;
-    struct stored_row new = { .key_at = (uint32_t)start,
-                              .key_len = (uint32_t)(t->keys.len - start) };
-    new.hash = (uint32_t)hash64(key, new.key_len);
-    for (uint32_t n = t->buckets[new.hash &(t->buckets_count - 1)]; n != 0;) {
-        struct stored_row *old = stored_row_at(t, n - 1);
-        if (old->key_len == new.key_len &&
-            memcmp(t->keys.data + old->key_at, key, new.key_len) == 0) {
+    struct stored_row added = { .key_at = (uint32_t)start,
+                                .key_len = (uint32_t)(t->keys.len - start) };
+    added.hash = (uint32_t)hash64(key, added.key_len);
+    /* Search the bucket's chain. A link is a row number plus 1, and 0 ends the chain. */
+    for (uint32_t n = t->buckets[added.hash & (t->buckets_count - 1)]; n != 0;) {
+        struct stored_row *existing = stored_row_at(t, n - 1);
+        if (existing->key_len == added.key_len &&
+            memcmp(t->keys.data + existing->key_at, key, added.key_len) == 0) {
             t->keys.len = start;
-            return old;
+            return existing;
         }
-        n = old->next;
+        n = existing->next;
     }
-    buf_put(&t->rows, &new, sizeof new);
+    buf_put(&t->rows, &added, sizeof added);
     if (t->rows.failed) {
         return NULL;
     }
@@ -181,8 +184,9 @@ static int visit_money(const struct ledger_entry *entry, report_row_cb cb, void 
     return cb(arg, &row, e);
 }
 
-/* Calls `cb` once for each sale line of a ledger entry, and once for the entry's charges. It stops
- * if `cb` returns an error. It consumes entry->lines. */
+/* Calls `cb` once for each sale line of a ledger entry, and then once for the entry's charges, if
+ * it has any. The charges are the amount sold minus the ticket prices. It stops if `cb` returns an
+ * error. It consumes entry->lines. */
 static int visit_sales(struct ledger_entry *entry, report_row_cb cb, void *arg, struct error *e)
 {
     struct ledger_line line;
@@ -245,6 +249,7 @@ static bool add_block(struct ledger_summaries *all)
     return true;
 }
 
+/* Converts a time from milliseconds to whole minutes, capped at UINT32_MAX. */
 static uint32_t minute_of(uint64_t time_ms)
 {
     return time_ms / MINUTE_MS < UINT32_MAX ? (uint32_t)(time_ms / MINUTE_MS) : UINT32_MAX;
@@ -278,19 +283,21 @@ static void summarize_entry(struct block_summary *block, const struct store *s, 
  * more work may be left. */
 bool ledger_summaries_update(struct ledger_summaries *all, struct store *s, struct work_slice slice)
 {
-    uint32_t number = all->entries / BLOCK_ENTRIES;
-    uint64_t block_end = ((uint64_t)number + 1) * BLOCK_ENTRIES;
+    uint32_t block_number = all->entries / BLOCK_ENTRIES;
+    uint64_t block_end = ((uint64_t)block_number + 1) * BLOCK_ENTRIES;
+    /* A block is summarized only once all its entries exist and have committed. The number of
+     * committed entries is cached in `all`, and refreshed only if it is too low. */
     if (ledger_count(s) < block_end) {
         return false;
     }
     if (all->committed < block_end) {
         all->committed = ledger_committed_count(s);
     }
-    if (all->committed < block_end || (number == all->blocks_count && !add_block(all))) {
+    if (all->committed < block_end || (block_number == all->blocks_count && !add_block(all))) {
         return false;
     }
     do {
-        summarize_entry(all->blocks[number], s, ++all->entries);
+        summarize_entry(all->blocks[block_number], s, ++all->entries);
     } while (all->entries < block_end &&
              (all->entries % ENTRIES_PER_CHECK != 0 || !slice.over(slice.arg)));
     return true;
@@ -327,15 +334,16 @@ void report_close(struct report_run *run)
  * as the production exists. */
 static size_t production_id_length(const struct store *s, struct span event)
 {
-    size_t digits = event.len;
-    while (digits > 0 && event.data[digits - 1] >= '0' && event.data[digits - 1] <= '9') {
-        digits--;
+    size_t number_at = event.len;
+    while (number_at > 0 && event.data[number_at - 1] >= '0' && event.data[number_at - 1] <= '9') {
+        number_at--;
     }
-    if (digits < 2 || digits == event.len || event.data[digits - 1] != '-') {
+    /* The event's ID must have the form PRODUCTION-NUMBER, where neither part is empty. */
+    if (number_at < 2 || number_at == event.len || event.data[number_at - 1] != '-') {
         return 0;
     }
     char key[2 * ID_BYTES_MAX + 32];
-    struct span id = span_make(event.data, digits - 1), value;
+    struct span id = span_make(event.data, number_at - 1), value;
     if (store_event(s, event) != NULL) {
         (void)snprintf(key, sizeof key, "\1production-date:%.*s:%.*s", SPAN_ARG(id),
                        SPAN_ARG(event));
@@ -381,8 +389,8 @@ static int add_to_report(void *arg, struct report_row *row, struct error *e)
 {
     const struct interval_target *target = arg;
     struct report_run *run = target->run;
-    bool is_money = row->sums[SUM_RECEIVED] != 0 || row->sums[SUM_REFUNDED] != 0;
-    if (is_money == run->sales) {
+    bool is_payment_row = row->sums[SUM_RECEIVED] != 0 || row->sums[SUM_REFUNDED] != 0;
+    if (is_payment_row == run->sales) { /* The row is for the other kind of report. */
         return 0;
     }
     bool by_production =
@@ -407,7 +415,7 @@ static int report_entry(struct report_run *run, const struct store *s, uint32_t 
     struct ledger_entry entry;
     ledger_read(s, serial, &entry);
     uint32_t passed = bounds_passed(run, entry.time_ms);
-    if (passed == 0 || passed == run->bounds_count) {
+    if (passed == 0 || passed == run->bounds_count) { /* Before or after the period. */
         return 0;
     }
     struct interval_target target = { run, s, passed - 1 };
@@ -424,6 +432,7 @@ static int report_entries(struct report_run *run, const struct store *s,
     uint32_t from = minute_of(run->bounds[0]), to = minute_of(run->bounds[run->bounds_count - 1]);
     uint32_t decoded = 0;
     do {
+        /* Without a summary the time is unknown, so use one that passes the test below. */
         uint32_t minute = block != NULL ? block->minutes[run->entries_read % BLOCK_ENTRIES] : from;
         run->entries_read++;
         if (minute >= from && minute <= to) {
@@ -459,10 +468,13 @@ static int report_step(const struct ledger_summaries *all, const struct store *s
     uint32_t number = run->entries_read / BLOCK_ENTRIES;
     const struct block_summary *block =
         number < all->entries / BLOCK_ENTRIES ? all->blocks[number] : NULL;
+    /* Read individual entries unless the next entries are exactly one summarized block. */
     if (block == NULL || run->entries_read % BLOCK_ENTRIES != 0 ||
         run->entries - run->entries_read < BLOCK_ENTRIES) {
         return report_entries(run, s, block, e);
     }
+    /* Also read them if the block spans an interval boundary, or if its totals are needed but were
+     * not kept. */
     uint32_t passed = bounds_passed(run, block->earliest_ms);
     bool outside = passed == 0 || passed == run->bounds_count;
     if (passed != bounds_passed(run, block->latest_ms) || (!outside && !block->has_totals)) {

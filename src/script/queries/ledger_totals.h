@@ -51,7 +51,8 @@ struct row_table {
     uint32_t *buckets;
     uint32_t buckets_count, count;
 };
-/* Decodes row number `at`, counted from 0. Its spans are valid until the table changes. */
+/* Decodes the table's row number `at`, counted from 0, into `out`. The spans in `out` are valid
+ * until the table changes. */
 void row_table_read(const struct row_table *t, uint32_t at, struct report_row *out);
 void row_table_close(struct row_table *t);
 
@@ -73,8 +74,8 @@ bool ledger_summaries_update(struct ledger_summaries *all, struct store *s,
  * store_replay(). */
 uint32_t ledger_committed_count(struct store *s);
 
-/* The state of a report that is being computed. The caller zeroes the struct, sets the members from
- * `bounds` to `entries`, and finally calls report_close(). */
+/* The state of a report that is being computed. The caller zeroes the struct, sets `bounds`,
+ * `entries` and the members between them, and finally calls report_close(). */
 struct report_run {
     /* Ascending times in ms since 1970, at least two. Interval i includes bounds[i] and excludes
      * bounds[i + 1]. */

@@ -82,6 +82,7 @@ static void update_one_slice(void *arg)
         s->env->ops->timer_start(q->timer, BURST_PAUSE_MS);
         return;
     }
+    /* The node counts as busy if it has applied a log entry since the previous slice. */
     bool busy = store_index(store) != q->log_index, done;
     struct work_slice slice = begin_slice(q, busy ? BUSY_SLICE_NS : SLICE_NS);
     struct error e;
@@ -165,6 +166,7 @@ static int push_hits(lua_State *L, const struct store *store, const struct searc
     for (uint32_t i = 0; i < run->hits_count - more; i++) {
         uint64_t serial;
         const struct order *o = store_slot_order(store, run->hits[i].slot, &serial);
+        /* A different serial number means that the order has been removed since it was found. */
         if (serial == run->hits[i].serial) {
             lua_pushlstring(L, order_id(o).data, order_id(o).len);
             lua_rawseti(L, -2, ++count);
@@ -210,7 +212,9 @@ int node_search(lua_State *L)
     const struct event *ev = event_id.data != NULL ? store_event(store, event_id) : NULL;
     struct search_run *run = push_owned(L, sizeof *run, free_search);
     struct error e;
-    run->limit = (uint32_t)limit + 1;
+    run->limit = (uint32_t)limit + 1; /* One extra result shows whether there are more. */
+    /* Only orders older than the order `after` match. Its serial number is 0 if it does not
+     * exist. */
     run->before = after.data != NULL ? store_order_serial(store, after) : UINT64_MAX;
     if (event_id.data != NULL && ev == NULL) {
         (void)error_set(&e, ERR_NOTFOUND, "the event '%.*s' does not exist", SPAN_ARG(event_id));
@@ -223,7 +227,7 @@ int node_search(lua_State *L)
     if (search_query_parse(&run->query, text, ev != NULL ? ev->number : 0, &e) != 0) {
         return push_failure(L, &e);
     }
-    lua_replace(L, 1);
+    lua_replace(L, 1); /* search_one_slice() expects `run` at stack index 1. */
     return search_one_slice(L, LUA_OK, 0);
 }
 
@@ -335,6 +339,7 @@ int node_totals(lua_State *L)
     run->sales = lua_toboolean(L, -1);
     lua_getfield(L, AT_OPTIONS, "by");
     lua_getfield(L, AT_OPTIONS, "only");
+    /* Index -2 is first the table `by`. After that table's field is pushed, it is `only`. */
     for (int i = 0; i < REPORT_FIELDS; i++) {
         lua_getfield(L, -2, field_names[i]);
         run->group_by[i] = lua_toboolean(L, -1);

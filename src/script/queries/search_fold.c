@@ -1,5 +1,6 @@
-/* Folds text for searching. See search_fold.h. Any input is accepted, and the only possible failure
- * is that the output buffer runs out of memory. */
+/* Normalizes (folds) text for searching, mainly by removing case and accents. See search_fold.h.
+ * Any input is accepted, and the only possible failure is that the output buffer runs out of
+ * memory. */
 #include "script/queries/search_fold.h"
 
 #include <string.h>
@@ -39,7 +40,8 @@ static uint64_t adapt_bias(uint64_t delta, size_t count, bool first)
     return bias + (BASE - TMIN + 1) * delta / (delta + SKEW);
 }
 
-/* Reads the variable-length number at *at and advances *at. Returns false if it is malformed. */
+/* Reads one variable-length Punycode number (RFC 3492, section 3.3) from `code` at offset *at into
+ * *delta, and advances *at. Returns false if the number is malformed. */
 static bool read_delta(struct span code, size_t *at, uint64_t bias, uint64_t *delta)
 {
     uint64_t weight = 1;
@@ -51,6 +53,7 @@ static bool read_delta(struct span code, size_t *at, uint64_t bias, uint64_t *de
             return false;
         }
         *delta += digit * weight;
+        /* A digit below the threshold is the number's last digit. */
         if (digit < threshold) {
             return true;
         }
@@ -59,15 +62,17 @@ static bool read_delta(struct span code, size_t *at, uint64_t bias, uint64_t *de
     return false;
 }
 
-/* Decodes at most LABEL_BYTES_MAX bytes of Punycode. Returns the number of code points, or 0 if the
- * text is malformed. */
+/* Decodes Punycode (RFC 3492, section 6.2) into `points`. `code` has at most LABEL_BYTES_MAX bytes.
+ * Returns the number of code points, or 0 if the text is malformed. */
 static size_t punycode_decode(struct span code, int32_t points[LABEL_BYTES_MAX])
 {
+    /* The characters before the last hyphen are plain ASCII, and are copied as they are. */
     const char *hyphen = memrchr(code.data, '-', code.len);
     size_t count = hyphen != NULL ? (size_t)(hyphen - code.data) : 0, basic = count;
     for (size_t i = 0; i < count; i++) {
         points[i] = (uint8_t)code.data[i];
     }
+    /* Each number after the hyphen encodes one more code point and where to insert it. */
     uint64_t point = FIRST_POINT, bias = FIRST_BIAS, position = 0, delta;
     for (size_t at = count > 0 ? count + 1 : 0; at < code.len; count++) {
         if (!read_delta(code, &at, bias, &delta)) {
@@ -85,14 +90,16 @@ static size_t punycode_decode(struct span code, int32_t points[LABEL_BYTES_MAX])
     return count;
 }
 
-/* If `text` starts with a valid `xn--` label, decodes it into `points` and returns its length in
- * bytes. Otherwise it returns 0. */
+/* If `text` starts with a valid `xn--` label of an international domain name, decodes it into
+ * *count code points in `points`, and returns the label's length in bytes. Otherwise it returns
+ * 0. */
 static size_t read_encoded_label(struct span text, int32_t points[LABEL_BYTES_MAX], size_t *count)
 {
     size_t start = sizeof label_prefix - 1, end = start;
     if (text.len < start || !text_ieq(span_make(text.data, start), span_of(label_prefix))) {
         return 0;
     }
+    /* Find the label's end. punycode_digit() returns BASE unless it gets a letter or a digit. */
     while (end < text.len && (text.data[end] == '-' || punycode_digit(text.data[end]) != BASE)) {
         end++;
     }
@@ -121,6 +128,7 @@ static void continue_word(struct word_writer *w)
 
 static bool is_letter_or_digit(int c)
 {
+    /* Setting the bit 0x20 converts an ASCII letter to lower case. */
     return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || (c >= '0' && c <= '9');
 }
 
@@ -150,7 +158,7 @@ static const char *ascii_spelling(int32_t c)
     case 0x131: return "i";  /* ı */
     case 0x142: return "l";  /* ł */
     case 0x153: return "oe"; /* œ */
-    case 0xb4:
+    case 0xb4:               /* Accents, quotation marks and primes that look like an apostrophe. */
     case 0x2b9:
     case 0x2bb:
     case 0x2bc:
@@ -166,6 +174,7 @@ static void put_decomposed(struct word_writer *w, int32_t c)
 {
     const char *spelling = ascii_spelling(c);
     utf8proc_category_t category = utf8proc_category(c);
+    /* These two ranges cover all Unicode categories of letters and of numbers. */
     bool letter = category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_LO;
     bool number = category >= UTF8PROC_CATEGORY_ND && category <= UTF8PROC_CATEGORY_NO;
     if (c < 0x80) {
@@ -190,8 +199,8 @@ static void put_code_point(struct word_writer *w, int32_t c)
     /* The longest decomposition in Unicode has 18 code points. */
     utf8proc_int32_t parts[32] = { c };
     const utf8proc_ssize_t capacity = sizeof parts / sizeof parts[0];
-    /* Do not decompose an acute accent that is used as an apostrophe, because it would become a
-     * space. */
+    /* A character that has its own ASCII spelling is not decomposed. For example, an acute accent
+     * that is used as an apostrophe would otherwise become a space. */
     utf8proc_ssize_t count =
         ascii_spelling(c) != NULL ? 1 : utf8proc_decompose_char(c, parts, capacity, options, NULL);
     for (utf8proc_ssize_t i = 0; i < count && count <= capacity; i++) {
@@ -214,7 +223,7 @@ static size_t put_next(struct word_writer *w, struct span text)
     utf8proc_ssize_t bytes =
         utf8proc_iterate((const utf8proc_uint8_t *)text.data, (utf8proc_ssize_t)text.len, points);
     if (bytes <= 0) {
-        return 1;
+        return 1; /* Skip a byte of invalid UTF-8. */
     }
     put_code_point(w, points[0]);
     return (size_t)bytes;
@@ -244,6 +253,8 @@ void search_fold(struct span text, struct buf *out)
     for (size_t at = 0; at < text.len;) {
         struct span rest = span_make(text.data + at, text.len - at);
         int c = (uint8_t)rest.data[0];
+        /* Take the slow path for a non-ASCII byte, and for an x or X that may start an `xn--`
+         * label. */
         if (c >= 0x80 || (!w.in_word && (c | 0x20) == label_prefix[0])) {
             at += put_next(&w, rest);
         } else if (is_letter_or_digit(c)) {
@@ -266,6 +277,8 @@ size_t search_plain_separators(struct span text, char *out)
         utf8proc_ssize_t read = utf8proc_iterate((const utf8proc_uint8_t *)text.data + at,
                                                  (utf8proc_ssize_t)(text.len - at), &c);
         size_t bytes = read > 0 ? (size_t)read : 1;
+        /* The categories are CF (invisible formatting), CC (control), ZS (space) and PD (dash).
+         * Invalid UTF-8 is dropped like a formatting character. */
         switch (read > 0 ? utf8proc_category(c) : UTF8PROC_CATEGORY_CF) {
         case UTF8PROC_CATEGORY_CF: break;
         case UTF8PROC_CATEGORY_CC:
@@ -284,6 +297,7 @@ void search_digits(struct span text, struct buf *out)
     size_t start = out->len;
     for (size_t i = 0; i < text.len; i++) {
         char c = text.data[i];
+        /* The 0 is skipped if it is in parentheses and at least one digit precedes it. */
         bool trunk_prefix = c == '0' && out->len > start && text.data[i - 1] == '(' &&
                             i + 1 < text.len && text.data[i + 1] == ')';
         if (c >= '0' && c <= '9' && !trunk_prefix) {

@@ -15,7 +15,8 @@ void search_fold(struct span text, struct buf *out);
  * characters. */
 size_t search_plain_separators(struct span text, char *out);
 
-/* Appends the digits of a phone number. It leaves out the trunk prefix in "+44 (0)20". */
+/* Appends the digits of a phone number, except for a "(0)" as in "+44 (0)20", which is dialed only
+ * within the country. */
 void search_digits(struct span text, struct buf *out);
 
 #endif

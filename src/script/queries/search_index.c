@@ -47,9 +47,11 @@ static int fail_no_memory(struct error *e)
 
 /* ---- Indexing ---- */
 
-/* Discards the index if `s` is not the store that it was built from. */
+/* Discards the index if it was built from another store, for example before a snapshot replaced the
+ * store. */
 static void follow_store(struct search_index *index, struct store *s)
 {
+    /* This returns true only the first time that it is called for a store. */
     if (store_claim_changes(s)) {
         free_pages(index);
         index->generation++;
@@ -88,6 +90,7 @@ static bool index_slot(struct search_index *index, const struct store *s, uint32
     if (page == NULL || (o != NULL && !search_document_read(&index->document, s, o))) {
         return false;
     }
+    /* Clear the old signature. A page has one row per signature bit, with one bit per slot. */
     if ((page->used.words[word] & bit) != 0) {
         page->used.words[word] &= ~bit;
         for (size_t row = 0; row < SIGNATURE_BITS; row++) {
@@ -99,6 +102,7 @@ static bool index_slot(struct search_index *index, const struct store *s, uint32
     }
     struct search_signature sig = search_document_sign(&index->document, o);
     for (size_t i = 0; i < SIGNATURE_BITS / 64; i++) {
+        /* For each bit that is set in the signature, mark this slot in that bit's row. */
         for (uint64_t left = sig.words[i]; left != 0; left &= left - 1) {
             page->rows[i * 64 + (size_t)__builtin_ctzll(left)].words[word] |= bit;
         }
@@ -115,7 +119,7 @@ static bool index_changes(struct search_index *index, struct store *s, uint32_t 
 {
     do {
         uint32_t slot = store_next_changed_slot(s, *next);
-        if (slot == 0 || slot >= end) {
+        if (slot == 0 || slot >= end) { /* No changed slot is left in the range. */
             *next = end;
             return true;
         }
@@ -128,6 +132,7 @@ static bool index_changes(struct search_index *index, struct store *s, uint32_t 
     return true;
 }
 
+/* Indexes the orders that have changed, for one time slice. Sets *done if none is left. */
 int search_index_update(struct search_index *index, struct store *s, struct work_slice slice,
                         bool *done, struct error *e)
 {
@@ -145,6 +150,8 @@ int search_index_update(struct search_index *index, struct store *s, struct work
 static bool require_bits(const struct signature_page *page, const struct search_signature *required,
                          struct slot_set *slots)
 {
+    /* For each bit that is set in `required`, intersect `slots` with the page's row for that bit.
+     * The row marks the orders whose signature has the bit. */
     for (size_t i = 0; i < SIGNATURE_BITS / 64; i++) {
         for (uint64_t left = required->words[i]; left != 0; left &= left - 1) {
             const struct slot_set *row = &page->rows[i * 64 + (size_t)__builtin_ctzll(left)];
@@ -168,12 +175,13 @@ static bool require_term(const struct signature_page *page, const struct search_
 {
     struct slot_set kept = { 0 };
     bool any = false;
+    /* Keep an order if it could match in any way: by words, label, ID or phone number. */
     for (int way = 0; way < MATCH_WAYS; way++) {
-        struct slot_set some = *slots;
-        if (t->possible[way] && require_bits(page, &t->required[way], &some)) {
+        struct slot_set candidates = *slots;
+        if (t->possible[way] && require_bits(page, &t->required[way], &candidates)) {
             any = true;
             for (size_t w = 0; w < PAGE_SLOTS / 64; w++) {
-                kept.words[w] |= some.words[w];
+                kept.words[w] |= candidates.words[w];
             }
         }
     }
@@ -192,7 +200,7 @@ static uint64_t serial_to_beat(const struct search_run *run)
  * result is full, the oldest order is dropped. */
 static void add_hit(struct search_run *run, struct search_hit hit)
 {
-    run->hits_count += run->hits_count < run->limit;
+    run->hits_count += run->hits_count < run->limit; /* Add a slot unless the result is full. */
     uint32_t at = run->hits_count - 1;
     for (; at > 0 && run->hits[at - 1].serial < hit.serial; at--) {
         run->hits[at] = run->hits[at - 1];
@@ -207,6 +215,7 @@ static bool check_candidate(struct search_index *index, const struct store *s,
 {
     uint64_t serial;
     const struct order *o = store_slot_order(s, slot, &serial);
+    /* Skip an order that is too old for a full result, or too new for the requested page. */
     if (serial <= serial_to_beat(run) || serial >= run->before) {
         return true;
     }
@@ -225,20 +234,24 @@ static bool check_candidate(struct search_index *index, const struct store *s,
 static bool scan_page(struct search_index *index, const struct store *s, struct search_run *run,
                       struct work_slice slice)
 {
-    uint32_t end = run->scan_end, number = (end - 1) / PAGE_SLOTS, first = number * PAGE_SLOTS;
-    const struct signature_page *page = number < index->pages_count ? index->pages[number] : NULL;
-    run->scan_end = first;
+    uint32_t end = run->scan_end, page_number = (end - 1) / PAGE_SLOTS,
+             first_slot = page_number * PAGE_SLOTS;
+    const struct signature_page *page =
+        page_number < index->pages_count ? index->pages[page_number] : NULL;
+    run->scan_end = first_slot;
+    /* Skip a page without orders, or one whose orders are all too old for a full result. */
     if (page == NULL || page->newest_serial <= serial_to_beat(run)) {
         return true;
     }
     struct slot_set candidates = page->used;
-    bool any = require_bits(page, &run->query.required, &candidates);
-    for (size_t i = 0; any && i < run->query.terms_count; i++) {
-        any = require_term(page, &run->query.terms[i], &candidates);
+    bool has_candidates = require_bits(page, &run->query.required, &candidates);
+    for (size_t i = 0; has_candidates && i < run->query.terms_count; i++) {
+        has_candidates = require_term(page, &run->query.terms[i], &candidates);
     }
-    for (uint32_t w = PAGE_SLOTS / 64; any && w-- > 0;) {
+    /* Check the actual text of each remaining candidate, from the highest set bit down. */
+    for (uint32_t w = PAGE_SLOTS / 64; has_candidates && w-- > 0;) {
         for (uint64_t left = candidates.words[w]; left != 0;) {
-            uint32_t bit = 63 - (uint32_t)__builtin_clzll(left), slot = first + w * 64 + bit;
+            uint32_t bit = 63 - (uint32_t)__builtin_clzll(left), slot = first_slot + w * 64 + bit;
             left &= ~((uint64_t)1 << bit);
             if (slot < end && !check_candidate(index, s, run, slot)) {
                 return false;
@@ -257,11 +270,13 @@ int search_continue(struct search_index *index, struct store *s, struct search_r
                     struct work_slice slice, bool *done, struct error *e)
 {
     follow_store(index, s);
+    /* Start over on the first call, or if the index was discarded in the meantime. */
     if (run->generation != index->generation) {
         run->generation = index->generation;
         run->hits_count = run->update_next = 0;
         run->scan_end = run->update_end = store_slot_end(s);
     }
+    /* First bring the index up to date. Then scan its pages backwards, until scan_end is 0. */
     bool ok = index_changes(index, s, &run->update_next, run->update_end, slice);
     while (ok && run->update_next == run->update_end && run->scan_end > 0) {
         ok = scan_page(index, s, run, slice);

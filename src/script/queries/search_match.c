@@ -46,6 +46,8 @@ static void set_bits(struct search_signature *sig, uint64_t hash, int count)
  * integer. */
 static void sign_sequence(struct search_signature *sig, uint64_t bytes, int bits)
 {
+    /* A cheap hash function: multiply by a large odd constant, fold the halves, and multiply
+     * again. */
     uint64_t hash = bytes * 0x9e3779b97f4a7c15ull;
     set_bits(sig, (hash ^ hash >> 32) * 0xd6e8feb86659fd93ull, bits);
 }
@@ -60,6 +62,7 @@ static void sign_words(struct search_signature *sig, struct span text)
             continue;
         }
         uint64_t pair = (uint64_t)p[i] << 8 | p[i + 1];
+        /* Each word is preceded by a space, so this pair is the start of a word. */
         if (p[i] == ' ') {
             sign_sequence(sig, pair, BITS_PER_INITIAL);
         }
@@ -154,6 +157,7 @@ static void add_seat(struct search_document *d, struct span label)
 static void add_place(struct search_document *d, const struct store *s, const struct place *p)
 {
     const struct event *ev = store_event_number(s, p->event);
+    /* The PLACE_AREA bit marks a standing area. The other bits are the seat or area number. */
     uint32_t number = p->number & ~PLACE_AREA;
     if (ev == NULL) {
         return;
@@ -205,7 +209,7 @@ static void add_fields(struct search_document *d, const struct store *s, const s
     }
 }
 
-/* Adds the members `name`, `email` and `phone` of an order's metadata to its searchable text,
+/* Adds the members `name`, `email` and `is_phone` of an order's metadata to its searchable text,
  * because clients usually store the buyer's details there. Returns false if memory runs out. */
 static bool add_metadata(struct search_document *d, struct span metadata)
 {
@@ -214,15 +218,15 @@ static bool add_metadata(struct search_document *d, struct span metadata)
     json_scan_init(&scan, metadata);
     bool valid = json_next(&scan) == JSON_OBJECT;
     while (valid && json_next(&scan) == JSON_KEY) {
-        bool words = span_is(scan.text, "name") || span_is(scan.text, "email");
-        bool phone = span_is(scan.text, "phone");
+        bool is_name_or_email = span_is(scan.text, "name") || span_is(scan.text, "email");
+        bool is_phone = span_is(scan.text, "phone");
         const char *from = scan.p;
         enum json_token token = json_next(&scan);
-        if (words && token == JSON_STRING) {
+        if (is_name_or_email && token == JSON_STRING) {
             add_line(&d->words, scan.text);
-        } else if (phone && token == JSON_STRING) {
+        } else if (is_phone && token == JSON_STRING) {
             add_phone(d, scan.text);
-        } else if (phone && token == JSON_INT) {
+        } else if (is_phone && token == JSON_INT) {
             add_phone(d, span_make(from, (size_t)(scan.p - from)));
         }
         valid = json_skip(&scan, token, from, &raw);
@@ -268,6 +272,7 @@ void search_document_free(struct search_document *d)
 static struct span wanted_words(const struct search_term *t)
 {
     struct span folded = buf_span(&t->folded);
+    /* `folded` always starts with a space. A long term drops it, and so matches anywhere. */
     return folded.len > INFIX_BYTES_MIN ? span_make(folded.data + 1, folded.len - 1) : folded;
 }
 
@@ -291,6 +296,8 @@ static struct span last_bytes(struct span text, size_t count)
 static size_t phone_bytes(struct span text)
 {
     size_t end = 0, digits = 0, digits_at_end = 0;
+    /* The number consists of whole words of digits and punctuation, so `end` advances only at a
+     * space. The end of the text counts as a space. */
     for (size_t i = 0; i <= text.len; i++) {
         char c = i < text.len ? text.data[i] : ' ';
         if (c == ' ') {
@@ -321,6 +328,7 @@ static void sign_term(struct search_term *t)
 {
     struct span folded = buf_span(&t->folded), digits = significant_digits(buf_span(&t->digits));
     t->possible[MATCH_WORDS] = t->possible[MATCH_LABEL] = true;
+    /* `folded` starts with a space, so this requires at least ID_PREFIX_BYTES characters. */
     t->possible[MATCH_ID] = folded.len > ID_PREFIX_BYTES;
     t->possible[MATCH_PHONE] = digits.len > 0;
     sign_words(&t->required[MATCH_WORDS], wanted_words(t));
@@ -359,11 +367,12 @@ static int add_terms(struct search_query *q, struct span text, struct error *e)
 {
     for (size_t at = 0; at < text.len;) {
         struct span rest = span_make(text.data + at, text.len - at);
-        size_t phone = phone_bytes(rest), bytes = phone > 0 ? phone : term_bytes(rest);
-        if (add_term(q, span_make(rest.data, bytes), phone > 0, e) != 0) {
+        size_t phone_len = phone_bytes(rest),
+               term_len = phone_len > 0 ? phone_len : term_bytes(rest);
+        if (add_term(q, span_make(rest.data, term_len), phone_len > 0, e) != 0) {
             return e->code;
         }
-        at += bytes + 1;
+        at += term_len + 1; /* Also skip the separator. */
     }
     return 0;
 }
@@ -434,6 +443,8 @@ static bool has_phone(const struct search_document *d, struct span digits)
 static bool term_matches(const struct search_term *t, const struct search_document *d)
 {
     struct span folded = buf_span(&t->folded), digits = buf_span(&t->digits);
+    /* The four alternatives are in that order. A phone number also matches without its leading
+     * zeros. */
     return contains(buf_span(&d->words), wanted_words(t)) || has_label(d, folded) ||
            (t->possible[MATCH_ID] && d->id.len >= folded.len &&
             memcmp(d->id.data, folded.data, folded.len) == 0) ||
@@ -441,6 +452,8 @@ static bool term_matches(const struct search_term *t, const struct search_docume
             (contains(buf_span(&d->phones), digits) || has_phone(d, significant_digits(digits))));
 }
 
+/* Returns true if the order `o`, whose searchable text is `d`, matches all terms of the query. If
+ * the query names an event, the order must also have a ticket for that event. */
 bool search_query_matches(const struct search_query *q, const struct search_document *d,
                           const struct order *o)
 {
