@@ -40,7 +40,8 @@ static const char built_in[] =
 struct config_source {
     const char *file, *profile;
     struct config_changes changes;
-    const struct config *running; /* The profile that is being reloaded, or NULL. */
+    /* During a reload, the profile that the node currently uses. Otherwise NULL. */
+    const struct config *running;
     enum config_part part;
     struct span text;
     struct buf quoted; /* Scratch space for l_quote(). */
@@ -61,6 +62,7 @@ static void over_budget(lua_State *L, lua_Debug *ar)
 static void *config_alloc(void *ud, void *block, size_t old_bytes, size_t bytes)
 {
     size_t *used = ud;
+    /* For a new block, Lua passes an object type in `old_bytes`, not a size. */
     size_t before = block != NULL ? old_bytes : 0;
     if (bytes > before && bytes - before > CONFIG_BYTES_MAX - *used) {
         return NULL;
@@ -93,7 +95,12 @@ static int l_read_file(lua_State *L)
     char text[CONFIG_VALUE_BYTES_MAX + 1];
     FILE *in = fopen(luaL_checkstring(L, 1), "re");
     size_t len = in != NULL ? fread(text, 1, sizeof text, in) : 0;
-    int failure = in == NULL || ferror(in) ? errno : len == sizeof text ? EFBIG : 0;
+    int failure = 0;
+    if (in == NULL || ferror(in)) {
+        failure = errno;
+    } else if (len == sizeof text) { /* The file is larger than CONFIG_VALUE_BYTES_MAX. */
+        failure = EFBIG;
+    }
     if (in != NULL) {
         (void)fclose(in);
     }
@@ -106,7 +113,9 @@ static int l_read_file(lua_State *L)
     return 1;
 }
 
-/* Pushes the table of globals that the configuration file can use. [-0, +1] MAY_RAISE */
+/* Pushes the table of globals that the configuration file can use. `module` is the stack index of a
+ * Lua module whose functions `env` and `file` each wrap a C function and return the global of the
+ * same name. [-0, +1] MAY_RAISE */
 static void push_environment(lua_State *L, int module)
 {
     static const char *const names[] = { "assert", "error",    "ipairs",   "next", "pairs",
@@ -277,6 +286,7 @@ static int load_protected(lua_State *L)
     luaL_requiref(L, "engine.codecs", open_codecs, 0);
     lua_settop(L, 0);
     lua_register(L, "require", l_require);
+    /* resolve_profile() expects this module at index 1, and the file's profiles at index 2. */
     luaL_requiref(L, "node.config", open_builtin, 0);
     if (is_json(source->text)) {
         push_json(L, source->text);
@@ -296,8 +306,9 @@ static void convert_error(lua_State *L, const char *file, struct error *e)
         lua_getfield(L, -1, "path");
         lua_getfield(L, -2, "message");
         const char *path = lua_tostring(L, -2), *message = lua_tostring(L, -1);
-        error_set(e, ERR_BADARG, "%s: %s%s%s", file, path != NULL ? path : "",
-                  path != NULL && path[0] != 0 ? ": " : "", message != NULL ? message : "?");
+        bool has_path = path != NULL && path[0] != 0;
+        error_set(e, ERR_BADARG, "%s: %s%s%s", file, has_path ? path : "", has_path ? ": " : "",
+                  message != NULL ? message : "?");
     } else {
         const char *text = lua_tostring(L, -1);
         error_set(e, ERR_BADARG, "%s: %s", file,
@@ -337,8 +348,9 @@ static const char *find_file(const char *file, char beside[PATH_MAX], struct err
     if (access("config.json", F_OK) == 0) {
         return find_file("config.json", beside, e);
     }
-    /* If the file exists but is unreadable, report an error. Falling back to the built-in profile
-     * would connect the client to a different cluster. */
+    /* Each test is only for existence, so the recursive call reports an unreadable file as an
+     * error. Falling back to the built-in profile would connect the client to a different
+     * cluster. */
     if (access(CONFIG_INSTALLED, F_OK) == 0) {
         return find_file(CONFIG_INSTALLED, beside, e);
     }
@@ -353,8 +365,8 @@ static int read_config(const char *path, struct buf *text, struct error *e)
         return 0;
     }
     int code = text_read(fopen(path, "re"), path, TEXT_KEEP_LEGACY, text, e);
-    bool shell = text->len > 0 && text->data[0] == '#';
-    for (size_t i = 0; shell && i < text->len && text->data[i] != '\n'; i++) {
+    bool has_shebang = text->len > 0 && text->data[0] == '#';
+    for (size_t i = 0; has_shebang && i < text->len && text->data[i] != '\n'; i++) {
         text->data[i] = ' ';
     }
     return code;

@@ -35,7 +35,7 @@ struct config_shop {
     char **languages;
 };
 
-/* The limits for all guests at one IP address; see net/page/visitors.h. */
+/* The limits that all shop guests at one IP address share; see net/page/visitors.h. */
 struct config_guest_limits {
     uint64_t holds, seats, booked, changes, codes, streams;
     /* The setting `web.guests`, which the leader enforces. `share` is 0 if it is not set. */
@@ -43,7 +43,7 @@ struct config_guest_limits {
     uint64_t share_seats;
 };
 
-/* The load from which the node rejects newcomers; see net/http/overload. */
+/* The load limits above which the node turns away new visitors; see net/http/overload. */
 struct config_capacity {
     uint64_t connections, requests, lag_ms;
 };
@@ -58,10 +58,10 @@ struct config_web {
     struct config_guest_limits guest_limits;
     struct config_capacity capacity;
     char *checkout;
-    char **proxies; /* IP addresses and CIDR ranges. */
+    char **proxies; /* The IP addresses and CIDR ranges of trusted reverse proxies. */
 };
 
-/* Which clients may connect without TLS when TLS is enabled. */
+/* Which clients may connect without TLS when TLS is enabled. HERE means the node's machine. */
 enum plain_from { PLAIN_FROM_HERE, PLAIN_FROM_ALL, PLAIN_FROM_NOBODY };
 
 struct config_tls {
@@ -133,7 +133,8 @@ struct config {
     char **nodes;
     size_t nodes_count; /* At least 1. */
     char *data, *policy, *lua;
-    char **secrets; /* The secret, if any. There are two while it is being replaced. */
+    /* The cluster secret, if any. There are two secrets while the old one is being replaced. */
+    char **secrets;
     char **scripts;
     struct config_user *users; /* Sorted by name. */
     size_t users_count;
@@ -155,9 +156,8 @@ struct config {
     uint64_t script_memory_bytes, script_instructions, script_file_bytes;
     struct buf json; /* The profile as JSON, with shorthand forms expanded and without secrets. */
     uint64_t alike_hash; /* A hash of the settings that must be the same on all nodes. */
-    /* Hashes of the profile's users and of its limits for shop guests. Passwords and those limits
-     * cannot be included in `alike_hash`, because older versions must compute the same
-     * `alike_hash`. */
+    /* Hashes of the profile's users and of its limits for shop guests. They are separate from
+     * `alike_hash`, which must keep the value that older versions compute for it. */
     uint64_t users_hash, limits_hash;
     struct config_changes changes;
     char *source; /* The validated profile as a Lua expression, for config_reload(). */
@@ -179,9 +179,9 @@ int config_load_changed(const char *file, const char *profile, struct config_cha
                         struct config *out, struct error *e);
 /* Selects which keys config_reload() reads from the file again. */
 enum config_part { CONFIG_SETTINGS, CONFIG_SCRIPTS };
-/* Reads the configuration file again. `running` is the profile in use. `out` becomes a copy of it,
- * in which the keys of the given `part` have their new values. This function blocks, and returns
- * the same errors as config_load(). */
+/* Reads the configuration file again. `out` becomes a copy of `running`, the profile in use, except
+ * that the keys that belong to `part` have their new values. This function blocks, and returns the
+ * same errors as config_load(). */
 int config_reload(const struct config *running, enum config_part part, struct config *out,
                   struct error *e);
 void config_free(struct config *c);

@@ -15,7 +15,8 @@ enum field_kind {
     FIELD_DOUBLE,  /* double, 0 if the key is absent. */
     FIELD_CHOICE,  /* An enum: the position of the value in `names`. */
     FIELD_PRESENT, /* bool: whether the key is set. */
-    /* An enum: 0 if the key is absent, 2 if its value is false, 1 for any other value. */
+    /* A setting with three states, stored as an enum: 0 if the key is absent, 2 if its value is
+     * false, and 1 for any other value. */
     FIELD_SWITCH,
     FIELD_RECORDS, /* An array of structs, whose layout is given by the member `fields`. */
 };
@@ -155,7 +156,8 @@ static const struct config_field profile_fields[] = {
     { 0 },
 };
 
-/* Pushes the value at `path` in the table on top of the stack, or nil. [-0, +1] MAY_RAISE */
+/* Looks up a dotted path, such as "web.listen", in the table on top of the stack. Pushes the value,
+ * or nil if there is none. [-0, +1] MAY_RAISE */
 static void push_path(lua_State *L, const char *path)
 {
     lua_pushvalue(L, -1);
@@ -228,6 +230,7 @@ static void copy_record(lua_State *L, const struct config_field *fields, char *r
         case FIELD_DOUBLE: *(double *)member = lua_tonumber(L, -1); break;
         case FIELD_CHOICE: *(int *)member = choice_index(field->names, lua_tostring(L, -1)); break;
         case FIELD_PRESENT: *(bool *)member = !lua_isnil(L, -1); break;
+        /* 0 for nil, 2 for false, and 1 for any other value. */
         case FIELD_SWITCH: *(int *)member = lua_isnil(L, -1) ? 0 : 2 - lua_toboolean(L, -1); break;
         case FIELD_STRINGS:
         case FIELD_RECORDS: copy_list(L, field, record); break;
@@ -244,6 +247,7 @@ static void free_record(const struct config_field *fields, char *record)
             field->kind != FIELD_RECORDS) {
             continue;
         }
+        /* For these three kinds, the member is a pointer to allocated memory. */
         char *block;
         memcpy((void *)&block, record + field->offset, sizeof block);
         if (field->kind == FIELD_RECORDS) {

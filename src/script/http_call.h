@@ -45,8 +45,8 @@ struct outgoing_sink {
     void (*cancel)(void *arg, uint64_t id); /* the request's callback is not called */
     /* Appends the JSON list that the `webhooks` command returns. */
     void (*webhooks)(void *arg, struct buf *json);
-    /* Appends the signatures of a message for this webhook. Returns false if the webhook does not
-     * exist. */
+    /* Signs a message with the secrets of the webhook named `webhook`, and appends the signatures
+     * to `out`. Returns false if the webhook does not exist. */
     bool (*sign)(void *arg, const char *webhook, const char *id, uint64_t seconds, struct span body,
                  struct buf *out);
 };

@@ -107,6 +107,7 @@ static int rotate_files(const struct file_queue *q, const char *path, struct err
         (void)snprintf(to, sizeof to, "%s.%d", path, i);
         (void)snprintf(from, sizeof from, "%s.%d", path, i - 1);
         int code = ops->rename(q->env, i == 1 ? path : from, to, e);
+        /* Only a failure to rename the current file is an error. Older files do not matter. */
         if (code != 0 && code != ERR_NOTFOUND && i == 1) {
             return code;
         }
@@ -235,9 +236,10 @@ static bool put_op(struct file_queue *q, const char *name, bool replace, struct 
     return true;
 }
 
+/* Queues a write that replaces the content of the file `name` with `text`. */
 void file_queue_replace(struct file_queue *q, const char *name, struct span text)
 {
-    (void)put_op(q, name, true, text, NULL);
+    (void)put_op(q, name, /*replace=*/true, text, /*await=*/NULL);
 }
 
 /* Returns true if `name` is a plain file name: up to 100 letters, digits, '.', '_' and '-', not
@@ -280,7 +282,7 @@ int host_append(lua_State *L)
         return luaL_error(L, "append cannot be called from inside a sort or gsub callback");
     }
     struct await *a = await_new(task_current(L));
-    if (a == NULL || !put_op(s->out, name.data, false, text, a)) {
+    if (a == NULL || !put_op(s->out, name.data, /*replace=*/false, text, a)) {
         if (a != NULL) {
             await_free(a);
         }

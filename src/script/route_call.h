@@ -13,7 +13,7 @@
 struct route_call;
 struct scripts;
 
-/* Who may call a route, and within which limits. */
+/* The access rules and limits of a route. */
 struct route_terms {
     int access;     /* An enum access_level. It is ACCESS_PUBLIC for a route for guests. */
     int staff_role; /* The lowest enum staff_role that may call the route. */
@@ -32,7 +32,8 @@ struct route_request {
     struct span site;               /* The node's public URL, without a trailing slash. */
     const struct policy_user *user; /* NULL unless the route needs a login. */
     const char *guest;              /* The guest's customer ID, or NULL. */
-    unsigned reserve;               /* Raises PLUGIN_REQUESTS_MAX for this request. */
+    /* This request may run even if its plugin exceeds PLUGIN_REQUESTS_MAX by this many requests. */
+    unsigned reserve;
 };
 
 struct route_response {

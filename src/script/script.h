@@ -26,8 +26,8 @@ struct scripts_options {
     struct span config_json;     /* The profile without secrets, as `config` shows it. */
     /* Provides the secrets of plugins. It may be NULL, and must outlive the struct scripts. */
     const struct config *config;
-    /* Applies a reloaded profile to the other parts of the node, and sets *closed to the number of
-     * connections that it closes. After an error, it must have changed nothing. May be NULL. */
+    /* An optional callback that applies a reloaded profile to the other parts of the node. It sets
+     * *closed to the number of connections that it closes. If it fails, it must change nothing. */
     int (*apply_profile)(void *arg, const struct config *next, size_t *closed, struct error *e);
     void *apply_arg;
     const char *profile;
@@ -47,8 +47,7 @@ uint64_t scripts_errors(const struct scripts *s); /* Counts errors in scripts, h
 void scripts_metrics(const struct scripts *s, struct buf *out);
 /* Connects the scripts to the service and the cluster. Call it before any task runs. */
 void scripts_attach(struct scripts *s, const struct request_sink *sink, struct cluster *cluster);
-/* Returns a hash of the source text of the running scripts that the profile lists. It is never
- * 0. */
+/* Returns a nonzero hash of the source text of the running scripts, except the built-in ones. */
 uint64_t scripts_hash(const struct scripts *s);
 /* Returns the profile that the node runs with, including what it has reloaded. The result is valid
  * until the next reload. */
@@ -71,9 +70,9 @@ uint64_t scripts_plugin_flags(const struct scripts *s);
 
 /* ---- Hooks (docs/guides/scripts.md) --------------------------------------------------------- */
 
-/* Callbacks through which an embedding program receives hook events synchronously. Commits
- * delivered before a restart are not delivered again. Call scripts_tap() before scripts_begin().
- * `arg` must outlive the scripts. */
+/* Callbacks through which a program that embeds the node receives hook events synchronously.
+ * Commits that were delivered before a restart are not delivered again. Install them with
+ * scripts_tap() before scripts_begin(). `arg` must outlive the scripts. */
 struct script_tap {
     bool (*wants)(void *arg, const char *hook);
     void (*event)(void *arg, const char *hook, struct span json);
@@ -88,8 +87,8 @@ void scripts_begin(struct scripts *s);
  * Loading a script does not start its timers, because an active timer would prevent the process
  * from exiting if the node fails to start. */
 void scripts_start_timers(struct scripts *s);
-/* Fires the `commit` hook. Call it from service_events.committed, where store_changes() is
- * valid. */
+/* Fires the `commit` hook. `mine` is true if this node proposed the entry. Call it from the
+ * callback service_events.committed, because store_changes() is valid there. */
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
                        bool mine);
 void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term);
@@ -98,9 +97,10 @@ void scripts_policy(struct scripts *s, uint32_t version);
 /* Records, for `doctor`, that a client resent a write without a request ID after losing its
  * connection. */
 void scripts_resent(struct scripts *s);
-/* Stores, for the command `purge`, a JSON list of the paths that a purge has left in place. */
+/* Stores a JSON list of the files that a purge did not delete, such as backups. The `purge` command
+ * reports this list. */
 void scripts_kept_files(struct scripts *s, struct span list);
-/* Runs `reload` and then `scripts reload`, and logs the outcomes. */
+/* Handles SIGHUP: runs the commands `reload` and `scripts reload`, and logs their outcomes. */
 void scripts_reload(struct scripts *s);
 /* Fires a hook that has no function of its own in this header, such as "member", with a JSON
  * payload. */
@@ -134,10 +134,10 @@ uint64_t *scripts_session_seen(struct session *x);
 /* Frees the session, and kills its tasks without calling their done(). */
 void scripts_session_free(struct session *x);
 
-/* Runs one console line. The line is a command if it starts with a command name that is not
- * followed by one of `= ( . [ : ,`. Any other line is Lua. A leading `=` always makes the line Lua.
- * An incomplete Lua statement finishes with status 2 and e->code 0, which asks the client for more
- * lines. */
+/* Runs one console line. The line is a command if it starts with a command name, unless one of the
+ * characters `= ( . [ : ,` follows that name. Any other line is Lua, including a line that starts
+ * with `=`. An incomplete Lua statement finishes with status 2 and e->code 0, which asks the client
+ * for more lines. */
 struct task *scripts_line(struct session *x, struct span line, const struct task_events *on,
                           void *arg);
 /* Like scripts_line(), but if the line is a command without a request ID, the command gets the ID

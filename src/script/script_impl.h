@@ -30,8 +30,8 @@ struct scripts {
     size_t memory_max;       /* Memory limit per script, in bytes. */
     uint64_t instructions_max, started_ms;
 
-    int role;        /* The enum cluster_role last reported. */
-    uint32_t policy; /* The policy version last reported. */
+    int role;        /* The enum cluster_role last passed to scripts_role(). */
+    uint32_t policy; /* The version last passed to scripts_policy(). */
 
     struct vm *vms, *shipped; /* All Lua states, and the one with the built-in commands. */
     bool sweep;               /* A retired VM may be ready to close. */

@@ -33,6 +33,7 @@ static int load_shipped(lua_State *L)
     (void)script_push_node(L);
     lua_call(L, 1, 1);
     luaL_checktype(L, -1, LUA_TTABLE);
+    /* A table with a `name` is a single command. Any other table is a list of commands. */
     if (lua_getfield(L, -1, "name") != LUA_TNIL) {
         lua_pop(L, 1);
         command_register(L, source->name);
@@ -61,7 +62,8 @@ static int load_commands(struct scripts *s, struct error *e)
     return 0;
 }
 
-/* Runs the periodic work of the plugins, the hooks and the queries. */
+/* Runs the periodic work of the plugins, the hooks and the queries, and saves the time of the last
+ * backup. */
 static void on_tick(void *arg)
 {
     struct scripts *s = arg;
@@ -177,7 +179,7 @@ void scripts_attach(struct scripts *s, const struct request_sink *sink, struct c
     last_backup_load(s);
 }
 
-/* Stores the JSON list of the paths that a purge has left in place, for the command `purge`. */
+/* Stores a JSON list of the files that a purge did not delete. The `purge` command reports it. */
 void scripts_kept_files(struct scripts *s, struct span list)
 {
     mem_free(s->kept_files);

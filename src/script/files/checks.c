@@ -51,6 +51,7 @@ int host_check(lua_State *L)
         return luaL_error(L, "check() must be called at the top level of a node script: add the "
                              "file to the profile's `scripts`, then run `scripts reload`");
     }
+    /* Set checks[name] = fn, unless the name is already in use. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm->checks);
     lua_pushvalue(L, 1);
     if (lua_rawget(L, -2) != LUA_TNIL) {
@@ -71,7 +72,7 @@ int host_check(lua_State *L)
 static void put_check(struct buf *b, const struct script_call *q)
 {
     json_put_comma(b);
-    /* Insert the name as the first member of the check's JSON object. */
+    /* The check returned a JSON object. Copy it without its "{", to insert the name first. */
     if (q->error.code == 0 && q->result.len > 1) {
         buf_put_u8(b, '{');
         json_field_string(b, "name", span_of(q->name));
@@ -88,7 +89,9 @@ static void put_check(struct buf *b, const struct script_call *q)
     buf_put_u8(b, '}');
 }
 
-/* Passes the results of all calls to the waiting task, and frees the group. */
+/* Passes the results of all calls to the waiting task, and frees the group. For `doctor` checks,
+ * the result is a list with one item per call. For tab completion, it is the result or the error of
+ * the only call. */
 static void call_group_finish(struct call_group *p)
 {
     struct await *a = p->await;
@@ -125,7 +128,7 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     }
 }
 
-/* Handles the end of one call of a script's function (a `doctor` check or a completion function).
+/* Handles the end of one call of a script's function (a `doctor` check or tab completion).
  * If the call failed, stores its error. If no other call of the group is still running, passes the
  * group's results to the waiting task. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
@@ -146,8 +149,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
 
 static const struct task_events events = { on_output, on_done };
 
-/* Runs when the time limit expires. Kills any `doctor` check or completion function that is still
- * running. */
+/* Runs when the time limit expires. Kills any `doctor` check or tab completion function that is
+ * still running. */
 static void on_timeout(void *arg)
 {
     struct call_group *p = arg;
@@ -161,7 +164,7 @@ static void on_timeout(void *arg)
 /* ---- Calling ------------------------------------------------------------------------------- */
 
 /* Creates a group for `count` calls and starts its timeout. `checks` is true for `doctor` checks,
- * and false for a completion. */
+ * and false for tab completion. */
 static struct call_group *call_group_new(lua_State *L, size_t count, bool checks)
 {
     struct task *t = task_current(L);
@@ -186,16 +189,15 @@ static struct call_group *call_group_new(lua_State *L, size_t count, bool checks
 }
 
 /* Starts a task that runs a script's function with the argument `text`. `fn` is the registry
- * reference of that function. The parameter `function` is the name of the wrapper in the script
- * runtime that calls it, and `what` is the task's name. The new task runs to completion even if the
- * calling task is killed. */
-static void start_call(struct call_group *p, struct vm *vm, const char *what, const char *function,
-                       int fn, struct span text)
+ * reference of that function, and `wrapper` names the function of the script runtime that calls it.
+ * The new task runs to completion even if the calling task is killed. */
+static void start_call(struct call_group *p, struct vm *vm, const char *task_name,
+                       const char *wrapper, int fn, struct span text)
 {
     struct script_call *q = &p->calls[p->count];
     *q = (struct script_call){ .call_group = p, .vm = vm, .fn = fn };
-    (void)snprintf(q->name, sizeof q->name, "%s", what);
-    q->task = task_call(vm, what, function, fn, text, &p->user.user, &events, q);
+    (void)snprintf(q->name, sizeof q->name, "%s", task_name);
+    q->task = task_call(vm, task_name, wrapper, fn, text, &p->user.user, &events, q);
     p->count++;
     if (q->task == NULL) {
         (void)error_set(&q->error, ERR_BUSY, "too many scripts are running on this node");
@@ -205,20 +207,20 @@ static void start_call(struct call_group *p, struct vm *vm, const char *what, co
     p->running++;
 }
 
-/* Resumes the task that waited for the checks or the completion. Returns their result to Lua, or
- * nil, message, code. */
+/* Resumes the task that waited for `doctor` checks or for a tab completion function. Returns their
+ * result to Lua, or nil, message, code. */
 static int call_group_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
     return await_json(L, await_end(L), "[]");
 }
 
-/* Suspends the current task until all script functions that were started for `p` have finished. */
-static int wait_for(lua_State *L, struct call_group *p)
+/* Suspends the current task until all script functions in the group have finished. */
+static int wait_for(lua_State *L, struct call_group *group)
 {
-    struct await *a = p->await;
-    if (p->running == 0) {
-        call_group_finish(p);
+    struct await *a = group->await;
+    if (group->running == 0) {
+        call_group_finish(group);
     }
     return await_yield(L, a, call_group_done);
 }
@@ -231,6 +233,7 @@ static int start_checks(lua_State *L)
     int checks = lua_gettop(L);
     lua_pushnil(L);
     while (p->count < p->capacity && lua_next(L, checks) != 0) {
+        /* luaL_ref() pops the check's function, which leaves its name on top of the stack. */
         int fn = luaL_ref(L, LUA_REGISTRYINDEX);
         start_call(p, script_vm(L), lua_tostring(L, -1), "check_run", fn, span_make("", 0));
     }
@@ -247,7 +250,7 @@ int node_checks(lua_State *L)
     for (size_t i = 0; i < s->files_count; i++) {
         count += s->files[i].vm != NULL ? s->files[i].vm->checks_count : 0;
     }
-    struct call_group *p = call_group_new(L, count, true);
+    struct call_group *p = call_group_new(L, count, /*checks=*/true);
     for (size_t i = 0; i < s->files_count; i++) {
         struct vm *vm = s->files[i].vm;
         if (vm != NULL && vm->checks_count > 0) {
@@ -263,8 +266,9 @@ struct completion_lookup {
     int fn;
 };
 
-/* Looks up the completion function of a command's argument. Runs in protected mode in the Lua state
- * that defines the command. */
+/* Looks up the tab completion function for one argument of a command, which is
+ * commands[COMMAND].complete[ARGUMENT]. If there is one, stores a reference to it in the struct
+ * completion_lookup at stack index 1. Runs in protected mode in the VM that defines the command. */
 static int find_complete(lua_State *L)
 {
     struct completion_lookup *f = lua_touserdata(L, 1);
@@ -277,8 +281,9 @@ static int find_complete(lua_State *L)
     return 0;
 }
 
-/* Implements node.complete(command, argument, prefix). Returns a list of strings, nothing if the
- * argument has no completion function, or nil, message, code on failure. */
+/* Implements node.complete(command, argument, prefix), which runs a script's tab completion
+ * function for one argument of a command. Returns a list of strings, nothing if there is no such
+ * function, or nil, message, code on failure. */
 int node_complete(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -296,7 +301,7 @@ int node_complete(lua_State *L)
     if (vm_protected(vm, find_complete, &f, &e) != 0 || f.fn == LUA_NOREF) {
         return 0;
     }
-    struct call_group *p = call_group_new(L, 1, false);
+    struct call_group *p = call_group_new(L, /*count=*/1, /*checks=*/false);
     start_call(p, vm, "complete", "complete_run", f.fn, prefix);
     return wait_for(L, p);
 }

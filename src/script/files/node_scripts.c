@@ -30,6 +30,8 @@ static const char *const shipped_scripts[] = { "scripts/classic-console" };
 
 bool script_is_shipped(const char *path) { return embed_find_path(path) != NULL; }
 
+/* Reads a node script's source into `out`. If the file does not exist, a built-in file with the
+ * same path is used. */
 int script_read(struct env *env, const struct script_file *file, struct buf *out, struct error *e)
 {
     const struct env_ops *ops = env->ops;
@@ -42,9 +44,10 @@ int script_read(struct env *env, const struct script_file *file, struct buf *out
     }
     int code = ops->file_open(env, file->path, ENV_READ, &f, e);
     if (code != 0) {
-        const struct embed_file *own = code == ERR_NOTFOUND ? embed_find_path(file->path) : NULL;
-        if (own != NULL) {
-            buf_put(out, own->text, own->len);
+        const struct embed_file *built_in =
+            code == ERR_NOTFOUND ? embed_find_path(file->path) : NULL;
+        if (built_in != NULL) {
+            buf_put(out, built_in->text, built_in->len);
             return out->failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
         }
         return code;
@@ -101,12 +104,15 @@ static int end_protected(lua_State *L)
                           "or nothing",
                           l->vm->name, luaL_typename(L, 1));
     }
+    /* A table with a `name` is a single command. Any other table is a list of commands. */
     lua_pushliteral(L, "name");
     if (lua_rawget(L, 1) != LUA_TNIL) {
         lua_settop(L, 1);
         command_register(L, l->vm->name);
         return 0;
     }
+    /* Stack index 2 holds a placeholder between iterations. Each command replaces it, and is then
+     * popped by command_register(). */
     for (lua_Integer i = 1; lua_rawgeti(L, 1, i) != LUA_TNIL; i++) {
         lua_replace(L, 2);
         lua_settop(L, 2);
@@ -125,6 +131,7 @@ static int load_failed(struct script_load *l, struct error *e)
     if (sb->no_memory) {
         return error_set(e, ERR_LIMIT, "%s: exceeded the memory limit for scripts", l->vm->name);
     }
+    /* A Lua error message already has the script's name. Without a message, add the name. */
     return error_set(e, ERR_BADARG, "%s%s%s", text == NULL ? l->vm->name : "",
                      text == NULL ? ": " : "",
                      text != NULL ? text : "raised an error without a message");
@@ -143,6 +150,7 @@ int script_load_step(struct script_load *l, bool whole, struct error *e)
     int rc = lua_resume(l->co, NULL, 0, &results);
     sandbox_disarm(l->co);
     l->budget -= sb->spent < l->budget ? sb->spent : l->budget;
+    /* `sliced` means that the time slice ran out, and `over` that the instruction budget did. */
     if (rc == LUA_YIELD && sb->sliced && !sb->over) {
         lua_pop(l->co, results);
         return 0;
@@ -162,6 +170,7 @@ int script_load_step(struct script_load *l, bool whole, struct error *e)
 int script_load_begin(struct scripts *s, const struct script_file *file, struct span text,
                       struct script_load *l, struct error *e)
 {
+    /* Skip a "#!" line, but keep its newline, so that line numbers stay correct. */
     if (text.len > 2 && text.data[0] == '#' && text.data[1] == '!') {
         const char *end = memchr(text.data, '\n', text.len);
         size_t skip = end != NULL ? (size_t)(end - text.data) : text.len;
@@ -179,6 +188,8 @@ int script_load_begin(struct scripts *s, const struct script_file *file, struct 
 
 /* ---- Loading at startup ---------------------------------------------------------------------- */
 
+/* Returns a new array of *count scripts: the built-in ones, followed by those in `paths`. Returns
+ * NULL if memory runs out. */
 struct script_file *script_files_new(const char *const *paths, size_t *count)
 {
     size_t shipped = sizeof shipped_scripts / sizeof *shipped_scripts, total = shipped;
@@ -220,7 +231,7 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
     if (code == 0) {
         code = script_load_begin(s, file, span_make((const char *)text.data, text.len), &l, &e);
     }
-    code = code != 0 ? code : script_load_step(&l, true, &e);
+    code = code != 0 ? code : script_load_step(&l, /*whole=*/true, &e);
     if (code == 0) {
         file->vm = l.vm;
         file->text_hash = hash64(text.data, text.len);
@@ -234,6 +245,7 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
             l.vm->loading = true;
             vm_retire(l.vm);
         }
+        /* Rebuild the registry without this script's commands. */
         (void)commands_publish(s, NULL);
         (void)snprintf(file->error, sizeof file->error, "%s", e.message);
         log_error("%s; the node continues without this script: fix it, then run `scripts reload`",

@@ -43,8 +43,8 @@ struct script_load {
 /* Reads a script's source into `out`. It blocks, so call it only at startup or on a background
  * thread. */
 int script_read(struct env *env, const struct script_file *file, struct buf *out, struct error *e);
-/* Creates l->vm, with its flag `loading` set, and compiles the script. If l->vm is not NULL after
- * an error, the caller must pass it to vm_retire(). */
+/* Creates l->vm, with its flag `loading` set, and compiles the script. After an error, l->vm may
+ * still have been created, and the caller must then pass it to vm_retire(). */
 int script_load_begin(struct scripts *s, const struct script_file *file, struct span text,
                       struct script_load *l, struct error *e);
 /* Runs the script for one time slice, or to the end if `whole` is true. Sets l->done when it has

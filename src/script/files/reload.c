@@ -29,7 +29,7 @@ struct reload {
     struct env *env;
     struct await *await;
     struct script_file *files; /* The new scripts, or the old ones after the swap. */
-    size_t count, at;
+    size_t count, at; /* The number of scripts in `files`, and the index of the one being loaded. */
     struct buf *texts; /* The text of each new script. */
     size_t texts_count;
     enum config_part part;
@@ -50,6 +50,7 @@ void profile_free(struct config *config)
     mem_free(config);
 }
 
+/* Returns the node's current profile: the last reloaded one, or else the one from startup. */
 const struct config *scripts_profile(const struct scripts *s)
 {
     return s->reloaded != NULL ? s->reloaded : s->config;
@@ -102,7 +103,9 @@ void reload_free(struct scripts *s)
     }
 }
 
-/* Sets r->profile, or r->profile_error if the file is invalid. Runs on the background thread. */
+/* Reads the configuration file again into r->profile, or sets r->profile_error if the file is
+ * invalid. Does nothing if the node's profile did not come from a file. Runs on the background
+ * thread. */
 static void read_profile(struct reload *r)
 {
     const struct config *running = scripts_profile(r->s);
@@ -197,8 +200,9 @@ static void set_list(lua_State *L, const char *name, char *const *texts)
     lua_setfield(L, -2, name);
 }
 
-/* Applies the settings that have been read. Returns { reloaded, need_restart, closed } to Lua, or
- * nil, message, code, hint. */
+/* Resumes the `reload` command after the file has been read, and applies the new settings. Lua gets
+ * a table with the keys that were `reloaded`, the keys that `need_restart`, and the number of
+ * connections that were `closed`. After an error, it gets nil, message, code, hint. */
 static int settings_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -243,6 +247,7 @@ static bool task_exists(const struct scripts *s, uint64_t id)
 static struct script_file *copy_script_list(const struct scripts *s, size_t *count)
 {
     const char **paths = mem_zalloc((s->files_count + 1) * sizeof *paths), **next = paths;
+    /* Leave out the built-in scripts, because script_files_new() adds them itself. */
     for (size_t i = 0; paths != NULL && i < s->files_count; i++) {
         if (s->files[i].embedded == NULL) {
             *next++ = s->files[i].path;
@@ -257,6 +262,7 @@ static struct script_file *copy_script_list(const struct scripts *s, size_t *cou
  * another reload is in progress, the Lua caller gets false and must call again later. */
 static int reload_begin(lua_State *L, struct scripts *s, struct task *t, enum config_part part)
 {
+    /* A reload is in progress while it reads files or while the task that started it exists. */
     if (s->reload != NULL && (s->reload->busy || task_exists(s, s->reload->owner))) {
         lua_pushboolean(L, 0);
         return 1;
@@ -286,7 +292,7 @@ static int reload_step(lua_State *L, struct scripts *s)
     struct error e;
     int code = 0;
     error_clear(&e);
-    if (r->at == r->count) {
+    if (r->at == r->count) { /* All scripts are loaded. */
         lua_pushboolean(L, 1);
         return 1;
     }
@@ -297,7 +303,7 @@ static int reload_step(lua_State *L, struct scripts *s)
                                  span_make((const char *)text->data, text->len), &r->load, &e);
         r->files[r->at].vm = r->load.vm;
     }
-    code = code != 0 ? code : script_load_step(&r->load, false, &e);
+    code = code != 0 ? code : script_load_step(&r->load, /*whole=*/false, &e);
     if (code != 0) {
         s->reload = NULL;
         reload_drop(r);
@@ -351,6 +357,7 @@ static int exchange_scripts(struct scripts *s, struct reload *r, struct error *e
     s->files_count = r->count;
     r->files = files;
     r->count = count;
+    /* Mark the outgoing scripts as loading, because that hides their commands and handlers. */
     set_loading(r->files, r->count, true);
     set_loading(s->files, s->files_count, false);
     return commands_publish(s, e);
@@ -365,8 +372,9 @@ static int reload_swap(lua_State *L, struct scripts *s)
     error_clear(&e);
     int code = exchange_scripts(s, r, &e);
     if (code != 0) {
-        (void)exchange_scripts(s, r, NULL);
+        (void)exchange_scripts(s, r, NULL); /* Swap them back. */
     } else {
+        /* After the exchange, `s` holds the new scripts and `r` holds the old ones. */
         for (size_t i = 0; i < s->files_count; i++) {
             hooks_activate(s->files[i].vm);
         }
@@ -400,6 +408,7 @@ static void on_scripts_reloaded(void *arg, int status, const struct error *e, st
     } else {
         log_error("SIGHUP: %s", e->message);
     }
+    /* One signal is now handled. Any further signals are merged into a single new reload. */
     s->reload_signals = s->reload_signals > 1 ? 1 : 0;
     if (s->reload_signals > 0) {
         start_settings_reload(s);
@@ -434,6 +443,7 @@ static void on_settings_reloaded(void *arg, int status, const struct error *e,
     run_own(arg, "usher:scripts reload", &events);
 }
 
+/* Runs the built-in command `reload`, which is the first step of handling SIGHUP. */
 static void start_settings_reload(struct scripts *s)
 {
     static const struct task_events events = { .output = ignore_output,
@@ -455,14 +465,15 @@ void scripts_reload(struct scripts *s)
 int node_reload(lua_State *L)
 {
     static const char *const steps[] = { "read", "step", "swap", "settings", NULL };
+    enum { STEP_READ, STEP_LOAD, STEP_SWAP, STEP_SETTINGS }; /* In the order of `steps`. */
     struct scripts *s = script_vm(L)->scripts;
     struct task *t = task_current(L);
     int step = luaL_checkoption(L, 1, NULL, steps);
-    if (step == 0 || step == 3) {
-        return reload_begin(L, s, t, step == 0 ? CONFIG_SCRIPTS : CONFIG_SETTINGS);
+    if (step == STEP_READ || step == STEP_SETTINGS) {
+        return reload_begin(L, s, t, step == STEP_READ ? CONFIG_SCRIPTS : CONFIG_SETTINGS);
     }
     if (s->reload == NULL || s->reload->owner != t->id || s->reload->busy) {
         return luaL_error(L, "this task has not started a reload");
     }
-    return step == 1 ? reload_step(L, s) : reload_swap(L, s);
+    return step == STEP_LOAD ? reload_step(L, s) : reload_swap(L, s);
 }

@@ -35,6 +35,7 @@ void command_register(lua_State *L, const char *file)
     if (vm->kind == VM_PLUGIN && (def->plugin = mem_strndup(vm->name, strlen(vm->name))) == NULL) {
         luaL_error(L, "%s: out of memory", file);
     }
+    /* In Lua terms: commands[name] = runtime.functions(definition). */
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm->commands);
     push_runtime(L, "functions");
     lua_pushvalue(L, definition);
@@ -71,6 +72,8 @@ static int publish_vm(struct scripts *s, const struct vm *vm, struct error *e)
         struct command_def *def = vm->defs[i];
         const struct command_def *old = registry_find(s->registry, span_of(def->name));
         const struct vm *other = old != NULL ? command_vm(s, old) : NULL;
+        /* A script may replace a built-in command, but not another script's command of that
+         * name. */
         if (vm->kind == VM_SCRIPT && other != NULL && other != s->shipped &&
             strcmp(old->name, def->name) == 0) {
             return error_set(e, ERR_CONFLICT, "%s: the command '%s' is already defined by %s",
@@ -125,7 +128,8 @@ static void push_value(lua_State *L, const struct call_value *v)
     }
 }
 
-/* [-0, +1] Pushes a table of the call's arguments by name. Hyphens in names become underscores. */
+/* [-0, +1] Pushes a table of the call's arguments by name. Hyphens in names become underscores. An
+ * argument that accepts several values becomes a list. */
 static void push_request(lua_State *L, const struct call *call)
 {
     lua_newtable(L);
@@ -137,6 +141,8 @@ static void push_request(lua_State *L, const struct call *call)
             lua_settable(L, -3);
             continue;
         }
+        /* With the table and the key on the stack, push table[key], creating the list if it is
+         * missing. Then append the value to that list. */
         lua_pushvalue(L, -1);
         if (lua_gettable(L, -3) == LUA_TNIL) {
             lua_pop(L, 1);
@@ -157,6 +163,8 @@ static int build_command(lua_State *L)
     struct task *t = lua_touserdata(L, 1);
     t->co = sandbox_new_thread(L);
     t->ref = luaL_ref(L, LUA_REGISTRYINDEX);
+    /* The coroutine calls the runtime's node_command(run, ctx, req), where `run` is the command's
+     * function. */
     push_runtime(L, "node_command");
     lua_rawgeti(L, LUA_REGISTRYINDEX, t->vm->commands);
     lua_getfield(L, -1, t->node_call->def->name);
@@ -183,6 +191,7 @@ void scripts_node_command(void *arg, struct request *r, const struct call *call)
     struct error e;
     struct vm *vm = command_vm(s, call->def);
     struct task *t = vm != NULL ? task_new(vm, NULL, call->def->name, &r->user) : NULL;
+    /* Either no task could be created, or no VM provides the command any longer. */
     if (t == NULL) {
         (void)error_set(&e, vm != NULL ? ERR_BUSY : ERR_NOTFOUND,
                         vm != NULL ? "too many scripts are running on this node"
@@ -195,7 +204,7 @@ void scripts_node_command(void *arg, struct request *r, const struct call *call)
     if (vm_protected(vm, build_command, t, &e) == 0) {
         task_start(t);
     } else {
-        task_fail(t, 1, &e);
+        task_fail(t, /*status=*/1, &e);
     }
 }
 

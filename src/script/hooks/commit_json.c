@@ -44,7 +44,7 @@ static void put_effects(struct buf *b, struct span effects, uint32_t active, str
 }
 
 /* Appends one transaction of a log entry as a JSON object, with its effects. */
-static void put_transaction(struct buf *b, const struct entry_tx *tx, uint32_t active,
+static void put_transaction(struct buf *b, const struct entry_tx *tx, uint32_t active_policy,
                             struct buf *scratch)
 {
     json_put_comma(b);
@@ -54,16 +54,17 @@ static void put_transaction(struct buf *b, const struct entry_tx *tx, uint32_t a
     if (tx->request.len > 0) {
         json_field_string(b, "request", tx->request);
     }
-    if (tx->code != 0) { /* The transaction stores the result of a rejected request. */
+    if (tx->code != 0) { /* The request was rejected, and only its result was logged. */
         json_field_string(b, "code", span_of(error_wire(tx->code)));
     }
-    put_effects(b, tx->effects, active, scratch);
+    put_effects(b, tx->effects, active_policy, scratch);
     buf_put_u8(b, '}');
 }
 
-/* Appends the JSON member "transactions", decoding them from `r`. */
+/* Decodes a log entry's transactions from `r`, and appends them as the JSON member "transactions".
+ * `active_policy` is the version of the active policy. */
 static void put_transactions(struct buf *b, struct reader *r, const struct entry_head *head,
-                             uint32_t active)
+                             uint32_t active_policy)
 {
     struct buf scratch = BUF_INIT;
     struct entry_tx tx;
@@ -71,7 +72,7 @@ static void put_transactions(struct buf *b, struct reader *r, const struct entry
     json_put_key(b, "transactions");
     buf_put_u8(b, '[');
     for (uint32_t i = 0; i < head->transactions && entry_next(r, &tx, &e) == 0; i++) {
-        put_transaction(b, &tx, active, &scratch);
+        put_transaction(b, &tx, active_policy, &scratch);
     }
     buf_put_u8(b, ']');
     buf_free(&scratch);
@@ -87,6 +88,7 @@ static struct span reason_of(const struct change *c, const struct store *store)
     if (!order_live(c->order)) {
         return span_of(order_status_name(c->order->status));
     }
+    /* The order is still live, so a seat that it frees was given up for another one. */
     return c->to == SEAT_FREE ? span_of("moved") : span_make("", 0);
 }
 
@@ -136,6 +138,7 @@ void hook_commit_json(struct store *store, uint64_t index, uint64_t term, struct
     if (entry_open(&r, entry.data, entry.len, &head, &e) != 0) {
         return;
     }
+    /* Version 0 selects the newest policy, which is the active one. */
     uint32_t active = store_policy(store, 0, &policy) ? policy.version : 0;
     buf_put_u8(out, '{');
     json_field_int(out, "index", (int64_t)index);

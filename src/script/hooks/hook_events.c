@@ -31,8 +31,8 @@ struct hook_state {
     char reported_leader[ADDRESS_BYTES_MAX + 1];
     /* The `snapshot` hook fires only for snapshots with a higher log index than this. */
     uint64_t snapshot_seen;
-    /* The log index up to which commit hooks have finished: `cursor` is its value at startup, and
-     * `cursor_saved` is the value last written to disk. */
+    /* Both fields are log indexes up to which the commit hooks have finished. `cursor` was read
+     * from disk at startup, and `cursor_saved` was last written to disk. */
     uint64_t cursor, cursor_saved;
     uint64_t seen; /* Index of the newest commit that was delivered or skipped. */
     unsigned ticks;
@@ -47,13 +47,13 @@ struct hook_state *hook_state_new(void) { return mem_zalloc(sizeof(struct hook_s
 enum audience {
     EVERY_HANDLER,
     ALL_BUT_LEADER_ONLY, /* Used if this node is not the leader, or did not propose the entry. */
-    /* Used for a commit that is applied again after a restart. All other handlers have already
-     * received that commit before the restart. */
+    /* Only the leader-only handlers. It is used for a commit that is applied again after a restart,
+     * because all other handlers received that commit before the restart. */
     LEADER_ONLY_HANDLERS
 };
 
-/* Returns true if the handler is registered for `hook` and is selected by `to`, which distinguishes
- * leader-only handlers from the others. */
+/* Returns true if the handler is registered for `hook` and belongs to the audience `to`. The
+ * audience is every handler, only the leader-only handlers, or all the others. */
 static bool handler_matches(enum audience to, const struct handler *h, const char *hook)
 {
     if (strcmp(h->name, hook) != 0) {
@@ -82,6 +82,7 @@ static bool tap_wants(const struct scripts *s, const char *hook)
  * script handlers that `to` selects. */
 static bool has_subscriber(const struct scripts *s, const char *hook, enum audience to)
 {
+    /* The tap is the embedding program's listener. It does not count as leader-only. */
     if (to != LEADER_ONLY_HANDLERS && tap_wants(s, hook)) {
         return true;
     }
@@ -154,6 +155,7 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
                        bool mine)
 {
     struct hook_state *x = s->hooks;
+    /* A replayed entry is one that the commit hooks handled before this node restarted. */
     bool replayed = index <= x->cursor;
     enum audience to = mine ? EVERY_HANDLER : ALL_BUT_LEADER_ONLY;
     x->seen = index > x->seen ? index : x->seen;
@@ -164,6 +166,7 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
         term == x->reported_term) { /* The first entry of this leader's term has committed. */
         announce_leader(s);
     }
+    /* A replayed entry goes only to leader-only handlers, and only if this node proposed it. */
     if (replayed) {
         to = LEADER_ONLY_HANDLERS;
     }
@@ -191,6 +194,7 @@ static uint64_t current_cursor(const struct scripts *s, bool *any)
             }
             const struct hook_item *it = h->working != NULL ? h->working : h->events.first;
             *any = true;
+            /* `it` is the handler's oldest unfinished event, so the cursor must stay before it. */
             if (it != NULL && it->payload->index <= cursor) {
                 cursor = it->payload->index - 1;
             }
@@ -203,10 +207,10 @@ static uint64_t current_cursor(const struct scripts *s, bool *any)
  * cursor has advanced. */
 static void save_cursor(struct scripts *s)
 {
-    bool any;
+    bool has_commit_handlers;
     char text[32];
-    uint64_t cursor = current_cursor(s, &any);
-    if (!any || cursor <= s->hooks->cursor_saved) {
+    uint64_t cursor = current_cursor(s, &has_commit_handlers);
+    if (!has_commit_handlers || cursor <= s->hooks->cursor_saved) {
         return;
     }
     s->hooks->cursor_saved = cursor;
@@ -227,6 +231,7 @@ void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term
         job_runner_role(x->jobs, role);
     }
     x->leader_hook_pending = x->leader_hook_pending && self;
+    /* Do not fire the hook if no leader is known, or if this leader was already reported. */
     if (leader[0] == 0 || (term == x->reported_term && self == x->reported_self &&
                            strcmp(leader, x->reported_leader) == 0)) {
         return;
@@ -245,7 +250,8 @@ void scripts_restored(struct scripts *s, const struct store *store)
 {
     struct buf json = BUF_INIT;
     struct cluster_status st;
-    /* This node did not write the snapshot, so skip the `snapshot` hook for it. */
+    /* This node did not write the snapshot. Mark it as seen, so that the `snapshot` hook does not
+     * fire for it. */
     if (s->cluster != NULL) {
         cluster_status(s->cluster, &st);
         s->hooks->snapshot_seen = st.snapshot_index;
@@ -351,12 +357,12 @@ static bool all_idle(const struct scripts *s)
  * deadline has passed. */
 static void stop_if_idle(struct scripts *s)
 {
-    bool late = s->env->ops->mono_ms(s->env) >= s->hooks->stop_deadline_ms;
-    if (!late && !all_idle(s)) {
+    bool past_deadline = s->env->ops->mono_ms(s->env) >= s->hooks->stop_deadline_ms;
+    if (!past_deadline && !all_idle(s)) {
         return;
     }
     save_cursor(s);
-    if (late || file_queue_idle(s->out)) {
+    if (past_deadline || file_queue_idle(s->out)) {
         void (*cb)(void *arg) = s->hooks->stopped;
         s->hooks->stopped = NULL;
         if (cb != NULL) {
@@ -375,7 +381,7 @@ void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg)
     s->hooks->stopped_arg = arg;
     s->hooks->stop_deadline_ms = s->env->ops->mono_ms(s->env) + HOOK_STOP_MS;
     stop_if_idle(s);
-    if (s->hooks->stopped != NULL) {
+    if (s->hooks->stopped != NULL) { /* Work is left, so hooks_tick() checks again in 5 ms. */
         s->env->ops->timer_start(s->tick, 5);
     }
 }
@@ -405,7 +411,7 @@ void scripts_metrics(const struct scripts *s, struct buf *out)
 void hooks_tick(struct scripts *s)
 {
     if (s->hooks->stopped != NULL) {
-        s->env->ops->timer_start(s->tick, 5);
+        s->env->ops->timer_start(s->tick, 5); /* The node is stopping, so check every 5 ms. */
         stop_if_idle(s);
         return;
     }

@@ -64,8 +64,8 @@ static void item_free(struct hook_item *it)
 
 static const struct task_events handler_events;
 
-/* Starts the task that consumes a handler's queue. If the task cannot be started now, h->task stays
- * NULL. */
+/* Starts the task that calls a handler for each of its queued events. If the task cannot be started
+ * now, h->task stays NULL. */
 static void start_runner(struct handler *h)
 {
     char name[64];
@@ -88,7 +88,7 @@ void handler_enqueue(struct handler *h, struct hook_payload *p)
                                ? mem_zalloc(sizeof *it)
                                : NULL;
     if (it == NULL) {
-        if (h->missed_now++ == 0) {
+        if (h->missed_now++ == 0) { /* Warn only for the first of consecutive dropped events. */
             log_warn("%s: the %s handler is %zu events behind; new events are dropped until it "
                      "catches up",
                      h->where, h->name, h->queued);
@@ -178,14 +178,16 @@ static void note_failure(struct handler *h, const char *message)
     struct scripts *s = h->vm->scripts;
     h->errors++;
     h->failing = true;
-    h->failed_now = h->working != NULL;
+    h->failed_now = h->working != NULL; /* True if the error occurred while handling an event. */
     (void)snprintf(h->last_error, sizeof h->last_error, "%s", message);
     vm_redact(h->vm, h->last_error, strlen(h->last_error));
+    /* Log at most one error per second for each handler. */
     if (log_allowed(&h->error_log_limit, s->env->ops->mono_ms(s->env), 1000)) {
         log_error("%s: on %s: %s", h->where, h->name, h->last_error);
     }
 }
 
+/* Calls `fn` with the label and the error of each of the VM's handlers whose last call failed. */
 void hooks_each_failing(const struct vm *vm,
                         void (*fn)(void *arg, const char *label, const char *error), void *arg)
 {
@@ -211,6 +213,8 @@ int host_failed(lua_State *L)
     return 0;
 }
 
+/* Writes a handler's output to the node's log, without trailing newlines and cut off at 2,000
+ * bytes. `arg` is the struct handler. */
 void handler_log_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     const struct handler *h = arg;
@@ -293,6 +297,7 @@ struct handler *handler_new(lua_State *L, const char *name, bool leader_only)
     }
     ASSERT(h != NULL);
     (void)snprintf(h->where, sizeof h->where, "%s", lua_tostring(L, -1));
+    /* Remove the trailing ": " from "FILE:LINE: ". */
     size_t n = strlen(h->where);
     while (n > 0 && (h->where[n - 1] == ' ' || h->where[n - 1] == ':')) {
         h->where[--n] = 0;
@@ -339,8 +344,9 @@ int host_on(lua_State *L)
     return 0;
 }
 
-/* Implements every(ms, fn, options, at_ms, zone), which registers a timer. The caller has validated
- * the zone. */
+/* Implements every(ms, fn, options, at_ms, zone), which registers a timer that calls `fn` every
+ * `ms`. The optional `at_ms` is a time of day in the time zone `zone`, which the caller has
+ * validated. */
 int host_every(lua_State *L)
 {
     lua_Integer ms = luaL_checkinteger(L, 1);
@@ -410,6 +416,7 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
  * change repeats that time, the timer fires only once. */
 static int64_t next_daily_ms(const struct handler *h, int64_t after_ms)
 {
+    /* Try each local day, counted from 1970. Start two days early to allow for any UTC offset. */
     for (int64_t day = after_ms / 86400000 - 2;; day++) {
         int64_t utc_s;
         bool skipped;
@@ -445,8 +452,8 @@ static void on_every(void *arg)
     if (s->halting) {
         return;
     }
-    start_period(h, true);
-    if (h->vm->retired || (h->leader_only && !(s->role == ROLE_LEADER))) {
+    start_period(h, /*ran=*/true);
+    if (h->vm->retired || (h->leader_only && s->role != ROLE_LEADER)) {
         return;
     }
     /* An event is queued, but the task limit kept the handler's task from starting. Try again. */
@@ -472,7 +479,7 @@ void hooks_activate(struct vm *vm)
         if (h->period_ms != 0 && h->timer == NULL) {
             h->timer = env->ops->timer_new(env, on_every, h);
             if (h->timer != NULL) {
-                start_period(h, false);
+                start_period(h, /*ran=*/false);
             }
         }
     }
@@ -495,18 +502,17 @@ void hooks_free_vm(struct vm *vm)
     }
 }
 
-/* Returns the handler in `new_vm` that replaces a handler of the old VM after a reload, or NULL.
- * The parameter `of` is the old handler. Handlers of the same hook are matched by their order of
- * registration. */
-static struct handler *find_successor(const struct vm *old, const struct handler *of,
+/* Returns the handler in `new_vm` that replaces `old_handler` after a reload, or NULL. The nth
+ * handler of a hook in the old VM is replaced by the nth handler of that hook in the new VM. */
+static struct handler *find_successor(const struct vm *old_vm, const struct handler *old_handler,
                                       struct vm *new_vm)
 {
-    size_t n = 0;
-    for (const struct handler *h = old->handlers; h != of; h = h->next) {
-        n += strcmp(h->name, of->name) == 0;
+    size_t position = 0;
+    for (const struct handler *h = old_vm->handlers; h != old_handler; h = h->next) {
+        position += strcmp(h->name, old_handler->name) == 0;
     }
     for (struct handler *h = new_vm->handlers; h != NULL; h = h->next) {
-        if (strcmp(h->name, of->name) == 0 && n-- == 0) {
+        if (strcmp(h->name, old_handler->name) == 0 && position-- == 0) {
             return h;
         }
     }
@@ -518,6 +524,7 @@ static struct handler *find_successor(const struct vm *old, const struct handler
 void hooks_move(struct vm *old, struct vm *new_vm)
 {
     for (struct handler *h = old->handlers; h != NULL; h = h->next) {
+        /* Only hook handlers (period 0) pass their events on. Timers are just stopped. */
         struct handler *to = h->period_ms == 0 ? find_successor(old, h, new_vm) : NULL;
         if (h->timer != NULL) {
             old->scripts->env->ops->timer_stop(h->timer);
@@ -530,6 +537,7 @@ void hooks_move(struct vm *old, struct vm *new_vm)
         if (h->working != NULL) {
             handler_enqueue(to, h->working->payload);
         }
+        /* Move the queued events, and carry over the counts of events that were dropped. */
         for (struct hook_item *it = take_item(h); it != NULL; it = take_item(h)) {
             to->missed_now += it->missed;
             handler_enqueue(to, it->payload);

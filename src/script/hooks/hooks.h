@@ -22,7 +22,7 @@ int host_on(lua_State *L);
 int host_every(lua_State *L);
 int host_next(lua_State *L);
 int host_failed(lua_State *L);
-/* [-0, +n] The Lua functions host.on_job and node.jobs. MAY_RAISE */
+/* [-0, +n] Implement the Lua functions host.on_job() and node.jobs(). MAY_RAISE */
 int host_on_job(lua_State *L);
 int node_jobs(lua_State *L);
 /* [-0, +0] Appends a table for each of the VM's handlers of `hook` to the list on top of the stack.

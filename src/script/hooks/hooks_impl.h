@@ -27,7 +27,7 @@ struct handler {
     struct handler *next;
     struct vm *vm;
     char name[16];                    /* The hook's name, "every" for a timer, or "job". */
-    char job[JOB_NAME_BYTES_MAX + 1]; /* The name of the jobs that it handles, or "". */
+    char job[JOB_NAME_BYTES_MAX + 1]; /* For a job handler, the job name. Otherwise "". */
     char where[160];                  /* The FILE:LINE that registered the handler. */
     int fn;                           /* Registry reference to the Lua function. */
     bool leader_only;
@@ -53,7 +53,7 @@ void handler_enqueue(struct handler *h, struct hook_payload *p);
 bool handler_idle(const struct handler *h);
 /* Adds the function in argument 2 to the VM's handlers. MAY_RAISE */
 struct handler *handler_new(lua_State *L, const char *name, bool leader_only);
-/* Raises an error that names the function `what` unless a script's top level is running. */
+/* Raises an error unless a script is being loaded. `what` is the function name for the message. */
 void handler_require_loading(lua_State *L, const char *what);
 /* Writes a handler's output to the node's log. `arg` is the struct handler. */
 void handler_log_output(void *arg, const char *kind, struct span text, struct span columns);

@@ -57,24 +57,26 @@ static void *find_handler(void *arg, const struct job_queue *q)
 /* Implements on_job(name, fn), which registers the handler for the jobs with this name. */
 int host_on_job(lua_State *L)
 {
-    const struct vm *own = script_vm(L);
+    const struct vm *this_vm = script_vm(L);
     struct span name;
     name.data = luaL_checklstring(L, 1, &name.len);
     luaL_argcheck(L, job_name_valid(name), 1, "use 1 to 64 letters, digits, '_', '-' or '.'");
     luaL_checktype(L, 2, LUA_TFUNCTION);
     handler_require_loading(L, "on_job()");
-    for (const struct vm *vm = own->scripts->vms; vm != NULL; vm = vm->next) {
+    for (const struct vm *vm = this_vm->scripts->vms; vm != NULL; vm = vm->next) {
         /* A job name may have only one handler per VM, and only one among all node scripts. During
-         * a reload, the old versions of the scripts are ignored. */
-        bool rival = vm == own || (own->kind == VM_SCRIPT && vm->kind == VM_SCRIPT &&
-                                   !vm->retired && vm->loading == (own->scripts->reload != NULL));
-        const struct handler *other = rival ? handler_in(vm, name) : NULL;
+         * a reload, only the new versions of the scripts count, which have `loading` set. At
+         * startup, only the scripts that have finished loading count. */
+        bool may_conflict =
+            vm == this_vm || (this_vm->kind == VM_SCRIPT && vm->kind == VM_SCRIPT && !vm->retired &&
+                              vm->loading == (this_vm->scripts->reload != NULL));
+        const struct handler *other = may_conflict ? handler_in(vm, name) : NULL;
         if (other != NULL) {
             return luaL_error(L, "the job '%s' already has a handler at %s", name.data,
                               other->where);
         }
     }
-    struct handler *h = handler_new(L, "job", true);
+    struct handler *h = handler_new(L, "job", /*leader_only=*/true);
     memcpy(h->job, name.data, name.len);
     return 0;
 }
@@ -88,7 +90,8 @@ static void set_error(struct job_task *j, struct span message)
     j->outcome.error = span_make(j->error, message.len);
 }
 
-/* Receives the outcome from the runtime's run_job(), and logs anything that the handler prints. */
+/* Receives the output of a job's task. The runtime's run_job() reports the outcome as output of the
+ * kind "failed", "gave up" or "repeats". Any other output is logged. */
 static void on_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     struct job_task *j = arg;
@@ -137,7 +140,7 @@ static void *start_job(void *arg, void *handler, const struct job *job, struct j
     char name[64];
     (void)arg;
     (void)snprintf(name, sizeof name, "job %.*s/%.*s", SPAN_ARG(job->owner), SPAN_ARG(job->name));
-    job_put_json(job, true, &json);
+    job_put_json(job, /*with_data=*/true, &json);
     if (j != NULL && !json.failed) {
         j->handler = h;
         j->attempt = attempt;
@@ -177,8 +180,8 @@ struct job_runner *job_handlers_start(struct scripts *s)
 }
 
 /* Implements node.jobs(), which lists the job queues from this node's store, even without a leader.
- * Each queue has the field `handled`, which is true if this node has a handler for its jobs. The
- * second result holds the limits per owner. */
+ * Each queue has the field `handled`, which is true if this node has a handler for its jobs. A
+ * second table holds the limits on the number and size of one owner's jobs. */
 int node_jobs(lua_State *L)
 {
     struct vm *vm = script_vm(L);
@@ -189,6 +192,7 @@ int node_jobs(lua_State *L)
     lua_json_decode(L, buf_span(&vm->scratch));
     for (lua_Integer i = 1; lua_rawgeti(L, -1, i) == LUA_TTABLE; i++) {
         (void)lua_getfield(L, -1, "queue");
+        /* The field `queue` has the form "OWNER/NAME". */
         const char *queue = lua_tostring(L, -1), *slash = strchr(queue, '/');
         const struct job_queue q = { .owner = span_make(queue, (size_t)(slash - queue)),
                                      .name = span_of(slash + 1) };

@@ -25,7 +25,7 @@
 #define SOON_MS  1
 /* How long a job's outcome waits so that it can be sent in a batch with others. */
 #define BATCH_MS 5
-#define PAUSE_MS 20 /* The delay while a new leader is not ready. */
+#define PAUSE_MS 20 /* The polling interval while a new leader is not ready to start jobs. */
 /* The longest delay between two searches for due jobs. A new handler or a clock change is noticed
  * within this time. */
 #define IDLE_MS  1000
@@ -59,8 +59,8 @@ struct job_runner {
     struct request request;
     struct span argv[2];
     struct buf batch;
-    /* The maximum number of outcomes in one `finish-jobs` request. It shrinks while requests
-     * fail. */
+    /* The maximum number of outcomes in one `finish-jobs` request. This limit is lowered when such
+     * a request fails. */
     size_t batch_max;
     uint64_t succeeded, failed;
     struct log_limit failure_log_limit;
@@ -127,18 +127,19 @@ static void schedule_send(struct job_runner *r, uint64_t after_ms)
 static void on_recorded(struct request *request, const struct answer *response)
 {
     struct job_runner *r = request->arg;
-    bool again = response->code != 0 && r->leads;
+    bool retry = response->code != 0 && r->leads;
     r->sending = false;
-    /* Send fewer outcomes per request after a failure, because a full batch of repeating jobs with
-     * large data can exceed the instruction budget of a transaction. */
-    r->batch_max = again ? (r->batch_max + 3) / 4 : JOBS_UNRECORDED_MAX;
-    if (!again) {
+    /* After a failure, send only a quarter as many outcomes per request, because a full batch of
+     * repeating jobs with large data can exceed the instruction budget of a transaction. */
+    r->batch_max = retry ? (r->batch_max + 3) / 4 : JOBS_UNRECORDED_MAX;
+    if (!retry) {
         free_attempts_in(r, ATTEMPT_SENT);
     } else if (log_allowed(&r->failure_log_limit, mono_ms(r), IDLE_MS)) {
         log_warn("cannot record the outcomes of jobs: %s", response->error->message);
     }
+    /* An attempt that is no longer running has an outcome that must still be sent. */
     if (r->attempts_count > r->running) {
-        schedule_send(r, again ? IDLE_MS : BATCH_MS);
+        schedule_send(r, retry ? IDLE_MS : BATCH_MS);
     }
     schedule_pass(r);
 }
@@ -152,6 +153,7 @@ static void send_outcomes(void *arg)
     buf_clear(&r->batch);
     buf_put_u8(&r->batch, '[');
     for (struct job_attempt *a = r->attempts; a != NULL; a = a->next) {
+        /* Send the first `batch_max` finished attempts. The others wait for a later request. */
         if (a->state != ATTEMPT_RUNNING) {
             a->state = ++count <= r->batch_max ? ATTEMPT_SENT : ATTEMPT_FINISHED;
         }
@@ -205,6 +207,7 @@ void job_attempt_finish(struct job_attempt *a, const struct job_outcome *outcome
     r->running--;
     schedule_pass(r);
     encode_outcome(a, outcome);
+    /* Record nothing if the job was interrupted or memory ran out. The job then runs again. */
     if (outcome->result == JOB_INTERRUPTED || a->outcome.failed) {
         free_attempt(a);
         return;
@@ -259,7 +262,7 @@ static void find_next(struct job_pass *p, struct due_queue *q, enum job_state st
 {
     struct job *job = &q->next[state];
     bool found = jobs_next_due(p->store, &q->queue, state, after, job);
-    /* Skip jobs that are running or whose outcome has not committed yet (JR3). */
+    /* Skip jobs that are running or whose outcome has not committed yet (JR3 in job_runner.h). */
     while (found && is_attempted(p->runner, job->id)) {
         found = jobs_next_due(p->store, &q->queue, state, job, job);
     }
@@ -295,12 +298,14 @@ static bool collect_queue(void *arg, const struct job_queue *queue)
 static bool has_capacity(const struct job_runner *r, const struct job_queue *q)
 {
     size_t of_owner = 0, of_queue = 0;
+    /* Count the running jobs of the queue's owner and of the queue. a->queue is "OWNER/NAME". */
     for (const struct job_attempt *a = r->attempts; a != NULL; a = a->next) {
         if (a->state == ATTEMPT_RUNNING && span_eq(q->owner, span_make(a->queue, a->owner_len))) {
             of_owner++;
             of_queue += span_is(q->name, a->queue + a->owner_len + 1);
         }
     }
+    /* An owner without a running job may exceed the overall limit, so others cannot block it. */
     return r->attempts_count < JOBS_UNRECORDED_MAX && of_queue < JOBS_RUNNING_PER_QUEUE_MAX &&
            of_owner < JOBS_RUNNING_PER_OWNER_MAX &&
            (of_owner == 0 || r->running < JOBS_RUNNING_MAX);
@@ -335,6 +340,7 @@ static bool start_attempt(struct job_runner *r, void *handler, const struct job 
 /* Starts the queue's job that has been due longest. Returns false if none can start. */
 static bool start_next(struct job_pass *p, struct due_queue *q)
 {
+    /* Choose between the next job that has failed before and the next one that has not. */
     bool retry =
         q->has_next[JOB_FAILING] &&
         (!q->has_next[JOB_WAITING] || q->next[JOB_FAILING].due_ms < q->next[JOB_WAITING].due_ms);
@@ -355,10 +361,11 @@ static void start_due_jobs(struct job_pass *p)
     jobs_each_queue(p->store, SPAN_EMPTY, collect_queue, p);
     struct due_queue *queues = (struct due_queue *)(void *)r->queues.data;
     size_t count = r->queues.len / sizeof *queues;
-    /* Visit the queues round-robin, starting where the previous search for due jobs stopped. */
-    for (size_t at = r->turn, idle = 0; idle < count; at++) {
+    /* Visit the queues round-robin, starting where the previous search for due jobs stopped. Stop
+     * after a full round in which no queue started a job. */
+    for (size_t at = r->turn, failures_in_a_row = 0; failures_in_a_row < count; at++) {
         bool started = start_next(p, &queues[at % count]);
-        idle = started ? 0 : idle + 1;
+        failures_in_a_row = started ? 0 : failures_in_a_row + 1;
         r->turn = started ? at % count + 1 : r->turn;
     }
 }
@@ -398,6 +405,7 @@ static void run_pass(void *arg)
     if (ready) {
         start_due_jobs(&p);
     }
+    /* A ready leader without any jobs needs no timer, because the next commit wakes the runner. */
     if (!ready || r->running > 0 || jobs_exist(p.store)) {
         r->o.env->ops->timer_start(r->pass_timer, p.wait_ms);
     }

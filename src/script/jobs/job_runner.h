@@ -25,7 +25,7 @@ struct job_executor {
      * only during the call. The executor must call job_attempt_finish() later, never from inside
      * this function. */
     void *(*start)(void *arg, void *handler, const struct job *job, struct job_attempt *attempt);
-    /* Stops a job. Its attempt is invalid afterwards. */
+    /* Stops a running job. The executor must not use the job's struct job_attempt afterwards. */
     void (*cancel)(void *arg, void *handle);
 };
 
@@ -41,7 +41,7 @@ struct job_runner_options {
 struct job_outcome {
     enum { JOB_SUCCEEDED, JOB_FAILED, JOB_GAVE_UP, JOB_REPEATS, JOB_INTERRUPTED } result;
     struct span error;  /* For JOB_FAILED and JOB_GAVE_UP. It is copied. */
-    uint64_t repeat_ms; /* For JOB_REPEATS, the delay of the job that replaces this one. */
+    uint64_t repeat_ms; /* For JOB_REPEATS, the delay until the job runs again. */
 };
 
 /* Creates a runner. Aborts if memory runs out. */

@@ -29,7 +29,8 @@ static int command_kind(lua_State *L)
     return 1;
 }
 
-/* Pushes a table of the bundle's files by path. MAY_RAISE */
+/* Pushes a table that maps the path of each file in `bundle`, a packed set of Lua files, to the
+ * file's text. MAY_RAISE */
 static void push_modules(lua_State *L, struct span bundle)
 {
     struct reader r;
@@ -43,9 +44,9 @@ static void push_modules(lua_State *L, struct span bundle)
     }
 }
 
-/* Makes a client script's task start in lua/node/client_script.lua, which sets up its modules and
- * dry run. The call run(chunk, ...) becomes prepare(context, run, chunk, ...). Runs in protected
- * mode. */
+/* Inserts a preparation step before a client's script runs. The task was set up to call run(chunk,
+ * ...). It now calls prepare(context, run, chunk, ...), where `prepare` is the function in
+ * lua/node/client_script.lua that sets up the modules and the dry run. Runs in protected mode. */
 static int insert_preparation(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "command_kind", command_kind },
@@ -55,6 +56,7 @@ static int insert_preparation(lua_State *L)
                                           { NULL, NULL } };
     const struct preparation *p = lua_touserdata(L, 1);
     lua_State *co = p->t->co;
+    /* Push `prepare`, and then build the context table. */
     push_runtime(L, "require_builtin");
     lua_pushliteral(L, "node.client_script");
     lua_call(L, 1, 1);
@@ -66,9 +68,11 @@ static int insert_preparation(lua_State *L)
     push_modules(L, p->script->modules);
     lua_setfield(L, -2, "modules");
     script_set_bool(L, "dry_run", p->script->dry_run);
+    /* The chunk is at index 2 of the coroutine, and its first upvalue is its globals. */
     (void)lua_getupvalue(co, 2, 1);
     lua_xmove(co, L, 1);
     lua_setfield(L, -2, "globals");
+    /* Move `prepare` and the context to the bottom of the coroutine's stack. */
     lua_xmove(L, co, 2);
     lua_rotate(co, 1, 2);
     p->t->args += 2;
@@ -82,14 +86,15 @@ struct task *scripts_run_client(struct session *x, const struct client_script *s
 {
     struct error e;
     /* A dry run replaces some Lua functions, so it runs in a new VM and not in the session's VM. */
-    struct session place = *x;
-    if (script->dry_run && (place.vm = vm_new(x->vm->scripts, VM_SESSION, "dry run", &e)) == NULL) {
+    struct session run_session = *x;
+    if (script->dry_run &&
+        (run_session.vm = vm_new(x->vm->scripts, VM_SESSION, "dry run", &e)) == NULL) {
         return NULL;
     }
-    struct task *t =
-        scripts_run(&place, script->name, script->text, script->args, script->args_count, on, arg);
+    struct task *t = scripts_run(&run_session, script->name, script->text, script->args,
+                                 script->args_count, on, arg);
     if (script->dry_run) {
-        vm_retire(place.vm);
+        vm_retire(run_session.vm);
     }
     if (t == NULL) {
         return NULL;

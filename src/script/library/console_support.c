@@ -16,7 +16,8 @@ struct completion {
     struct span line;
 };
 
-/* Creates the coroutine that computes the completions. Runs in protected mode. */
+/* Creates the coroutine that computes the tab completions of a console line. Argument 1 is a struct
+ * completion. Runs in protected mode. */
 static int build_completion(lua_State *L)
 {
     struct completion *c = lua_touserdata(L, 1);
@@ -29,6 +30,8 @@ static int build_completion(lua_State *L)
         sandbox_compile(L, span_make(file->text, file->len), "node/line_completion.lua", &e) != 0) {
         return luaL_error(L, "node/line_completion.lua: %s", file != NULL ? e.message : "missing");
     }
+    /* The chunk's four arguments are `host`, the session's globals, the VM's globals and the
+     * line. */
     (void)script_push_host(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, c->x->env);
     lua_rawgeti(L, LUA_REGISTRYINDEX, c->x->vm->sandbox.globals);
@@ -53,7 +56,7 @@ struct task *scripts_complete(struct session *x, struct span line, const struct 
     if (vm_protected(x->vm, build_completion, &c, &e) == 0) {
         task_start(t);
     } else {
-        task_fail(t, 1, &e);
+        task_fail(t, /*status=*/1, &e);
     }
     return t;
 }
@@ -65,7 +68,8 @@ struct node_position {
     lua_Integer index; /* Zero-based position in the profile's list of nodes, or -1. */
 };
 
-/* Finds a node's index in the `nodes` list of the profile's JSON. It runs in a protected call. */
+/* Finds a node's address in the `nodes` list of the profile's JSON, and stores its 0-based index in
+ * the struct node_position that is argument 1. It runs in a protected call. */
 static int find_node_position(lua_State *L)
 {
     struct node_position *p = lua_touserdata(L, 1);
@@ -93,6 +97,7 @@ void scripts_prompt(struct scripts *s, struct buf *out)
         return;
     }
     cluster_status(s->cluster, &st);
+    /* Look up this node's index in the profile's list of nodes. It stays -1 if it is not there. */
     struct node_position p = { s->config_json, st.address, -1 };
     (void)vm_protected(s->shipped, find_node_position, &p, &e);
     (void)snprintf(name, sizeof name, "node%d", (int)p.index);

@@ -25,7 +25,8 @@ struct dry_run {
     struct cluster_replay from;
     uint64_t at, now_ms;
     unsigned attempts;
-    struct buf entries, words; /* The copied log, and the text of a command's arguments. */
+    /* `entries` is a copy of the log. `words` holds the current command's arguments. */
+    struct buf entries, words;
     size_t argc;
 };
 
@@ -84,7 +85,8 @@ static int collect_copy(lua_State *L)
     return 0;
 }
 
-/* Wakes the task that waits for the operation, and frees the dry run if it was abandoned. */
+/* Wakes the task that waits for the dry run's current operation. If the script's VM was closed in
+ * the meantime, also frees the dry run. */
 static void finish_operation(struct dry_run *d)
 {
     struct await *a = d->await;
@@ -113,7 +115,7 @@ static void apply_entries(struct env_job *job)
         if (a->code == 0) {
             store_group_commit(d->copy.store);
         }
-        d->s->env->ops->rest(d->s->env, job);
+        d->s->env->ops->rest(d->s->env, job); /* Pauses this job if the node is busy. */
     }
     buf_free(&d->entries);
     a->code = a->code != 0 ? a->code : state_copy_open(&d->copy, &d->options, &a->error);
@@ -139,11 +141,12 @@ static void begin_copying(struct dry_run *d)
 {
     d->attempts++;
     buf_clear(&d->entries);
-    cluster_replay_begin(d->s->cluster, UINT64_MAX, &d->from);
+    cluster_replay_begin(d->s->cluster, UINT64_MAX, &d->from); /* Selects the newest snapshot. */
     d->at = d->from.snapshot_index;
 }
 
-/* Copies one slice of the log. It starts over if a new snapshot has truncated the log. */
+/* Copies the next part of the log, and schedules itself again until all committed entries are
+ * copied. It then loads the snapshot. If a new snapshot has truncated the log, it starts over. */
 static void copy_slice(void *arg)
 {
     struct dry_run *d = arg;
@@ -190,7 +193,7 @@ int dry_run_copy_state(lua_State *L)
 {
     struct task *t = task_current(L);
     struct scripts *s = t->vm->scripts;
-    (void)script_cluster(L);
+    (void)script_cluster(L); /* Raises an error if the node is still starting. */
     lua_settop(L, 0);
     if (s->dry_runs == COPIES_MAX) {
         lua_pushnil(L);
@@ -247,7 +250,8 @@ static void run_command(struct env_job *job)
     }
 }
 
-/* Continuation that returns the command's outcome, or nil, message, code, hint. */
+/* Resumes the task after a command has run on the copy. Lua gets the command's outcome, or nil,
+ * message, code, hint. */
 static int return_outcome(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;

@@ -51,7 +51,7 @@ static void lose_feed(struct script_feed *f, const char *why)
 static void on_item(void *arg, uint64_t index, struct span json)
 {
     struct script_feed *f = arg;
-    if (index == 0 && json.len == 0) {
+    if (index == 0 && json.len == 0) { /* An empty item signals a restored snapshot. */
         lose_feed(f, "a snapshot replaced the state, so some changes were missed");
     } else if (f->items.len - f->at + json.len > FEED_BYTES_MAX) {
         lose_feed(f, "the reader is too slow, so the buffer overflowed");
@@ -110,6 +110,7 @@ static int feed_end(lua_State *L)
 {
     struct script_feed **slot = luaL_checkudata(L, 1, FEED_META);
     struct task *t = script_vm(L)->scripts->running;
+    /* Search the running task's list of feeds. If no task is running, the loop is skipped. */
     for (struct script_feed **at = t != NULL ? &t->feeds : NULL; at != NULL && *at != NULL;
          at = &(*at)->next) {
         struct script_feed *f = *at;
@@ -169,6 +170,7 @@ static int feed_next(lua_State *L)
     struct task *t = f->task;
     lua_Integer ms = luaL_optinteger(L, 2, 1000);
     luaL_argcheck(L, ms >= 0 && ms <= 60000, 2, "the timeout must be at most a minute");
+    /* Return at once if an item is unread, if the feed has failed, or if the task cannot wait. */
     if (f->at < f->items.len || f->lost || !lua_isyieldable(L)) {
         return next_done(L, LUA_OK, 0);
     }
@@ -205,7 +207,8 @@ static int feed_new(lua_State *L)
         return luaL_error(L, "out of memory");
     }
     f->watch = watch;
-    /* Items may have been lost during sink->feed() above, before f->watch was set. */
+    /* sink->feed() may have delivered old items and overflowed the buffer. The feed could not be
+     * closed then, because f->watch was not set yet. */
     if (f->lost) {
         close_feed(f);
     }

@@ -77,19 +77,21 @@ static int retry_call(lua_State *L, int status, lua_KContext context)
  * script gets the error and may retry it. */
 static bool should_retry(struct task *t, struct await *a)
 {
-    bool open = a->code == ERR_UNKNOWN;
-    bool later = a->code == ERR_NOQUORUM || a->code == ERR_NOTREADY || a->code == ERR_BUSY;
+    bool outcome_unknown = a->code == ERR_UNKNOWN;
+    bool temporary = a->code == ERR_NOQUORUM || a->code == ERR_NOTREADY || a->code == ERR_BUSY;
     struct env *env = t->vm->scripts->env;
-    if (!a->retryable || !(open || (later && a->may_have_run))) {
+    /* A temporary error is retried only if an earlier attempt left the outcome unknown. */
+    if (!a->retryable || !(outcome_unknown || (temporary && a->may_have_run))) {
         return false;
     }
-    if (open) {
+    if (outcome_unknown) {
         a->may_have_run = true;
         a->first = a->error;
     }
     if (env->ops->mono_ms(env) + CALL_PAUSE_MS < a->deadline_ms) {
         return true;
     }
+    /* The deadline has passed, so report the error that left the outcome unknown. */
     a->error = a->first;
     a->code = ERR_UNKNOWN;
     return false;
@@ -107,24 +109,26 @@ static int call_done(lua_State *L, int status, lua_KContext context)
         return lua_yieldk(L, 0, 0, retry_call);
     }
     bool raw = a->raw, failed = a->code != 0;
-    /* await_json() leaves the JSON text on the stack below the decoded value. */
+    /* await_json() leaves the JSON text on the stack below the decoded value, so a caller that
+     * wants the raw text gets both. */
     int values = await_json(L, await_end(L), "null");
     return raw && !failed ? 2 : values;
 }
 
-/* Adds a random --request ID to a write command that has none. Returns the new number of
- * arguments. */
-static int add_request_id(struct task *t, struct await *a, int n)
+/* Adds a random --request ID to a write command that has none, and returns the new number of
+ * arguments. Also marks the call as retryable if the command is a transaction. */
+static int add_request_id(struct task *t, struct await *a, int argc)
 {
     struct scripts *s = t->vm->scripts;
     const struct command_def *def = registry_find(s->registry, a->argv[0]);
     a->retryable = def != NULL && def->kind == COMMAND_TRANSACTION;
+    /* Only a transaction that writes needs an ID. */
     if (!a->retryable || def->read != READ_NONE) {
-        return n;
+        return argc;
     }
-    for (int i = 1; i < n && !span_is(a->argv[i], "--"); i++) {
+    for (int i = 1; i < argc && !span_is(a->argv[i], "--"); i++) {
         if (command_names_request(a->argv[i])) {
-            return n;
+            return argc;
         }
     }
     uint64_t random[2];
@@ -132,10 +136,10 @@ static int add_request_id(struct task *t, struct await *a, int n)
     (void)snprintf(a->id, sizeof a->id, "%016llx%016llx", (unsigned long long)random[0],
                    (unsigned long long)random[1]);
     /* Insert --request right after the command name, because a later `--` would end the options. */
-    memmove(a->argv + 3, a->argv + 1, (size_t)(n - 1) * sizeof *a->argv);
+    memmove(a->argv + 3, a->argv + 1, (size_t)(argc - 1) * sizeof *a->argv);
     a->argv[1] = span_of("--request");
     a->argv[2] = span_of(a->id);
-    return n + 2;
+    return argc + 2;
 }
 
 /* Returns a pointer to the newest log index that the task's caller has seen. Requests carry this
@@ -163,6 +167,7 @@ static int call_command(lua_State *L, bool raw)
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "a command cannot be called from inside a sort or gsub callback");
     }
+    /* The argument array has spare entries, so that add_request_id() can insert an option. */
     struct await *a = await_new(t);
     if (a == NULL || (a->argv = mem_zalloc(((size_t)n + 4) * sizeof *a->argv)) == NULL) {
         mem_free(a);
@@ -183,6 +188,7 @@ static int call_command(lua_State *L, bool raw)
                                    .arg = a,
                                    .client = t->id,
                                    .seen_index = session_index_of(t) };
+    /* If the task belongs to a client's session, pass the command's streamed output on to it. */
     if (t->on != NULL && t->session != NULL) {
         a->request.output = on_streamed_output;
         a->request.room = accepts_output;
@@ -200,8 +206,7 @@ static int host_ask(lua_State *L) { return call_command(L, true); }
 
 /* ---- Other host functions -------------------------------------------------------------------- */
 
-/* The continuation of a host function that has waited for a timer or a slow client. It returns no
- * values to Lua. */
+/* Resumes a task that has waited for a timer or for a slow client. It returns no values to Lua. */
 static int emit_done(lua_State *L, int status, lua_KContext context)
 {
     (void)L, (void)status, (void)context;
@@ -215,6 +220,7 @@ static int wait_for_caller(lua_State *L, int status, lua_KContext context)
     struct scripts *s = t->vm->scripts;
     struct request_sink *sink = &s->sink;
     (void)status, (void)context;
+    /* Sending empty output only asks whether the client can accept more. */
     if (sink->output == NULL ||
         sink->output(sink->service, t->node_request, "", (struct span){ NULL, 0 })) {
         return 0;
@@ -229,6 +235,8 @@ static int wait_for_caller(lua_State *L, int status, lua_KContext context)
 static int emit_to_caller(lua_State *L, struct task *t, const char *kind, struct span text)
 {
     struct request_sink *sink = &t->vm->scripts->sink;
+    /* sink->output() returns true if the client can accept more. A task that cannot yield here
+     * continues even if the client is slow. */
     if (sink->output == NULL || sink->output(sink->service, t->node_request, kind, text) ||
         !lua_isyieldable(L)) {
         return 0;
@@ -260,12 +268,14 @@ static int host_emit(lua_State *L)
     const char *kind = luaL_checkstring(L, 1);
     text.data = luaL_checklstring(L, 2, &text.len);
     columns.data = luaL_optlstring(L, 3, "", &columns.len);
+    /* Count the output against the script's instruction budget: one instruction per 16 bytes. */
     sandbox_charge(L, text.len / 16);
     if (t->on != NULL) {
         t->on->output(t->arg, kind, text, columns);
     } else if (t->node_request != NULL) {
         return emit_to_caller(L, t, kind, text);
     }
+    /* The task is paused if its client is not keeping up with the output. */
     if (t->paused && lua_isyieldable(L)) {
         t->state = TASK_BLOCKED;
         return lua_yieldk(L, 0, 0, emit_done);
@@ -319,6 +329,8 @@ static int host_log(lua_State *L)
 {
     static const char *const names[] = { "debug", "info", "warn", "error", NULL };
     int level = luaL_checkoption(L, 1, "info", names);
+    /* Use the task's name if a task is calling, and the script's name otherwise, as during
+     * loading. */
     const struct task *t = script_vm(L)->scripts->running;
     log_write((enum log_level)level, LOG_MODULE, "%s: %s",
               t != NULL && t->co == L ? t->name : script_vm(L)->name, luaL_checkstring(L, 2));
@@ -344,6 +356,7 @@ static int host_define(lua_State *L)
     return 1;
 }
 
+/* Pushes a command's definition as a Lua table. */
 void script_push_definition(lua_State *L, const struct command_def *def)
 {
     struct buf *json = &script_vm(L)->scratch;
@@ -359,6 +372,7 @@ static int guard_message(lua_State *L)
     if (!lua_istable(L, 1)) { /* A table is a deliberate rejection and needs no traceback. */
         sandbox_tostring(L, 1, NULL);
         luaL_traceback(L, L, NULL, 1);
+        /* Pack the message and the traceback, the top two values, into a list. */
         lua_createtable(L, 2, 0);
         lua_insert(L, -3);
         lua_rawseti(L, -3, 2);
@@ -378,7 +392,7 @@ static int guard_done(lua_State *L, int status, lua_KContext context)
         return lua_gettop(L);
     }
     lua_pushboolean(L, 0);
-    lua_insert(L, -2);
+    lua_insert(L, -2); /* Move `false` below the error. */
     return 2;
 }
 
@@ -388,6 +402,8 @@ static int host_guard(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TFUNCTION);
     int arguments = lua_gettop(L) - 1;
+    /* Put the message handler at index 1, below `f`. guard_done() returns the results, whether or
+     * not `f` yields. */
     lua_pushcfunction(L, guard_message);
     lua_insert(L, 1);
     return guard_done(L, lua_pcallk(L, arguments, LUA_MULTRET, 1, 0, guard_done), 0);

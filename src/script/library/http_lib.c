@@ -9,7 +9,8 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-/* Stores the response in await->json: the status, the length-prefixed headers, and the body. */
+/* Receives an HTTP response, and wakes the waiting task. The buffer await->json does not hold JSON
+ * here, but the status, the length-prefixed headers, and the body. */
 static void on_reply(void *arg, const struct http_reply *r)
 {
     struct await *a = arg;
@@ -31,19 +32,21 @@ static void cancel_call(struct scripts *s, struct await *a)
     s->outgoing.cancel(s->outgoing.arg, a->number);
 }
 
-/* Resumes the task. Returns status, headers and body, or nil, message, code, hint[, status]. */
+/* Resumes the task after an HTTP request. Lua gets the HTTP status, headers and body. After an
+ * error, it gets nil, message, code and hint, and then the HTTP status if one was received. */
 static int http_done(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
     struct await *a = t->await;
     struct reader r;
     (void)status, (void)context;
+    /* Here a->json does not hold JSON, but the encoded status, headers and body. */
     reader_init(&r, a->json.data, a->json.len);
     uint32_t http_status = reader_u32(&r);
     lua_settop(L, 0);
     if (a->code != 0) {
         (void)await_error(L, await_end(L));
-        lua_settop(L, 4);
+        lua_settop(L, 4); /* Add nil for a missing hint, so that the status is the fifth result. */
         if (http_status != 0) {
             lua_pushinteger(L, http_status);
         }
@@ -62,7 +65,8 @@ static int http_done(lua_State *L, int status, lua_KContext context)
     return 3;
 }
 
-/* Returns the number of requests that the tasks of a VM are waiting for. */
+/* Returns the number of HTTP requests that the tasks of a VM are waiting for. Such a wait is
+ * recognized by its `cancel` callback. */
 static size_t calls_in_progress(const struct vm *vm)
 {
     size_t count = 0;
@@ -80,6 +84,8 @@ static int start_call(const struct vm *vm, struct http_call *call, struct await 
     if (sink->call == NULL) {
         return error_set(&a->error, ERR_NOTREADY, "this node cannot send requests");
     }
+    /* `own` exempts the request from the limit that scripts share. `only` is a plugin's list of
+     * allowed URLs. */
     call->own = vm->kind == VM_PLUGIN;
     call->only = vm->outgoing;
     if (call->own && calls_in_progress(vm) >= PLUGIN_OUTGOING_CALLS_MAX) {
@@ -95,7 +101,7 @@ int host_http(lua_State *L)
 {
     struct task *t = task_current(L);
     const char *headers[OUTGOING_HEADERS_MAX + 1] = { NULL };
-    int count = lua_gettop(L) - 4;
+    int count = lua_gettop(L) - 4; /* The headers follow the four fixed arguments. */
     luaL_argcheck(L, count <= OUTGOING_HEADERS_MAX, 5, "too many headers");
     for (int i = 0; i < count; i++) {
         headers[i] = secret_or_string(L, 5 + i).data;

@@ -49,8 +49,8 @@ static void push_argument(lua_State *L, struct span argument)
     }
 }
 
-/* Sets the `words` field of the table on top of the stack to the arguments, without the command
- * name. */
+/* Sets the `words` field of the table on top of the stack to a command's arguments, without the
+ * command name. Secret values are masked, and at most ARGS_SHOWN arguments are included. */
 static void set_arguments(lua_State *L, struct span args)
 {
     struct reader r;
@@ -60,6 +60,7 @@ static void set_arguments(lua_State *L, struct span args)
     lua_newtable(L);
     for (uint64_t i = 0; i < n && !r.failed && i <= ARGS_SHOWN; i++) {
         struct span argument = reader_bytes(&r);
+        /* The first item is the command name, which determines the arguments that are secret. */
         if (i == 0 || r.failed) {
             masker_init(&masker, script_vm(L)->scripts->registry, argument);
             continue;
@@ -89,15 +90,18 @@ static void push_effect(lua_State *L, const struct effect *f)
     char text[200];
     const char *name = effect_name((int)f->kind) + strlen("EFFECT_");
     size_t n = 0;
+    /* Convert a name such as RECORD_SET to "record-set". */
     for (; name[n] != 0 && n < 40; n++) {
         text[n] = name[n] == '_' ? '-' : name[n];
         if (text[n] >= 'A' && text[n] <= 'Z') {
-            text[n] = (char)(text[n] + 32);
+            text[n] = (char)(text[n] - 'A' + 'a');
         }
     }
-    bool names_code =
+    /* The key of a voucher or gift card is secret, so only its prefix is shown. Any other ID is
+     * limited to 140 bytes. */
+    bool is_voucher_key =
         f->id.len >= strlen(CODE_KEYS) && memcmp(f->id.data, CODE_KEYS, strlen(CODE_KEYS)) == 0;
-    struct span id = text_beginning(f->id, names_code ? strlen(CODE_KEYS) : 140);
+    struct span id = text_beginning(f->id, is_voucher_key ? strlen(CODE_KEYS) : 140);
     struct span rest = f->id, address = text_next_address(&rest);
     /* Cut off the ID at an email address, which a customer ID or a plugin's key may contain. */
     if (address.len > 0) {
@@ -140,6 +144,7 @@ static void push_transaction(lua_State *L, const struct entry_tx *tx)
     lua_createtable(L, 0, 6);
     set_span(L, "command", tx->command);
     set_span(L, "user", tx->user);
+    /* Mask the request ID if it contains an email address. */
     struct span rest = tx->request;
     set_span(L, "request", text_next_address(&rest).len > 0 ? span_of("***") : tx->request);
     if (tx->code != 0) {
@@ -191,6 +196,7 @@ static int node_entry(lua_State *L)
     if (s->cluster == NULL || index < 1 || !cluster_entry(s->cluster, (uint64_t)index, &entry)) {
         return 0;
     }
+    /* Count the decoding against the script's instruction budget: one instruction per 8 bytes. */
     sandbox_charge(L, entry.data.len / 8);
     lua_createtable(L, 0, 6);
     script_set_integer(L, "index", (uint64_t)index);

@@ -36,13 +36,14 @@ static const char *optional_text(lua_State *L, int index)
     return lua_isnil(L, index) ? NULL : secret_or_string(L, index).data;
 }
 
-/* Implements host.mail(message, user or nil, password or nil, sender, recipient, ...). */
+/* Implements host.mail(message, user or nil, password or nil, sender, recipient, ...), which sends
+ * a mail and suspends the task until the relay has replied. */
 int host_mail(lua_State *L)
 {
     struct task *t = task_current(L);
     const struct mail_sink *sink = &t->vm->scripts->mail;
     const char *recipients[MAIL_RECIPIENTS_MAX + 1] = { NULL };
-    int count = lua_gettop(L) - 4;
+    int count = lua_gettop(L) - 4; /* The recipients follow the four fixed arguments. */
     if (sink->send == NULL || count < 1 || count > MAIL_RECIPIENTS_MAX) {
         return luaL_error(L, "mail needs a relay and 1 to %d recipients", MAIL_RECIPIENTS_MAX);
     }

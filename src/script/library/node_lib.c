@@ -42,7 +42,7 @@ static void push_members(lua_State *L, const struct cluster_status *s)
 /* Implements node.status(): returns this node's view of itself and its cluster. */
 static int node_status(lua_State *L)
 {
-    const struct scripts *own = script_vm(L)->scripts;
+    const struct scripts *scripts = script_vm(L)->scripts;
     struct cluster_status s;
     cluster_status(script_cluster(L), &s);
     lua_newtable(L);
@@ -50,8 +50,8 @@ static int node_status(lua_State *L)
     script_set_string(L, "leader", s.leader);
     script_set_string(L, "role", cluster_role_name(s.role));
     script_set_string(L, "waiting", s.waiting);
-    script_set_string(L, "version", own->version);
-    script_set_string(L, "profile", own->profile);
+    script_set_string(L, "version", scripts->version);
+    script_set_string(L, "profile", scripts->profile);
     script_set_hex(L, "id", s.node_id);
     script_set_hex(L, "cluster", s.cluster_id);
     script_set_hex(L, "digest", s.digest);
@@ -65,15 +65,18 @@ static int node_status(lua_State *L)
     script_set_integer(L, "feature_level", cluster_feature_level(script_cluster(L)));
     script_set_integer(L, "orders_to_migrate",
                        store_untyped_orders(cluster_store(script_cluster(L))));
-    script_set_integer(L, "uptime_ms", own->env->ops->mono_ms(own->env) - own->started_ms);
+    script_set_integer(L, "uptime_ms",
+                       scripts->env->ops->mono_ms(scripts->env) - scripts->started_ms);
     script_set_integer(L, "time_ms", store_time_ms(cluster_store(script_cluster(L))));
     script_set_integer(L, "backup_ms", cluster_backup_ms(script_cluster(L)));
-    script_set_integer(L, "resent", own->resent);
-    script_set_integer(L, "resent_ms", own->resent_ms);
+    script_set_integer(L, "resent", scripts->resent);
+    script_set_integer(L, "resent_ms", scripts->resent_ms);
+    /* A node can serve requests if it is a ready leader, or if it knows the leader and is up to
+     * date. */
     struct error ignored = { 0 };
     lua_pushboolean(L, s.ready || (s.role != ROLE_LEADER && s.leader[0] != 0 &&
                                    cluster_check_current(script_cluster(L), &ignored) == 0));
-    lua_setfield(L, -2, "ready"); /* Whether this node can serve requests. */
+    lua_setfield(L, -2, "ready");
     push_members(L, &s);
     lua_setfield(L, -2, "members");
     return 1;
@@ -163,8 +166,9 @@ static void set_stored_integer(lua_State *L, const char *name, const char *key)
     }
 }
 
-/* Implements node.purges(), which returns what lua/engine/erasures.lua has stored about purges of
- * erased personal data: the log index and time of the latest request, and when the next is due. */
+/* Implements node.purges(). A purge removes erased personal data from the node's files. Returns the
+ * log index and time of the latest purge request, and when the next purge is due, as
+ * lua/engine/erasures.lua has stored them. */
 static int node_purges(lua_State *L)
 {
     lua_newtable(L);
@@ -239,7 +243,8 @@ static int node_tasks(lua_State *L)
     return 1;
 }
 
-/* Implements node.kill(id): kills a task and returns whether it existed. */
+/* Implements node.kill(id): kills a task and returns true. Returns false if there is no such task,
+ * or if it is the calling task. */
 static int node_kill(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -338,7 +343,8 @@ int script_push_node(lua_State *L)
         { NULL, NULL },
     };
     luaL_newlib(L, functions);
-    lua_codecs_open(L); /* `help` uses the edit distance to suggest a topic. */
+    /* Copy the function `distance` from the codecs. `help` uses it to suggest a topic. */
+    lua_codecs_open(L);
     lua_getfield(L, -1, "distance");
     lua_setfield(L, -3, "distance");
     lua_pop(L, 1);

@@ -18,9 +18,10 @@ static int node_change_id(lua_State *L)
     return 1;
 }
 
-/* Implements node.change(id, kind, address, other, timeout_ms, force), which starts a membership
- * change or polls its progress. Returns {stage, done, code, text, hint, match, last, sent, total}.
- * Call it about ten times per second until `done` is true. */
+/* Implements node.change(id, kind, address, other, timeout_ms, force), which starts a change of the
+ * cluster's membership. A later call with the same `id` polls its progress. Returns {stage, done,
+ * code, text, hint, match, last, sent, total}. Call it about ten times per second until `done` is
+ * true. */
 static int node_change(lua_State *L)
 {
     static const char *const kinds[] = { "add", "remove", "replace", "transfer", "probe", NULL };
@@ -51,9 +52,9 @@ static int node_change(lua_State *L)
     return 1;
 }
 
-/* Sets the field `key` of the table on top of the stack to a text that a peer has packed into
- * `count` 64-bit words, at most POLICY_PLACE_WORDS. The text ends at the first byte that is a space
- * or is not printable. */
+/* Unpacks a text from another node's status report, and stores it in the field `key` of the table
+ * on top of the stack. The text is packed into `count` 64-bit words, low byte first, and `count` is
+ * at most POLICY_PLACE_WORDS. It ends at the first space or unprintable byte. */
 static void set_packed_text(lua_State *L, const char *key, const uint64_t *words, size_t count)
 {
     char text[POLICY_PLACE_WORDS * 8 + 1] = "";
@@ -139,6 +140,7 @@ static int node_members(lua_State *L)
         script_set_string(L, "why", m->why);
         script_set_integer(L, "match", m->match);
         script_set_integer(L, "rtt_us", m->rtt_us);
+        /* UINT64_MAX means "never received", here and for `vitals_ms` below. */
         if (m->heard_ms != UINT64_MAX) {
             script_set_integer(L, "heard_ms", m->heard_ms);
         }

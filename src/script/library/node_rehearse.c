@@ -135,8 +135,8 @@ static void put_result(struct run *r)
 }
 
 /* Passes the rehearsal's result to the waiting task and frees the rehearsal. If a latency probe is
- * in flight, both steps are postponed until the probe has its response. The caller must make sure
- * that the probe's is the only callback that can still refer to the rehearsal. */
+ * in flight, both steps are postponed until the probe has its response. No other callback of the
+ * rehearsal may be pending. */
 static void finish_run(struct run *r)
 {
     r->ended = true;
@@ -183,8 +183,8 @@ static void on_probe(struct request *request, const struct answer *a)
     }
 }
 
-/* Sends the next probe, which is a read request that measures the node's latency. When the period
- * for measuring the baseline latency has ended, moves on to the replay instead. */
+/* Sends the next probe, a read request that measures the node's latency, unless the previous one is
+ * still pending. When the initial measuring period has ended, starts the replay instead. */
 static void on_probe_timer(void *arg)
 {
     struct run *r = arg;
@@ -256,7 +256,8 @@ static void on_state(void *arg, int status, struct store *store, const struct er
     r->env->ops->job(r->env, &r->job);
 }
 
-/* Starts or restarts copying the log from the start of the replay window. */
+/* Starts or restarts copying the log entries that will be replayed. Copying begins after the
+ * snapshot from which the replay starts. */
 static void begin_run(struct run *r)
 {
     r->attempts++;
@@ -271,12 +272,13 @@ static void begin_run(struct run *r)
 static void on_slice(void *arg)
 {
     struct run *r = arg;
-    /* The caller was killed, and the cluster may already be closed. */
+    /* If the calling task was killed, stop without using the cluster, which may already be
+     * closed. */
     if (r->await->task == NULL) {
         fail_run(r, ERR_CANCELED, "the rehearsal was cancelled");
         return;
     }
-    if (r->attempts == 0) {
+    if (r->attempts == 0) { /* This is the first call. */
         begin_run(r);
         return;
     }
@@ -304,8 +306,8 @@ static void start_replay_if_ready(struct run *r)
     }
 }
 
-/* Stores the rejections that were collected from the nodes. `missing` is the number of nodes that
- * did not respond. */
+/* Stores the records of rejected requests that were collected from the nodes. `missing` is the
+ * number of nodes that did not respond. */
 static void on_rejections(void *arg, struct span records, unsigned missing)
 {
     struct run *r = arg;
@@ -330,7 +332,8 @@ static void check_argument(lua_State *L)
     lua_pop(L, 2);
 }
 
-/* Encodes the argument's `bundle`, which is a list {name, text, name, text, ...} sorted by name. */
+/* Packs a policy's files into `out`. They come from the field `bundle` of the table in Lua argument
+ * 1, which is a list {name, text, name, text, ...} sorted by name. */
 static void read_bundle(lua_State *L, struct buf *out)
 {
     lua_getfield(L, 1, "bundle");
@@ -347,7 +350,7 @@ static void read_bundle(lua_State *L, struct buf *out)
         policy_bundle_add(out, name, text);
         lua_pop(L, 2);
     }
-    lua_pop(L, 3);
+    lua_pop(L, 3); /* The list, and the two values that ended the loop. */
 }
 
 /* Returns a heap copy of the Lua string at `index`, or NULL. */
@@ -375,12 +378,13 @@ static void read_roles(lua_State *L, struct run *r, size_t i)
     r->users[i].roles = r->roles[i];
 }
 
-/* Copies the argument's `users`, which is a list of {name=, access=, roles=, staff_role=} tables.
- */
+/* Copies the field `users` of the table in Lua argument 1 into `r`. The field is a list of {name=,
+ * access=, roles=, staff_role=} tables. */
 static void read_users(lua_State *L, struct run *r)
 {
     size_t n = 0;
     lua_settop(L, 1);
+    /* In the loop, the list is at stack index 2, and the current user is at index 3. */
     if (lua_getfield(L, 1, "users") == LUA_TTABLE) {
         for (lua_Integer i = 1; n < USERS_MAX && lua_rawgeti(L, 2, i) == LUA_TTABLE; i++) {
             lua_getfield(L, 3, "name");
@@ -406,6 +410,7 @@ static void read_users(lua_State *L, struct run *r)
     lua_settop(L, 1);
     r->options.users = r->users;
     r->options.users_count = n;
+    /* The access level of anyone who is not in the list. Without users, everyone is an admin. */
     r->options.other_access = n > 0 ? ACCESS_CLIENT : ACCESS_ADMIN;
 }
 
@@ -451,6 +456,7 @@ static struct run *run_new(lua_State *L)
     r->probe_timer = r->env->ops->timer_new(r->env, on_probe_timer, r);
     atomic_init(&r->stop, false);
     r->options.stop = &r->stop;
+    /* The probe is a cheap read request whose response time shows the node's latency. */
     r->probe_argv[0] = span_of("get");
     r->probe_argv[1] = span_of("usher.probe");
     r->probe_argv[2] = span_of("--linearizable");
@@ -482,8 +488,10 @@ int node_rehearse(lua_State *L)
     r->options.profile = read_number(L, "profile") != 0;
     struct await *a = r->await;
     a->pending = true;
+    /* Before the replay starts, measure the node's normal latency with probe requests. */
     r->probe_until_ms = r->env->ops->mono_ms(r->env) + PROBE_BEFORE_MS;
     r->env->ops->timer_start(r->probe_timer, PROBE_EVERY_MS);
+    /* Collect the recently rejected requests, which are not in the log. */
     if (s->sink.refusals != NULL) {
         s->sink.refusals(s->sink.service, on_rejections, r);
     } else {

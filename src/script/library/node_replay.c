@@ -20,9 +20,8 @@ static struct await *new_await(lua_State *L)
     return a;
 }
 
-/* Continuation that returns the received bytes and the integer a->number to Lua, or nil, message,
- * code, hint after an error. The task keeps its `await` until the Lua string exists, so that a Lua
- * error cannot leak the await. */
+/* Resumes the task, and returns two values to Lua: the bytes in a->json and the integer a->number.
+ * After an error, Lua gets nil, message, code, hint instead. */
 static int return_bytes(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -36,6 +35,7 @@ static int return_bytes(lua_State *L, int status, lua_KContext context)
     }
     lua_pushlstring(L, (const char *)a->json.data, a->json.len);
     lua_pushinteger(L, (lua_Integer)a->number);
+    /* Detach the await only now. If a push above raises an error, the task still frees it. */
     t->await = NULL;
     await_free(a);
     return 2;
@@ -57,8 +57,9 @@ static int replay_window(lua_State *L)
     return 1;
 }
 
-/* Implements replay.log(after, last). Returns the next part of the log and the index of that part's
- * last entry. On failure, returns the error instead. */
+/* Implements replay.log(after, last), which copies the log entries after index `after`, up to index
+ * `last` or about SLICE_BYTES. Returns their bytes and the index of the last one copied, or nil,
+ * message, code, hint. */
 static int replay_log(lua_State *L)
 {
     struct cluster *c = script_cluster(L);
@@ -74,11 +75,12 @@ static int replay_log(lua_State *L)
         error_hint(&a->error, "a new snapshot may have replaced it; try again");
     }
     a->number = at;
-    a->pending = false;
+    a->pending = false; /* The result is ready, so there is no callback to wait for. */
     return await_yield(L, a, return_bytes);
 }
 
-/* Resumes the waiting task and passes it the rejected requests that the nodes have recorded. */
+/* Resumes the waiting task and passes it the rejected requests that the nodes have recorded.
+ * `missing` is the number of nodes that did not send theirs. */
 static void on_rejections(void *arg, struct span records, unsigned missing)
 {
     struct await *a = arg;
@@ -130,8 +132,8 @@ static int close_reader(lua_State *L)
     return 0;
 }
 
-/* Implements replay.snapshot(index), which returns a callable reader for a snapshot. `index` must
- * be the field `start` of the table that replay.window() has just returned. Each call of the reader
+/* Implements replay.snapshot(index), which returns a callable reader for the snapshot at that log
+ * index. Get `index` from replay.window().start just before the call. Each call of the reader
  * returns the next part of the snapshot, "" at the end, or an error. */
 static int replay_snapshot(lua_State *L)
 {

@@ -1,10 +1,11 @@
-/* Sends several commands of a client script at once, so that they share log entries. */
+/* Sends several commands of a client script at once, so that the leader can put them into the same
+ * log entry. */
 #include "base/json.h"
 #include "script/library/client_script.h"
 #include "script/tasks/task.h"
 
-/* A batch of requests in one allocation, with the arguments stored after `requests`. The await's
- * `argv` points to this allocation, so await_free() frees it. */
+/* A batch of requests in one allocation, with the arguments stored after `requests`. The field
+ * await->argv points to this allocation, so await_free() frees the batch. */
 struct script_batch {
     struct await *await;
     size_t count, open;
@@ -28,7 +29,7 @@ static void on_response(struct request *r, const struct answer *answer)
         buf_put(&a->json, answer->json.data, answer->json.len);
     }
     buf_put_u8(&a->json, '}');
-    if (--b->open > 0) {
+    if (--b->open > 0) { /* Some requests have no response yet. */
         return;
     }
     buf_put_u8(&a->json, ']');
@@ -41,6 +42,7 @@ static void on_response(struct request *r, const struct answer *answer)
 /* Cancels the requests that have no response yet, because the script has ended. */
 static void cancel_batch(struct scripts *s, struct await *a)
 {
+    /* a->argv points to the batch. A request's `impl` is set while the request is pending. */
     struct script_batch *b = (void *)a->argv;
     for (size_t i = 0; i < b->count; i++) {
         if (b->requests[i].impl != NULL) {

@@ -68,6 +68,7 @@ static void read_route(lua_State *L, const char *plugin, struct plugin_route *ro
     route->terms.guest = strcmp(luaL_checkstring(L, -1), "guest") == 0;
     route->terms.access =
         route->terms.guest ? ACCESS_PUBLIC : access_parse(span_of(lua_tostring(L, -1)));
+    /* Each pushed field moves the route table one position down: it is at -2, then at -3. */
     lua_getfield(L, -2, "method");
     lua_getfield(L, -3, "path");
     const char *label =
@@ -77,7 +78,7 @@ static void read_route(lua_State *L, const char *plugin, struct plugin_route *ro
         luaL_error(L, "out of memory");
     }
     route->terms.key = hash64(label, strlen(label));
-    lua_pop(L, 4);
+    lua_pop(L, 4); /* The access, method, path and label. */
 }
 
 /* Implements native.loaded(instance). It registers the routes and commands of a plugin that has
@@ -171,7 +172,10 @@ static int begin_load(lua_State *L)
 {
     struct script_load *l = lua_touserdata(L, 1);
     l->co = sandbox_new_thread(L);
+    /* Keep the coroutine in the registry, so that it is not garbage collected. */
     lua_setfield(L, LUA_REGISTRYINDEX, "loading");
+    /* Call plugin_loader(record, native), with the plugin's files in record.files. The function
+     * that it returns becomes the coroutine's body. */
     push_runtime(L, "plugin_loader");
     lua_json_decode(L, l->text);
     plugin_push_files(L, cluster_store(l->vm->scripts->cluster), span_of(l->vm->name),
@@ -194,6 +198,7 @@ static bool set_outgoing(struct vm *vm)
     for (size_t i = 0; all != NULL && i < count; i++) {
         all[i] = profile->outgoing.addresses[i].url;
     }
+    /* Use the plugin's own list if the profile has one, and otherwise the general list. */
     vm->outgoing = entry != NULL && entry->narrowed ? (const char *const *)entry->outgoing : all;
     return all != NULL;
 }
@@ -217,7 +222,7 @@ static int run_plugin_file(struct vm *vm, struct span record, struct error *e)
     vm->user = &p->user;
     vm->sandbox.cpu_ms_max = LOAD_CPU_MS_MAX;
     int code = vm_protected(vm, begin_load, &l, e);
-    code = code != 0 ? code : script_load_step(&l, true, e);
+    code = code != 0 ? code : script_load_step(&l, /*whole=*/true, e);
     vm->sandbox.cpu_ms_max = PLUGIN_BLOCKING_MS_MAX;
     return code;
 }
@@ -317,6 +322,7 @@ static void synchronize(void *arg)
         return;
     }
     struct store *store = cluster_store(s->cluster);
+    /* Undo the uncommitted entries until store_replay() below. */
     store_rewind(store);
     s->plugins->generation = plugins_generation(store);
     store_keys(store, span_of(PLUGIN_RECORD_PREFIX), SPAN_EMPTY, add_missing_slot, s);
@@ -330,6 +336,7 @@ static void synchronize(void *arg)
             changed = true;
             continue;
         }
+        /* Load the plugin if it is new, or if its stored record has changed. */
         if (slot->fingerprint != hash64(record.data, record.len)) {
             load_slot(s, slot, record);
             changed = true;
@@ -346,8 +353,8 @@ static void synchronize(void *arg)
 /* Schedules a reload of the plugins if the plugins in the store have changed. */
 void scripts_update_plugins(struct scripts *s)
 {
-    /* On a leader, the store may contain a plugin change that has not committed yet. In that case
-     * the check is repeated after the next commit. */
+    /* On a leader, the change may not have committed yet. The timer's callback, synchronize(),
+     * ignores uncommitted changes, and this function schedules it again after the next commit. */
     if (s->cluster != NULL &&
         plugins_generation(cluster_store(s->cluster)) != s->plugins->generation) {
         s->env->ops->timer_start(s->plugins->sync, 0);
@@ -365,7 +372,7 @@ static void restart_exhausted(struct scripts *s, uint64_t now_ms)
                       "variables",
                       slot->name);
             slot->exhausted_ms = now_ms;
-            slot->fingerprint = 0;
+            slot->fingerprint = 0; /* Makes synchronize() load the plugin again. */
             s->env->ops->timer_start(s->plugins->sync, 0);
         }
     }
@@ -382,8 +389,8 @@ void plugin_host_tick(struct scripts *s)
         }
     }
     for (struct task *t = s->tasks; t != NULL; t = t->next) {
-        bool idle_timer = t->handler != NULL && t->state == TASK_BLOCKED;
-        if (idle_timer && t->vm->plugin != NULL && t->vm->retired) {
+        bool idle_handler = t->handler != NULL && t->state == TASK_BLOCKED;
+        if (idle_handler && t->vm->plugin != NULL && t->vm->retired) {
             task_kill(t, "its plugin was replaced");
         }
     }

@@ -99,6 +99,8 @@ static void append_problem(void *arg, const char *plugin, unsigned kind, const c
     lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
 }
 
+/* Implements node.plugin_problems(), which returns a list of the problems that plugins have on this
+ * node. */
 int node_plugin_problems(lua_State *L)
 {
     lua_newtable(L);
@@ -109,10 +111,8 @@ int node_plugin_problems(lua_State *L)
 
 /* ---- Metrics --------------------------------------------------------------------------------- */
 
-/* Plugin names and route paths contain no character that needs escaping in a Prometheus label. */
-
 /* Appends Prometheus samples for each plugin route: its total time if `seconds` is true, and
- * otherwise its request counts. */
+ * otherwise its request counts. Plugin names and route paths need no escaping in a label. */
 static void put_route_metrics(const struct scripts *s, struct buf *out, bool seconds)
 {
     for (const struct plugin_slot *slot = s->plugins->slots; slot != NULL; slot = slot->next) {
@@ -123,6 +123,7 @@ static void put_route_metrics(const struct scripts *s, struct buf *out, bool sec
                 buf_printf(out, "usher_route_seconds_total{plugin=\"%s\",route=\"%s\"} %.6f\n",
                            slot->name, route->label, (double)route->busy_ns / 1e9);
             }
+            /* responses[0] counts the 2xx responses, responses[1] the 3xx responses, and so on. */
             for (int k = 0; !seconds && k < STATUS_CLASSES; k++) {
                 buf_printf(out,
                            "usher_route_requests_total{plugin=\"%s\",route=\"%s\",status=\"%dxx\"} "
@@ -138,10 +139,10 @@ void plugin_metrics_write(const struct scripts *s, struct buf *out)
 {
     buf_put_str(out, "# HELP usher_route_requests_total Requests to the routes of plugins, by "
                      "class of status.\n# TYPE usher_route_requests_total counter\n");
-    put_route_metrics(s, out, false);
+    put_route_metrics(s, out, /*seconds=*/false);
     buf_put_str(out, "# HELP usher_route_seconds_total Time that the routes of plugins took, "
                      "including their waits.\n# TYPE usher_route_seconds_total counter\n");
-    put_route_metrics(s, out, true);
+    put_route_metrics(s, out, /*seconds=*/true);
     buf_put_str(out, "# HELP usher_plugin_memory_bytes Memory of a plugin's routes, jobs and "
                      "timers.\n# TYPE usher_plugin_memory_bytes gauge\n");
     for (const struct plugin_slot *slot = s->plugins->slots; slot != NULL; slot = slot->next) {

@@ -58,6 +58,8 @@ static int match_protected(lua_State *L)
     lua_pushlstring(L, q->method.data, q->method.len);
     lua_pushlstring(L, q->path.data, q->path.len);
     lua_call(L, 2, 2);
+    /* `match` returns the route's position. If there is no match, its second result lists the
+     * methods that the path allows. */
     q->position = lua_tointeger(L, -2);
     if (q->position == 0) {
         (void)snprintf(q->allow, ROUTE_ALLOW_BYTES, "%s", lua_tostring(L, -1));
@@ -66,7 +68,8 @@ static int match_protected(lua_State *L)
 }
 
 /* Finds the plugin's route for an HTTP request, and creates a call for it in *out. Returns 0,
- * ERR_NOTFOUND or ERR_NOTREADY. */
+ * ERR_NOTFOUND or ERR_NOTREADY. If only the method does not match, `allow` receives the methods
+ * that the path supports. */
 int route_call_new(struct scripts *s, struct span plugin, struct span method, struct span path,
                    struct route_call **out, char allow[ROUTE_ALLOW_BYTES])
 {
@@ -81,6 +84,7 @@ int route_call_new(struct scripts *s, struct span plugin, struct span method, st
         slot->vm->exhausted = true; /* Matching can fail only for lack of memory. */
         return ERR_NOTREADY;
     }
+    /* `position` is the 1-based index of the matching route, or 0 if none matches. */
     if (q.position == 0) {
         return ERR_NOTFOUND;
     }
@@ -95,7 +99,7 @@ int route_call_new(struct scripts *s, struct span plugin, struct span method, st
     return 0;
 }
 
-/* Returns the declared settings of the script route that is being called. */
+/* Returns the settings that the plugin declared for the route, such as its access level. */
 const struct route_terms *route_call_terms(const struct route_call *c) { return &c->route->terms; }
 
 void route_call_count(struct route_call *c, int status) { c->route->responses[status / 100 - 2]++; }
@@ -118,16 +122,17 @@ static void record_failure(struct route_call *c, const char *message, struct spa
 }
 
 /* Updates the route's statistics when its task has ended, and ends or fails a response that is
- * still open. */
+ * still open. `status` is the task's exit status, and c->status is the HTTP status. */
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct route_call *c = arg;
     bool cancelled = status != 0 && e != NULL && e->code == ERR_CANCELED && !c->timed_out;
-    int failure = c->timed_out ? 504 : cancelled ? 503 : 500;
+    int failure_status = c->timed_out ? 504 : cancelled ? 503 : 500;
     if (status != 0 && !cancelled) {
         record_failure(c, e != NULL ? e->message : "the route failed", traceback);
     }
-    route_call_count(c, c->status != 0 && (status == 0 || cancelled) ? c->status : failure);
+    /* Count the HTTP status that the route has sent, unless it sent none or failed afterwards. */
+    route_call_count(c, c->status != 0 && (status == 0 || cancelled) ? c->status : failure_status);
     c->route->busy_ns += env_of(c)->ops->mono_ns(env_of(c)) - c->started_ns;
     LIST_UNLINK(&c->plugin->calls, c);
     c->plugin->calls_count--;
@@ -137,12 +142,12 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     /* Check whether the HTTP server is still waiting for output. Testing `released` is not enough,
      * because the server does not release a finished call while its response is queued behind an
      * earlier response. */
-    bool open = !c->released && (c->status == 0 || c->streams);
+    bool server_waits = !c->released && (c->status == 0 || c->streams);
     c->streams = false;
-    if (open && status == 0) {
+    if (server_waits && status == 0) {
         c->output->end(c->arg);
-    } else if (open) {
-        c->output->fail(c->arg, failure);
+    } else if (server_waits) {
+        c->output->fail(c->arg, failure_status);
     }
     /* Clear c->task only now. While it is set, the callbacks above cannot cause `c` to be freed. */
     c->task = NULL;
@@ -190,7 +195,7 @@ void route_call_release(struct route_call *c)
 static struct route_call *current_call(lua_State *L)
 {
     struct task *t = task_current(L);
-    if (t->on != &call_events) {
+    if (t->on != &call_events) { /* Only the tasks of routes have these callbacks. */
         luaL_error(L, "only the request's own route can write to its stream");
     }
     return t->arg;
@@ -211,7 +216,7 @@ static int output_respond(lua_State *L)
     luaL_argcheck(L, r.body.len <= PLUGIN_RESPONSE_BYTES_MAX, 4,
                   "the body is too large; use a stream");
     c->status = r.status;
-    if (!c->released) {
+    if (!c->released) { /* The HTTP server still wants the response. */
         c->output->respond(c->arg, &r);
     }
     c->streams = r.streams && !c->released;
@@ -236,6 +241,7 @@ static int output_write(lua_State *L)
     if (!c->streams || !lua_isyieldable(L)) {
         return luaL_error(L, "write() works only in its stream, outside sort and gsub callbacks");
     }
+    /* Count the output against the instruction budget: one instruction per 16 bytes. */
     sandbox_charge(L, text.len / 16);
     if (text.len == 0) {
         return 0;
@@ -245,6 +251,8 @@ static int output_write(lua_State *L)
     if (!c->released && c->output->write(c->arg, text)) {
         return 0;
     }
+    /* The client is slow or gone. Wait until route_call_resume() is called or the task is
+     * killed. */
     c->task->paused = true;
     c->task->state = TASK_BLOCKED;
     return lua_yield(L, 0);
@@ -284,7 +292,8 @@ static void set_span(lua_State *L, const char *key, struct span value)
     lua_setfield(L, -2, key);
 }
 
-/* [-0, +1] Pushes the `req` table, without the fields that Lua computes. MAY_RAISE */
+/* [-0, +1] Pushes the table that a route receives as `req`. Lua code adds the parsed fields later.
+ * MAY_RAISE */
 static void push_route_request(lua_State *L, const struct route_request *r)
 {
     lua_createtable(L, 0, 8);
@@ -298,6 +307,7 @@ static void push_route_request(lua_State *L, const struct route_request *r)
     if (r->guest != NULL) {
         script_set_string(L, "guest", r->guest);
     } else if (r->user != NULL) {
+        /* Build a command's `ctx` table only to copy its field `user`. */
         push_context(L, r->user);
         lua_getfield(L, -1, "user");
         lua_setfield(L, -3, "user");
@@ -312,6 +322,7 @@ static int build_route_task(lua_State *L)
     const struct route_call *c = start->call;
     c->task->co = sandbox_new_thread(L);
     c->task->ref = luaL_ref(L, LUA_REGISTRYINDEX);
+    /* The call is serve(position of the route from 1, request, output functions). */
     lua_rawgeti(L, LUA_REGISTRYINDEX, c->plugin->serve);
     lua_pushinteger(L, c->route - c->plugin->routes + 1);
     push_route_request(L, start->request);
@@ -321,11 +332,14 @@ static int build_route_task(lua_State *L)
     return 0;
 }
 
+/* Returns true if the plugin is already serving its normal maximum number of requests. */
 bool route_call_needs_reserve(const struct route_call *c)
 {
     return c->plugin->calls_count >= PLUGIN_REQUESTS_MAX;
 }
 
+/* Starts the route's task for the HTTP request `r`. Fails the request with status 503 if the plugin
+ * has stopped or is serving too many requests. */
 void route_call_run(struct route_call *c, const struct route_request *r,
                     const struct route_output *output, void *arg)
 {
@@ -352,7 +366,7 @@ void route_call_run(struct route_call *c, const struct route_request *r,
     if (vm_protected(p->vm, build_route_task, &start, &e) == 0) {
         task_start_now(c->task);
     } else {
-        p->vm->exhausted = true;
-        task_fail(c->task, 1, &e);
+        p->vm->exhausted = true; /* Assume that the plugin's memory has run out. */
+        task_fail(c->task, /*status=*/1, &e);
     }
 }

@@ -24,7 +24,7 @@ int await_yield(lua_State *L, struct await *a, lua_KFunction k)
 {
     struct task *t = task_current(L);
     t->await = a;
-    if (!a->pending) {
+    if (!a->pending) { /* The operation has already completed. */
         return k(L, LUA_OK, 0);
     }
     t->state = TASK_CALLING;
@@ -34,7 +34,7 @@ int await_yield(lua_State *L, struct await *a, lua_KFunction k)
 /* Suspends the current task so that the event loop can run, and then continues with `k`. */
 int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k)
 {
-    (void)task_current(L);
+    (void)task_current(L);        /* Raises an error unless the caller is a task. */
     sandbox_of(L)->sliced = true; /* The scheduler then puts the task back into its run queue. */
     return lua_yieldk(L, 0, context, k);
 }
@@ -100,6 +100,7 @@ int await_json(lua_State *L, struct await *a, const char *none)
     lua_pushlstring(L, a->json.len > 0 ? (const char *)a->json.data : none,
                     a->json.len > 0 ? a->json.len : strlen(none));
     await_free(a);
+    /* The text is at index 1, because await_end() has emptied the stack. */
     struct span text = { NULL, 0 };
     text.data = lua_tolstring(L, 1, &text.len);
     lua_json_decode(L, text);

@@ -26,13 +26,14 @@ struct await {
     /* `retryable` allows retrying the command. `may_have_run` means that an earlier attempt may
      * have taken effect. */
     bool retryable, may_have_run;
-    /* If `may_have_run` is set, the error (code UNKNOWN) of that earlier attempt. */
+    /* The error (code UNKNOWN) of the earlier attempt that may have run. It is valid only if
+     * `may_have_run` is set. */
     struct error first;
     char id[40]; /* The generated request ID. */
     /* Called when the task is freed, to cancel the operation so that its callback never runs. May
      * be NULL. */
     void (*cancel)(struct scripts *s, struct await *a);
-    uint64_t number; /* Identifies the operation for `cancel`. */
+    uint64_t number; /* Identifies the operation for `cancel`, or holds a numeric result. */
 };
 
 struct await *await_new(struct task *t); /* Returns NULL if memory runs out. */
@@ -49,10 +50,11 @@ int await_next_iteration(lua_State *L, lua_KContext context, lua_KFunction k);
 /* Marks the operation as complete and wakes the task that waits for it. If that task was killed,
  * frees `a` instead. */
 void await_ready(struct await *a);
-/* [-all, +0] Detaches the completed await from the current task and returns it. Use it in a
- * continuation. The three functions below free the await, push its result and return the number of
- * values. They MAY_RAISE, but only after freeing it. */
+/* [-all, +0] Detaches the completed await from the current task and returns it. Use it in the
+ * function that runs when the task resumes. */
 struct await *await_end(lua_State *L);
+/* The three functions below free the await, push its result and return the number of values. They
+ * MAY_RAISE, but only after freeing it. */
 int await_error(lua_State *L, struct await *a); /* Pushes nil, message, code[, hint]. */
 int await_true(lua_State *L, struct await *a);  /* Pushes true, or the error. */
 /* Pushes the JSON text and then its decoded value. Returns 1, so that Lua receives only the decoded

@@ -19,6 +19,7 @@ void push_script_globals(lua_State *L)
     lua_createtable(L, 0, 2);
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm->sandbox.globals);
     lua_setfield(L, -2, "__index");
+    /* Hide the metatable, so that the script cannot reach the shared table through it. */
     lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");
     lua_setmetatable(L, -2);
@@ -73,6 +74,8 @@ struct session *scripts_session_new(struct scripts *s, const struct policy_user 
     return x;
 }
 
+/* Frees a session and ends its tasks without calling their callbacks. A task that is running at
+ * this moment cannot be freed yet, so it is only marked as killed. */
 void scripts_session_free(struct session *x)
 {
     struct scripts *s = x->vm->scripts;
@@ -120,22 +123,25 @@ static bool is_name_char(char c)
  * command name, unless the next character, such as `=` or `(`, shows that it is Lua. */
 static bool is_command(const struct scripts *s, struct span line)
 {
-    size_t n = strlen(COMMAND_QUALIFIER);
-    n = line.len > n && memcmp(line.data, COMMAND_QUALIFIER, n) == 0 ? n : 0;
-    while (n < line.len && is_name_char(line.data[n])) {
-        n++;
+    /* The name may start with the optional prefix COMMAND_QUALIFIER. */
+    size_t name_end = strlen(COMMAND_QUALIFIER);
+    name_end =
+        line.len > name_end && memcmp(line.data, COMMAND_QUALIFIER, name_end) == 0 ? name_end : 0;
+    while (name_end < line.len && is_name_char(line.data[name_end])) {
+        name_end++;
     }
-    if (n == 0 || registry_find(s->registry, span_make(line.data, n)) == NULL) {
+    if (name_end == 0 || registry_find(s->registry, span_make(line.data, name_end)) == NULL) {
         return false;
     }
-    struct span rest = trim_blanks(span_make(line.data + n, line.len - n));
+    struct span rest = trim_blanks(span_make(line.data + name_end, line.len - name_end));
     if (rest.len == 0) {
         return true;
     }
-    bool apart = is_blank(line.data[n]);
-    bool json =
-        apart && rest.data[0] == '[' && rest.len > 1 && strchr("{[\"", rest.data[1]) != NULL;
-    return json || strchr("=([.:,", rest.data[0]) == NULL;
+    /* `name [{`, `name [[` and `name ["` start a JSON list argument, not a Lua index. */
+    bool blank_after_name = is_blank(line.data[name_end]);
+    bool is_json_list = blank_after_name && rest.data[0] == '[' && rest.len > 1 &&
+                        strchr("{[\"", rest.data[1]) != NULL;
+    return is_json_list || strchr("=([.:,", rest.data[0]) == NULL;
 }
 
 /* Returns whether `word` is the name of a transaction command, as opposed to a node command. */
@@ -147,22 +153,22 @@ static bool is_transaction(const struct scripts *s, const char *word)
 
 /* ---- Splitting a command line into arguments ------------------------------------------------- */
 
-/* Copies the JSON value that starts at offset `i`, up to its matching bracket. Returns the offset
- * after it, or 0 if it is not closed. */
-static size_t copy_json_argument(struct span line, size_t i, struct buf *out)
+/* Copies the JSON value that starts at offset `start`, up to its matching bracket. Returns the
+ * offset after it, or 0 if it is not closed. */
+static size_t copy_json_argument(struct span line, size_t start, struct buf *out)
 {
     int depth = 0;
-    bool text = false;
-    for (size_t at = i; at < line.len; at++) {
+    bool in_string = false;
+    for (size_t at = start; at < line.len; at++) {
         char c = line.data[at];
-        if (text && c == '\\') {
+        if (in_string && c == '\\') {
             at++;
         } else if (c == '"') {
-            text = !text;
-        } else if (!text && (c == '{' || c == '[')) {
+            in_string = !in_string;
+        } else if (!in_string && (c == '{' || c == '[')) {
             depth++;
-        } else if (!text && (c == '}' || c == ']') && --depth == 0) {
-            buf_put(out, line.data + i, at + 1 - i);
+        } else if (!in_string && (c == '}' || c == ']') && --depth == 0) {
+            buf_put(out, line.data + start, at + 1 - start);
             return at + 1;
         }
     }
@@ -173,7 +179,7 @@ static size_t copy_json_argument(struct span line, size_t i, struct buf *out)
  * after it, or 0 if a quote is not closed. */
 static size_t copy_plain_argument(struct span line, size_t i, struct buf *out)
 {
-    char quote = 0;
+    char quote = 0; /* The character that opened the current quote, or 0 outside quotes. */
     for (; i < line.len; i++) {
         char c = line.data[i];
         if (quote == 0 && is_blank(c)) {
@@ -216,7 +222,7 @@ static int split_arguments(struct span line, struct buf *out, struct error *e)
         }
         bool json = line.data[i] == '{' || line.data[i] == '[';
         i = json ? copy_json_argument(line, i, out) : copy_plain_argument(line, i, out);
-        if (i == 0) {
+        if (i == 0) { /* Both functions return 0 if the argument is not closed. */
             error_set(e, ERR_BADARG, json ? "a { or [ is not closed" : "a quote is not closed");
             error_hint(e, "write \\\" for a literal quote");
             return -1;
@@ -232,7 +238,9 @@ static int split_arguments(struct span line, struct buf *out, struct error *e)
 struct build {
     struct task *t;
     struct session *x;
-    struct span line;    /* The statement, the script, or a command's NUL-terminated arguments. */
+    /* The text of a Lua statement or script. For a command, it holds the arguments instead, each
+     * followed by a NUL byte. */
+    struct span line;
     const char *name;    /* The Lua chunk name. */
     int words;           /* Number of arguments if the line is a command, otherwise 0. */
     struct span request; /* The command's request ID. May be empty. */
@@ -245,20 +253,22 @@ struct build {
     bool known_name;   /* The line's first word is a defined Lua variable. */
 };
 
-/* Implements remember(value), which stores the value in the session's `_`. Upvalue 1 is the
- * session's table of globals. The last three results are also kept in `_1` to `_3`. These three are
- * stored in the VM's globals and not in the session's, so a user's variable with the same name
- * takes precedence. */
+/* Implements remember(value), which stores a statement's result in the session's variable `_`.
+ * Upvalue 1 is the session's table of globals. The last three results are also kept in `_1` to
+ * `_3`. Those are stored in the VM's globals, so a session's variable of the same name hides
+ * them. */
 static int remember_value(lua_State *L)
 {
     lua_settop(L, 1);
     lua_rawgeti(L, LUA_REGISTRYINDEX, script_vm(L)->sandbox.globals);
+    /* In the VM's globals, at index 2: _3 = _2, _2 = _1, _1 = value. */
     lua_getfield(L, 2, "_2");
     lua_setfield(L, 2, "_3");
     lua_getfield(L, 2, "_1");
     lua_setfield(L, 2, "_2");
     lua_pushvalue(L, 1);
     lua_setfield(L, 2, "_1");
+    /* In the session's globals: _ = value. */
     lua_settop(L, 1);
     lua_pushliteral(L, "_");
     lua_insert(L, 1);
@@ -296,12 +306,13 @@ static int compile_text(lua_State *L, const char *prefix, struct span text, cons
     size_t len;
     const char *whole = lua_tolstring(L, -1, &len);
     int rc = luaL_loadbufferx(L, whole, len, lua_tostring(L, -2), "t");
+    /* The stack holds the chunk name, the source and the result. Keep only the result. */
     lua_replace(L, -3);
     lua_pop(L, 1);
     return rc;
 }
 
-/* Returns the run of name characters at the start of a line. */
+/* Returns the letters, digits, hyphens and underscores at the start of a line. */
 static struct span first_word(struct span line)
 {
     size_t n = 0;
@@ -318,20 +329,21 @@ static void push_statement(lua_State *L, struct build *b)
     if (compile_text(L, "return ", b->line, b->name) == LUA_OK) {
         return;
     }
-    bool early = b->expression && is_incomplete_syntax(L);
+    bool incomplete = b->expression && is_incomplete_syntax(L);
     if (!b->expression) {
         lua_pop(L, 1);
         if (compile_text(L, "", b->line, b->name) == LUA_OK) {
             return;
         }
-        early = is_incomplete_syntax(L);
+        incomplete = is_incomplete_syntax(L);
     }
+    /* The line does not compile. Record what the caller needs to explain the error. */
     struct span word = first_word(b->line);
     lua_rawgeti(L, LUA_REGISTRYINDEX, b->x->env);
     lua_pushlstring(L, word.data, word.len);
     b->known_name = lua_gettable(L, -2) != LUA_TNIL;
     lua_pop(L, 2);
-    b->incomplete = early;
+    b->incomplete = incomplete;
     b->syntax_error = true;
     (void)lua_error(L);
 }
@@ -345,6 +357,7 @@ static void push_script_env(lua_State *L, const struct build *b)
         lua_pushlstring(L, b->args[i].data, b->args[i].len);
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
+    /* arg[0] is the script's name, which is the chunk name without its one-character prefix. */
     lua_pushstring(L, b->name + 1);
     lua_rawseti(L, -2, 0);
     lua_setfield(L, -2, "arg");
@@ -354,16 +367,18 @@ static void push_script_env(lua_State *L, const struct build *b)
  * misspelled command. MAY_RAISE */
 static void check_name_defined(lua_State *L, const struct build *b)
 {
-    static const char *const values[] = { "nil", "true", "false", "break", "return", NULL };
+    static const char *const keywords[] = { "nil", "true", "false", "break", "return", NULL };
     size_t n = 0;
     while (n < b->line.len && is_name_char(b->line.data[n]) && b->line.data[n] != '-') {
         n++;
     }
-    bool value = n == 0 || n < b->line.len || (b->line.data[0] >= '0' && b->line.data[0] <= '9');
-    for (const char *const *v = values; !value && *v != NULL; v++) {
-        value = span_is(b->line, *v);
+    /* Skip the check if the line is not a single name, or if it is a number or a keyword. */
+    bool skip_check =
+        n == 0 || n < b->line.len || (b->line.data[0] >= '0' && b->line.data[0] <= '9');
+    for (const char *const *keyword = keywords; !skip_check && *keyword != NULL; keyword++) {
+        skip_check = span_is(b->line, *keyword);
     }
-    if (!b->expression && !value) {
+    if (!b->expression && !skip_check) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, b->x->env);
         lua_pushlstring(L, b->line.data, b->line.len);
         if (lua_gettable(L, -2) == LUA_TNIL) {
@@ -373,7 +388,9 @@ static void check_name_defined(lua_State *L, const struct build *b)
     }
 }
 
-/* Creates the task's coroutine and pushes its function and arguments. Runs in protected mode. */
+/* Creates the task's coroutine, and gives it a function of the script runtime and that function's
+ * arguments. The call is one of command(remember, word, ...), script(chunk) and statement(chunk,
+ * remember). Runs in protected mode. */
 static int build_protected(lua_State *L)
 {
     struct build *b = lua_touserdata(L, 1);
@@ -400,7 +417,7 @@ static int build_protected(lua_State *L)
             return lua_error(L);
         }
         push_script_env(L, b);
-        lua_setupvalue(L, -2, 1);
+        lua_setupvalue(L, -2, 1); /* A chunk's first upvalue is its table of globals. */
     } else {
         check_name_defined(L, b);
         push_runtime(L, "statement");
@@ -418,7 +435,8 @@ static int build_protected(lua_State *L)
     return 0;
 }
 
-/* Returns whether a line that does not compile was meant as Lua, judging by its first word. */
+/* Returns true if a line that does not compile was probably meant as Lua: its first word is a Lua
+ * keyword or a defined variable, or it contains an assignment. */
 static bool starts_like_lua(const struct build *b)
 {
     static const char *const keywords[] = { "break", "do",   "else",     "elseif", "end",
@@ -437,22 +455,26 @@ static bool starts_like_lua(const struct build *b)
  * and suggests the closest command name. */
 static void suggest_command(const struct build *b, struct error *e)
 {
-    size_t n = first_word(b->line).len;
-    char lua[ERROR_MESSAGE_BYTES];
-    struct span rest = trim_blanks(span_make(b->line.data + n, b->line.len - n));
-    if (b->script || b->words != 0 || b->expression || n == 0 ||
-        (rest.len > 0 && (!is_blank(b->line.data[n]) || strchr("=([.:,+*/<>~%^", rest.data[0])))) {
+    size_t word_len = first_word(b->line).len;
+    char lua_message[ERROR_MESSAGE_BYTES];
+    struct span rest = trim_blanks(span_make(b->line.data + word_len, b->line.len - word_len));
+    /* A misspelled command is a console statement that starts with a word. Any text after that
+     * word is separated by a blank, and does not start with a Lua operator or bracket. */
+    if (b->script || b->words != 0 || b->expression || word_len == 0 ||
+        (rest.len > 0 &&
+         (!is_blank(b->line.data[word_len]) || strchr("=([.:,+*/<>~%^", rest.data[0])))) {
         return;
     }
-    const char *nearest = registry_nearest(b->x->vm->scripts->registry, span_make(b->line.data, n));
+    const char *nearest =
+        registry_nearest(b->x->vm->scripts->registry, span_make(b->line.data, word_len));
     if (nearest == NULL && rest.len > 0) {
         return;
     }
-    (void)snprintf(lua, sizeof lua, "%s", e->message);
+    (void)snprintf(lua_message, sizeof lua_message, "%s", e->message);
     (void)error_set(e, ERR_NOTFOUND, RELEASED_NO_COMMAND "%s `%.*s`",
-                    rest.len == 0 ? " or variable" : "", (int)n, b->line.data);
+                    rest.len == 0 ? " or variable" : "", (int)word_len, b->line.data);
     if (nearest != NULL && rest.len > 0) {
-        error_hint(e, "did you mean `%s`? (as Lua: %s)", nearest, lua);
+        error_hint(e, "did you mean `%s`? (as Lua: %s)", nearest, lua_message);
     } else if (nearest != NULL) {
         error_hint(e, "did you mean `%s`?", nearest);
     } else {
@@ -475,6 +497,8 @@ static struct task *start_statement(struct build *b)
     const char *text = lua_tostring(L, -1);
     (void)error_set(&e, ERR_BADARG, "%s", text != NULL ? text : "cannot be compiled");
     lua_pop(L, 1);
+    /* An incomplete statement is not an error. A line that does not look like Lua may be a
+     * misspelled command. */
     if (b->incomplete) {
         error_clear(&e);
     } else if (!b->syntax_error || !starts_like_lua(b)) {
@@ -491,7 +515,7 @@ static struct task *start_statement(struct build *b)
 struct task *scripts_line(struct session *x, struct span line, const struct task_events *on,
                           void *arg)
 {
-    return scripts_statement(x, line, span_make("", 0), false, on, arg);
+    return scripts_statement(x, line, /*request=*/span_make("", 0), /*again=*/false, on, arg);
 }
 
 /* Returns true if a command's arguments include the option --request. `word` points to the
@@ -529,7 +553,7 @@ struct task *scripts_statement(struct session *x, struct span line, struct span 
         b.line = span_make((const char *)words.data, words.len);
         if (b.words < 0) {
             buf_free(&words);
-            task_fail(t, 1, &e);
+            task_fail(t, /*status=*/1, &e);
             return t;
         }
         if (is_transaction(x->vm->scripts, b.line.data) &&
@@ -537,13 +561,14 @@ struct task *scripts_statement(struct session *x, struct span line, struct span 
             b.request = request;
         }
     }
+    /* A resent line may already have run. Running it again is safe only with a request ID. */
     if (again && b.request.len == 0 && !has_request((const char *)words.data, b.words)) {
         (void)error_set(&e, ERR_UNKNOWN,
                         "the connection was lost while this was running: it may have run fully, "
                         "partly or not at all");
         error_hint(&e, "check the result before you run it again");
         buf_free(&words);
-        task_fail(t, 1, &e);
+        task_fail(t, /*status=*/1, &e);
         return t;
     }
     (void)start_statement(&b);
@@ -586,6 +611,7 @@ struct task *scripts_run(struct session *x, struct span name, struct span text,
 
 void scripts_kill(struct task *t, const char *why) { task_kill(t, why); }
 
+/* Sets whether the task's output is paused. Unpausing wakes a task that was waiting to print. */
 void scripts_pause(struct task *t, bool paused)
 {
     t->paused = paused;

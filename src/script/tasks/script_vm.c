@@ -73,7 +73,7 @@ static void push_builtin(lua_State *L, const char *name, int loaded)
     if (file == NULL || sandbox_compile(L, span_make(file->text, file->len), chunk, &e) != 0) {
         luaL_error(L, "%s: %s", chunk, file != NULL ? e.message : "missing");
     }
-    lua_remove(L, -2);
+    lua_remove(L, -2); /* Remove the string `chunk`. */
     lua_pushvalue(L, loaded);
     lua_pushcclosure(L, require_builtin, 1);
     sandbox_chunk_global(L, lua_gettop(L) - 1, "require");
@@ -104,11 +104,13 @@ static int open_runtime(lua_State *L)
     lua_json_open(L, NULL);
     sandbox_lock(L);
     sandbox_set_global(L, "json");
+    /* Create the module cache, and add the two modules that are written in C. */
     lua_newtable(L);
     lua_time_zone_open(L, NULL);
     lua_setfield(L, -2, "engine.tzdata");
     lua_codecs_open(L);
     lua_setfield(L, -2, "engine.codecs");
+    /* Run the runtime's file with the `host` table. It returns a table of its functions. */
     push_builtin(L, "node/script_runtime", lua_gettop(L));
     (void)vm->scripts->push_host(L);
     lua_call(L, 1, 1);
@@ -172,8 +174,8 @@ size_t vm_memory_total(const struct scripts *s)
     return sum;
 }
 
-/* Sets a VM's memory limit. A script gets less than usual if the memory that all scripts share is
- * nearly used up. */
+/* Sets a VM's memory limit. A plugin has a fixed limit. Any other VM gets the per-script limit, or
+ * less if the memory that all scripts share is nearly used up. */
 void vm_update_memory_limit(struct vm *vm)
 {
     struct scripts *s = vm->scripts;
@@ -230,6 +232,7 @@ void vm_sweep(struct scripts *s, bool all)
     s->sweep = false;
     for (struct vm **at = &s->vms; *at != NULL;) {
         struct vm *vm = *at;
+        /* `pins` counts the HTTP requests that still use the VM. */
         if (all || (vm->retired && vm->tasks == 0 && vm->pins == 0)) {
             *at = vm->next;
             vm_free(vm);

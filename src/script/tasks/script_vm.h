@@ -26,10 +26,11 @@ struct vm {
     /* The commands that the VM defines. The VM holds a reference to each. */
     struct command_def **defs;
     size_t defs_count;
-    bool retired; /* The VM will be closed as soon as it has no tasks. */
+    bool retired; /* The VM will be closed as soon as it is no longer in use. */
     /* The VM is inactive, because its file is still loading or a reload has replaced it. */
     bool loading;
-    /* The number of errors, and the wall time when the VM was loaded. */
+    /* `errors` counts the errors of this VM's script. `loaded_ms` is the wall-clock time at which
+     * the VM was loaded. */
     uint64_t errors, loaded_ms;
     char last_error[ERROR_MESSAGE_BYTES];
     /* A buffer for C functions that may raise. The VM owns it, so it cannot leak. */
@@ -52,7 +53,7 @@ struct vm {
 };
 
 struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct error *e);
-void vm_retire(struct vm *vm);              /* Closes the VM once it has no tasks. */
+void vm_retire(struct vm *vm);              /* Closes the VM once nothing uses it. */
 void vm_sweep(struct scripts *s, bool all); /* Closes retired VMs. No task may be running. */
 struct vm *script_vm(lua_State *L);
 /* Calls `f` in protected mode with `arg` as a light userdata. Returns 0, or ERR_BADARG with the Lua

@@ -40,12 +40,17 @@ static void make_ready(struct task *t)
 
 static void on_timer(void *arg) { task_wake(arg); }
 
+/* Returns true if the VM may start another task. Each plugin has its own limit, and all other VMs
+ * share one. */
 static bool below_task_limit(const struct vm *vm)
 {
     return vm->kind == VM_PLUGIN ? vm->tasks < PLUGIN_TASKS_MAX
                                  : vm->scripts->script_tasks < SCRIPT_TASKS_MAX;
 }
 
+/* Creates a task that has not started yet. In a plugin's VM, the task runs as the plugin and `user`
+ * is ignored. Returns NULL if the node is stopping, there are too many tasks, or memory runs
+ * out. */
 struct task *task_new(struct vm *vm, struct session *session, const char *name,
                       const struct policy_user *user)
 {
@@ -84,6 +89,7 @@ void task_drop(struct task *t)
     }
     if (t->await != NULL) {
         t->await->task = NULL; /* If the operation stays pending, its callback frees the await. */
+        /* `request.impl` is set if the pending operation is a submitted command. */
         if (t->await->pending && t->await->request.impl != NULL) {
             /* Cancel the task's pending request. Its callback will not run, and a node command that
              * it started is stopped. */
@@ -108,6 +114,7 @@ void task_drop(struct task *t)
     luaL_unref(vm->sandbox.L, LUA_REGISTRYINDEX, t->ref);
     ASSERT(vm->tasks > 0);
     vm->tasks--;
+    /* The tasks of plugins are not counted in `script_tasks`. */
     s->script_tasks -= vm->kind != VM_PLUGIN;
     /* Close the VM later, because the caller may still be using its Lua state. */
     if (vm->retired && vm->tasks == 0) {
@@ -130,8 +137,8 @@ void task_wake(struct task *t)
 
 /* ---- How a task ends ------------------------------------------------------------ */
 
-/* Records an error for the `scripts` command to show. Deliberate rejections by a script's commands
- * do not count. */
+/* Records an error for the `scripts` command to show, if its code indicates a bug in the script or
+ * an exceeded limit. Other codes are deliberate rejections by the script's commands. */
 static void note_error(struct vm *vm, const struct error *e)
 {
     if (e->code == ERR_BADARG || e->code == ERR_LIMIT || e->code == ERR_INTERNAL) {
@@ -141,8 +148,8 @@ static void note_error(struct vm *vm, const struct error *e)
     }
 }
 
-/* Reports a task's result to its client or owner, with a plugin's secrets removed from the error,
- * and drops the task. */
+/* Reports a task's result to its client or owner, and frees the task. If the task belongs to a
+ * plugin, the plugin's secrets are removed from the error. */
 static void finish_task(struct task *t, int status, const struct error *e, struct span traceback)
 {
     struct error redacted;
@@ -153,16 +160,18 @@ static void finish_task(struct task *t, int status, const struct error *e, struc
         vm_redact(t->vm, redacted.hint, strlen(redacted.hint));
         e = &redacted;
     }
+    /* Errors in a client's own statements and scripts are not recorded. */
     if (status != 0 && e != NULL && e->code != 0 && t->session == NULL) {
         note_error(t->vm, e);
     }
     if (t->node_request != NULL) {
         struct span json = span_make("", 0);
-        struct error own;
+        struct error exit_error;
         if (status != 0 && e == NULL) { /* exit(n) provides a status but no error, so create one. */
-            (void)error_set(&own, ERR_BADARG, "the command ended with exit(%d)", status);
-            e = &own;
+            (void)error_set(&exit_error, ERR_BADARG, "the command ended with exit(%d)", status);
+            e = &exit_error;
         }
+        /* A node command returns its response as a JSON string. */
         if (status == 0 && lua_gettop(t->co) > 0 && lua_type(t->co, -1) == LUA_TSTRING) {
             json.data = lua_tolstring(t->co, -1, &json.len);
         }
@@ -190,7 +199,7 @@ static void report_exit(struct task *t)
 /* Ends a task with an error and no traceback. */
 static void finish_error(struct task *t, struct error *e)
 {
-    finish_task(t, 1, e, span_make("", 0));
+    finish_task(t, /*status=*/1, e, /*traceback=*/span_make("", 0));
 }
 
 /* Copies a string field of the error table on top of the stack. Returns false if there is no such
@@ -220,19 +229,19 @@ static int describe_error(lua_State *L)
  * the name nowhere else. */
 static void hint_at_command(const struct scripts *s, const char *raised, struct error *e)
 {
-    static const char before[] = "attempt to call a nil value (global '";
-    char name[64] = "", lua[64] = "";
-    const char *at = strstr(raised, before);
-    if (at == NULL || sscanf(at + sizeof before - 1, "%63[A-Za-z0-9_]", name) != 1) {
+    static const char prefix[] = "attempt to call a nil value (global '";
+    char command_name[64] = "", lua_name[64] = "";
+    const char *at = strstr(raised, prefix);
+    if (at == NULL || sscanf(at + sizeof prefix - 1, "%63[A-Za-z0-9_]", command_name) != 1) {
         return;
     }
-    (void)snprintf(lua, sizeof lua, "%s", name);
-    for (char *c = name; *c != 0; c++) {
+    (void)snprintf(lua_name, sizeof lua_name, "%s", command_name);
+    for (char *c = command_name; *c != 0; c++) {
         *c = *c == '_' ? '-' : *c;
     }
-    if (registry_find(s->registry, span_of(name)) != NULL) {
+    if (registry_find(s->registry, span_of(command_name)) != NULL) {
         error_hint(e, "it is a command: write usher.%s{...} in Lua, or `%s ...` in the console",
-                   lua, name);
+                   lua_name, command_name);
     }
 }
 
@@ -243,14 +252,16 @@ static void hint_at_command(const struct scripts *s, const char *raised, struct 
  * "FILE:LINE: " of its caller, which is often the runtime. */
 static void use_script_location(lua_State *co, const char *raised, struct error *e)
 {
-    const char *rest = strstr(raised, ": ");
+    const char *after_location = strstr(raised, ": ");
     lua_Debug frame;
-    if (rest == NULL || strncmp(raised, RUNTIME_FILE ":", sizeof RUNTIME_FILE) != 0) {
+    /* Continue only if the message starts with the runtime's file name and a colon. */
+    if (after_location == NULL || strncmp(raised, RUNTIME_FILE ":", sizeof RUNTIME_FILE) != 0) {
         return;
     }
     for (int level = 0; lua_getstack(co, level, &frame) && lua_getinfo(co, "Sl", &frame); level++) {
         if (frame.currentline > 0 && strcmp(frame.short_src, RUNTIME_FILE) != 0) {
-            (void)error_set(e, e->code, "%s:%d%s", frame.short_src, frame.currentline, rest);
+            (void)error_set(e, e->code, "%s:%d%s", frame.short_src, frame.currentline,
+                            after_location);
             return;
         }
     }
@@ -264,14 +275,16 @@ static void describe_raised(struct task *t, struct error *e)
     char code[32], message[ERROR_MESSAGE_BYTES], hint[ERROR_HINT_BYTES];
     if (lua_istable(co, -1) && lua_checkstack(co, 4) &&
         error_field(co, "code", code, sizeof code)) {
-        int known = error_from_wire(code, strlen(code));
-        bool has = error_field(co, "message", message, sizeof message);
-        (void)error_set(e, known != 0 ? known : ERR_INTERNAL, "%s", has ? message : "rejected");
+        int known_code = error_from_wire(code, strlen(code));
+        bool has_message = error_field(co, "message", message, sizeof message);
+        (void)error_set(e, known_code != 0 ? known_code : ERR_INTERNAL, "%s",
+                        has_message ? message : "rejected");
         if (error_field(co, "hint", hint, sizeof hint)) {
             error_hint(e, "%s", hint);
         }
         return;
     }
+    /* Convert any other value to text, in a protected call on the VM's main thread. */
     lua_State *L = t->vm->sandbox.L;
     lua_pushcfunction(L, describe_error);
     lua_xmove(co, L, 1);
@@ -311,37 +324,39 @@ static void trim_traceback(const char *text, struct buf *out)
     }
     /* The runtime calls the user's script through a local variable named `chunk`. Show that frame
      * in the traceback as "in main chunk". */
-    size_t tail = sizeof chunk - 1;
-    bool main = len >= tail && memcmp(text + len - tail, chunk, tail) == 0;
-    buf_put(out, text, main ? len - tail : len);
-    buf_put_str(out, main ? "in main chunk" : "");
+    size_t chunk_len = sizeof chunk - 1;
+    bool ends_in_chunk = len >= chunk_len && memcmp(text + len - chunk_len, chunk, chunk_len) == 0;
+    buf_put(out, text, ends_in_chunk ? len - chunk_len : len);
+    buf_put_str(out, ends_in_chunk ? "in main chunk" : "");
 }
 
-/* Ends a task that has raised an error. There is a traceback unless the error is a table. */
+/* Ends a task that has raised an error. The error is reported with a traceback, unless the raised
+ * value is a table, which is how a script rejects a request on purpose. */
 static void finish_raised(struct task *t)
 {
     struct error e;
     lua_State *L = t->vm->sandbox.L;
-    bool refused = lua_istable(t->co, -1);
+    bool is_error_table = lua_istable(t->co, -1);
     bool no_memory = t->vm->sandbox.no_memory;
     describe_raised(t, &e);
     if (no_memory && t->vm->kind == VM_PLUGIN) {
-        const char *at = t->vm->sandbox.high_memory_at;
+        const char *location = t->vm->sandbox.high_memory_at;
         (void)error_set(&e, ERR_LIMIT, "%s: the plugin exceeded its memory limit of %u MiB",
-                        at[0] != 0 ? at : t->vm->name, PLUGIN_MEMORY_BYTES_MAX >> 20);
+                        location[0] != 0 ? location : t->vm->name, PLUGIN_MEMORY_BYTES_MAX >> 20);
     }
     lua_pushcfunction(L, make_traceback);
     lua_pushlightuserdata(L, t->co);
-    const char *text = lua_pcall(L, 1, 1, 0) == LUA_OK && !refused ? lua_tostring(L, -1) : NULL;
+    const char *text =
+        lua_pcall(L, 1, 1, 0) == LUA_OK && !is_error_table ? lua_tostring(L, -1) : NULL;
     struct buf trace = BUF_INIT;
     trim_traceback(text != NULL ? text : "", &trace);
-    finish_task(t, 1, &e, span_make((const char *)trace.data, trace.len));
+    finish_task(t, /*status=*/1, &e, span_make((const char *)trace.data, trace.len));
     buf_free(&trace);
     lua_pop(L, 1);
 }
 
-/* Makes a task that could not be set up end with `status` and the error `e` on the scheduler's next
- * pass. */
+/* Ends a task that could not be set up. The scheduler reports `status` and the error `e` on its
+ * next pass. */
 void task_fail(struct task *t, int status, const struct error *e)
 {
     t->failed_early = true;
@@ -363,7 +378,8 @@ void task_kill(struct task *t, const char *why)
 
 /* ---- Running ---------------------------------------------------------------------- */
 
-/* Moves a task to its next state after lua_resume() has returned `rc`. */
+/* Moves a task to its next state after lua_resume() has returned `rc` and left `results` values on
+ * the task's stack. */
 static void finish_slice(struct task *t, int rc, int results)
 {
     struct sandbox *sb = &t->vm->sandbox;
@@ -375,13 +391,15 @@ static void finish_slice(struct task *t, int rc, int results)
     } else if (rc == LUA_YIELD && t->exited) {
         report_exit(t);
         finish_task(t, t->exit_status, NULL, span_make("", 0));
-    } else if (sb->over) {
+    } else if (sb->over) { /* The instruction budget is used up. */
         (void)error_set(&e, ERR_LIMIT, "%s: the %s exceeded its instruction budget", sb->where,
                         t->vm->kind == VM_PLUGIN ? "plugin" : "script");
         finish_error(t, &e);
     } else if (rc == LUA_YIELD) {
         lua_pop(t->co, results);
         t->args = 0;
+        /* A task whose time slice ran out, or that was killed, goes back into the run queue. Any
+         * other task yielded to wait for something, and has already set its own state. */
         if (sb->sliced || t->ending) {
             make_ready(t);
         } else {
@@ -405,6 +423,7 @@ static void charge_slice(const struct task *t)
 {
     struct vm *vm = t->vm;
     const struct sandbox *sb = &vm->sandbox;
+    /* Charge the larger of the measured CPU time and an estimate from the instruction count. */
     uint64_t measured = sb->cpu_start_ns != 0 ? sb->cpu_now_ns - sb->cpu_start_ns : 0;
     uint64_t counted = sb->spent * INSTRUCTION_NS;
     uint64_t cost = SLICE_OVERHEAD_NS + (measured > counted ? measured : counted);
@@ -414,11 +433,13 @@ static void charge_slice(const struct task *t)
         cost += sb->memory_bytes / 2;
         vm->exhausted = true;
     }
-    uint64_t free = t->resumed ? 0 : FREE_START_NS;
-    if (cost > free) {
+    /* Part of a task's first slice is not charged. The charge moves `cpu_paid_ns` into the future,
+     * and the plugin's tasks must wait while that time is too far ahead. */
+    uint64_t free_ns = t->resumed ? 0 : FREE_START_NS;
+    if (cost > free_ns) {
         uint64_t now = vm->scripts->env->ops->mono_ns(vm->scripts->env);
         uint64_t from = vm->cpu_paid_ns > now ? vm->cpu_paid_ns : now;
-        vm->cpu_paid_ns = from + (cost - free) * PLUGIN_CPU_DIVISOR;
+        vm->cpu_paid_ns = from + (cost - free_ns) * PLUGIN_CPU_DIVISOR;
     }
 }
 
@@ -428,6 +449,7 @@ static void charge_slice(const struct task *t)
 static bool must_wait(const struct task *t)
 {
     const struct vm *vm = t->vm;
+    /* Never delay a VM that has not been charged, or a task that only needs to be ended. */
     if (vm->cpu_paid_ns == 0 || t->ending || t->failed_early) {
         return false;
     }
@@ -435,7 +457,8 @@ static bool must_wait(const struct task *t)
     return vm->cpu_paid_ns > vm->scripts->env->ops->mono_ns(vm->scripts->env) + credit;
 }
 
-/* Queues a task until its plugin has CPU time again. */
+/* Sets a task aside because its plugin has used up its CPU allowance. A timer returns all such
+ * tasks to the run queue within 1 ms. */
 static void throttle(struct task *t)
 {
     struct scripts *s = t->vm->scripts;
@@ -446,7 +469,8 @@ static void throttle(struct task *t)
     QUEUE_PUSH(&s->throttled, t, queue_next);
 }
 
-/* Returns the throttled tasks to the run queue, where their allowance is checked again. */
+/* Moves the tasks that were paused for using too much CPU time back to the run queue. Their CPU use
+ * is checked again before they run. */
 static void unthrottle_tasks(void *arg)
 {
     struct scripts *s = arg;
@@ -475,7 +499,7 @@ static void run_slice(struct task *t)
         finish_task(t, t->exit_status, &e, span_make("", 0));
         return;
     }
-    if (t->ending) {
+    if (t->ending) { /* The task was killed. */
         (void)error_set(&e, ERR_CANCELED, "%s", t->kill_reason);
         finish_error(t, &e);
         return;
@@ -518,6 +542,7 @@ static void halted_if_done(struct scripts *s)
     }
 }
 
+/* Kills all tasks. The callback of scripts_halt() runs once none is left. */
 void tasks_kill_all(struct scripts *s)
 {
     for (struct task *t = s->tasks; t != NULL; t = t->next) {
@@ -526,8 +551,8 @@ void tasks_kill_all(struct scripts *s)
     halted_if_done(s);
 }
 
-/* A node counts as idle once this much time has passed since its last request or log entry. That is
- * normally enough for a booking to commit. */
+/* A node counts as idle once this much time has passed since its last request or log entry. This is
+ * normally long enough for a booking in progress to commit. */
 #define IDLE_AFTER_MS 20
 
 /* Returns a counter that changes whenever the node receives a request or applies a log entry.
@@ -564,8 +589,9 @@ static void run_ready_tasks(void *arg)
     for (const struct task *t = s->run_queue.first; t != NULL; t = t->queue_next) {
         ready++;
     }
-    /* Detect whether the node is busy with other work. If all tasks were waiting, any activity is
-     * ignored, because the tasks' own writes may have caused it. */
+    /* Detect whether the node was busy with other work since the previous pass. That is checked
+     * only if a task was still runnable after that pass (`computing`). If all tasks were waiting,
+     * their own writes may have caused the activity. */
     if (s->computing && node_activity(s) != s->activity) {
         s->busy_until_ms = s->env->ops->mono_ms(s->env) + IDLE_AFTER_MS;
     }
@@ -573,6 +599,7 @@ static void run_ready_tasks(void *arg)
     for (; ready > 0 && s->run_queue.first != NULL; ready--) {
         struct task *t = s->run_queue.first;
         QUEUE_POP(&s->run_queue, queue_next);
+        /* Set the task aside if its plugin has used up its CPU allowance. */
         if (must_wait(t)) {
             throttle(t);
             continue;
@@ -628,6 +655,8 @@ static int build_call(lua_State *L)
     const struct call_build *b = lua_touserdata(L, 1);
     b->t->co = sandbox_new_thread(L);
     b->t->ref = luaL_ref(L, LUA_REGISTRYINDEX);
+    /* The coroutine runs the script runtime's function b->name with three arguments: the script's
+     * function, the text, and the user's context. */
     push_runtime(L, b->name);
     lua_rawgeti(L, LUA_REGISTRYINDEX, b->fn);
     lua_pushlstring(L, b->text.data, b->text.len);
@@ -637,8 +666,9 @@ static int build_call(lua_State *L)
     return 0;
 }
 
-/* Starts a task that calls the script runtime's function `name` with the Lua function `fn` (a
- * registry reference) and `text`. Returns NULL if no task can be created. */
+/* Starts a task that calls the script runtime's function `name` and passes it the Lua function with
+ * the registry reference `fn`, and `text`. The task runs as `user`, and its output goes to the
+ * callbacks `on`. Returns NULL if no task can be created. */
 struct task *task_call(struct vm *vm, const char *task_name, const char *name, int fn,
                        struct span text, const struct policy_user *user,
                        const struct task_events *on, void *arg)
@@ -654,7 +684,7 @@ struct task *task_call(struct vm *vm, const char *task_name, const char *name, i
     if (vm_protected(vm, build_call, &b, &e) == 0) {
         task_start(t);
     } else {
-        task_fail(t, 1, &e);
+        task_fail(t, /*status=*/1, &e);
     }
     return t;
 }
@@ -689,7 +719,8 @@ void user_copy_free(struct user_copy *kept)
     mem_free(kept->name);
 }
 
-/* Pushes the `ctx` table of a node command, which describes the user. */
+/* Pushes the `ctx` table of a node command, which describes the calling user: { user = { name,
+ * access, staff_role, roles } }. */
 void push_context(lua_State *L, const struct policy_user *user)
 {
     lua_newtable(L);

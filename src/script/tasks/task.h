@@ -34,7 +34,9 @@ struct task {
     char name[64];
     enum task_state state;
     lua_State *co;
-    int ref, args;           /* Registry reference to `co`; argument count for the next resume. */
+    /* `ref` is the registry reference to `co`. `args` is the number of arguments to pass when `co`
+     * is next resumed. */
+    int ref, args;
     uint64_t budget;         /* Instructions remaining. */
     uint64_t used;           /* Instructions used, which `ps` shows. */
     struct env_timer *timer; /* Wakes the task from SLEEPING. */
@@ -64,12 +66,12 @@ struct task {
 struct task *task_new(struct vm *vm, struct session *session, const char *name,
                       const struct policy_user *user);
 void task_start(struct task *t); /* t->co must hold the function and its t->args arguments. */
-/* Like task_start(), but runs the first slice now if that is possible, so done() may be called
- * before it returns. */
+/* Like task_start(), but runs the first time slice immediately if possible. The task's done()
+ * callback may therefore be called before this function returns. */
 void task_start_now(struct task *t);
 void task_wake(struct task *t); /* Makes a CALLING, SLEEPING or BLOCKED task READY. */
-/* Makes a task that could not be set up end with `status` and the error `e`. Call it instead of
- * task_start(). */
+/* Ends a task that could not be set up, and reports `status` and the error `e` as its result. Call
+ * it instead of task_start(). */
 void task_fail(struct task *t, int status, const struct error *e);
 void task_kill(struct task *t, const char *why);
 void task_drop(struct task *t);          /* Frees the task without calling done(). */
