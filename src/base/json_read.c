@@ -336,8 +336,8 @@ static enum json_token read_value(struct json_scan *s)
 {
     enum json_token token;
     switch (*s->p) {
-    case '{': return open_level(s, true /* object */);
-    case '[': return open_level(s, false /* object */);
+    case '{': return open_level(s, /* object= */ true);
+    case '[': return open_level(s, /* object= */ false);
     case '"':
         if (!read_string(s)) {
             return JSON_FAILED;

@@ -111,7 +111,7 @@ static bool encrypt_one(EVP_CIPHER_CTX *aes, const struct ticket_id *id, char *c
         }
         digits[i] = (uint8_t)value;
     }
-    if (!permute(aes, digits, false /* decrypt */)) {
+    if (!permute(aes, digits, /* decrypt= */ false)) {
         return false;
     }
     for (int i = 0; i < DIGITS; i++) {
@@ -145,7 +145,7 @@ bool ticket_decrypt(const uint8_t key[TICKET_KEY_BYTES], struct span text, struc
         return false;
     }
     EVP_CIPHER_CTX *aes = open_aes(key);
-    bool ok = aes != NULL && permute(aes, digits, true /* decrypt */);
+    bool ok = aes != NULL && permute(aes, digits, /* decrypt= */ true);
     EVP_CIPHER_CTX_free(aes);
     out->serial = 0;
     for (int i = 0; i < DIGITS; i++) {
