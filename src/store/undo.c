@@ -234,8 +234,8 @@ void undo_down_to(struct store *s, size_t len)
     struct undo_group *g = group_newest(s);
     while (g->len > len) {
         const struct undo *u = &g->records[--g->len];
-        undo_apply(s, u, false /* forward */, false /* first */);
-        undo_discard(s, u, false /* committed */);
+        undo_apply(s, u, /* forward= */ false, /* first= */ false);
+        undo_discard(s, u, /* committed= */ false);
     }
 }
 
@@ -322,7 +322,7 @@ void store_group_commit(struct store *s)
     ASSERT(s->groups_len > (s->group_open ? 1u : 0u) && !s->rewound);
     struct undo_group *g = group_nth(s, 0);
     for (size_t i = 0; i < g->len; i++) {
-        undo_discard(s, &g->records[i], true /* committed */);
+        undo_discard(s, &g->records[i], /* committed= */ true);
     }
     g->len = 0;
     s->groups_first = (s->groups_first + 1) % s->groups_cap;
@@ -436,7 +436,7 @@ void store_rewind(struct store *s)
     for (unsigned i = s->groups_len; i-- > 0;) {
         struct undo_group *g = group_nth(s, i);
         for (size_t k = g->len; k-- > 0;) {
-            undo_apply(s, &g->records[k], false /* forward */, false /* first */);
+            undo_apply(s, &g->records[k], /* forward= */ false, /* first= */ false);
         }
         s->time_ms = g->time_before;
         s->index = g->index_before;
@@ -451,7 +451,7 @@ void store_replay(struct store *s)
     for (unsigned i = 0; i < s->groups_len; i++) {
         struct undo_group *g = group_nth(s, i);
         for (size_t k = 0; k < g->len; k++) {
-            undo_apply(s, &g->records[k], true /* forward */, false /* first */);
+            undo_apply(s, &g->records[k], /* forward= */ true, /* first= */ false);
         }
     }
     s->time_ms = s->time_before_rewind;

@@ -481,12 +481,12 @@ static int decode_parts(struct chart *c, struct error *e)
         !read_count(&r, CHART_AREAS_MAX, 3, &c->areas_count)) {
         return fail_corrupt(e, "bad count");
     }
-    int rc = read_names(c, &r, c->sections_count, true /* may_be_empty */, &c->sections, e);
+    int rc = read_names(c, &r, c->sections_count, /* may_be_empty= */ true, &c->sections, e);
     if (rc == 0) {
-        rc = read_names(c, &r, c->categories_count, false /* may_be_empty */, &c->categories, e);
+        rc = read_names(c, &r, c->categories_count, /* may_be_empty= */ false, &c->categories, e);
     }
     if (rc == 0) {
-        rc = read_names(c, &r, c->tables_count, true /* may_be_empty */, &c->tables, e);
+        rc = read_names(c, &r, c->tables_count, /* may_be_empty= */ true, &c->tables, e);
     }
     if (rc == 0) {
         rc = read_rows(c, &r, e);

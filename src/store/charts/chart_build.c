@@ -211,14 +211,14 @@ static int64_t add_name(struct buf *list, uint32_t *count, uint32_t max, struct 
 int64_t chart_add_section(struct chart_builder *b, struct span name, struct error *e)
 {
     return add_name(&b->sections, &b->sections_count, CHART_SEATS_MAX, name,
-                    true /* may_be_empty */, "section", e);
+                    /* may_be_empty= */ true, "section", e);
 }
 
 /* Adds a table at which guests sit, and returns its number. On failure, it sets `e` and returns
  * -1. */
 int64_t chart_add_table(struct chart_builder *b, struct span name, struct error *e)
 {
-    return add_name(&b->tables, &b->tables_count, CHART_SEATS_MAX, name, true /* may_be_empty */,
+    return add_name(&b->tables, &b->tables_count, CHART_SEATS_MAX, name, /* may_be_empty= */ true,
                     "table", e);
 }
 
@@ -234,7 +234,7 @@ int64_t chart_add_category(struct chart_builder *b, struct span name, struct err
         }
     }
     return add_name(&b->categories, &b->categories_count, CHART_CATEGORIES_MAX, name,
-                    false /* may_be_empty */, "category", e);
+                    /* may_be_empty= */ false, "category", e);
 }
 
 static struct builder_row *row_at(struct chart_builder *b, uint32_t row)
@@ -257,7 +257,7 @@ int64_t chart_add_row(struct chart_builder *b, struct span name, uint32_t sectio
         return fail_no_memory(e);
     }
     int64_t n = add_name(&b->row_names, &b->rows_count, CHART_SEATS_MAX, name,
-                         true /* may_be_empty */, "row", e);
+                         /* may_be_empty= */ true, "row", e);
     if (n >= 0) {
         buf_put(&b->rows, &row, sizeof row);
     }

@@ -385,7 +385,7 @@ int do_event_set(struct store *s, const struct effect *f, struct error *e)
         return no_memory(e);
     }
     rc = change_body(s, ev, to, NULL /* match seats by label */, e);
-    return rc != 0 ? rc : mark_event_changed(s, ev, false /* sold */, e);
+    return rc != 0 ? rc : mark_event_changed(s, ev, /* sold= */ false, e);
 }
 
 /* Decodes the seat mapping of an EFFECT_EVENT_RECHART, and checks that no two old seats map to the
@@ -445,7 +445,7 @@ int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
         body_make(s, cell, ev->pub.attributes, ev->pub.ruleset, ev->pub.currency, ev->pub.open);
     rc = to != NULL ? change_body(s, ev, to, seats, e) : no_memory(e);
     mem_free(seats);
-    return rc != 0 ? rc : mark_event_changed(s, ev, false /* sold */, e);
+    return rc != 0 ? rc : mark_event_changed(s, ev, /* sold= */ false, e);
 }
 
 /* ---- Blocking and unblocking seats ---- */
@@ -482,7 +482,7 @@ static int change_seat(struct store *s, struct event_object *ev, uint32_t seat, 
                                    .word = seat,
                                    .old.u = ev->body->seats[seat],
                                    .new.u = word });
-    return mark_event_changed(s, ev, false /* sold */, e);
+    return mark_event_changed(s, ev, /* sold= */ false, e);
 }
 
 /* Applies the effect that blocks free seats. f->text is the reason. */

@@ -201,10 +201,10 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e)
     struct exchange exchange;
     rc = exchange_init(s, first, second, &requested, &exchange, e);
     if (rc == 0) {
-        rc = check_events(s, requested.places, requested.count, false /* must_be_open */, e);
+        rc = check_events(s, requested.places, requested.count, /* must_be_open= */ false, e);
     }
     if (rc == 0) {
-        rc = check_events(s, exchange.second, exchange.second_count, false /* must_be_open */, e);
+        rc = check_events(s, exchange.second, exchange.second_count, /* must_be_open= */ false, e);
     }
     if (rc == 0) {
         rc = exchange_orders(s, f, slot, &requested, &exchange, e);

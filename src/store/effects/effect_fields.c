@@ -15,7 +15,7 @@ int check_patch(struct span patch, struct error *e)
         return error_set(e, ERR_TOOBIG, "the order's details have %zu bytes, but the limit is %d",
                          patch.len, ORDER_FIELDS_BYTES_MAX);
     }
-    if (patch.len > 0 && !order_fields_valid(patch, true /* patch */)) {
+    if (patch.len > 0 && !order_fields_valid(patch, /* patch= */ true)) {
         return error_set(e, ERR_BADARG, "the order's fields are malformed");
     }
     return 0;

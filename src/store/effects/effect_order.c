@@ -46,7 +46,7 @@ static int mark_events_changed(struct store *s, const struct order *o, struct er
     for (uint32_t i = 0; o != NULL && i < o->places_count && rc == 0; i++) {
         struct event_object *ev = event_at(s, o->places[i].event);
         bool same_as_previous = i > 0 && o->places[i].event == o->places[i - 1].event;
-        rc = ev == NULL || same_as_previous ? 0 : mark_event_changed(s, ev, true /* sold */, e);
+        rc = ev == NULL || same_as_previous ? 0 : mark_event_changed(s, ev, /* sold= */ true, e);
     }
     return rc;
 }
@@ -340,7 +340,7 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
     if (stays_live) {
         to = order_make(s, o, order_id(o), customer_of(o), parts.kept, parts.kept_count,
                         order_metadata(o));
-        to = draft_follow_tickets(s, to, o, true /* keeps_last */);
+        to = draft_follow_tickets(s, to, o, /* keeps_last= */ true);
     } else {
         to = next_version(s, o, order_metadata(o));
     }
@@ -378,7 +378,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
         rc = check_patch(f->fields, e);
     }
     if (rc == 0) {
-        rc = check_events(s, f->places, f->places_count, false /* must_be_open */, e);
+        rc = check_events(s, f->places, f->places_count, /* must_be_open= */ false, e);
     }
     if (rc == 0) {
         rc = places_check(s, slot, f->places, f->places_count, f->overbook, e);
@@ -391,7 +391,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
     }
     struct order *to =
         order_make(s, o, order_id(o), customer_of(o), p.places, p.count, order_metadata(o));
-    to = draft_patch(s, draft_follow_tickets(s, to, o, false /* keeps_last */), f->fields);
+    to = draft_patch(s, draft_follow_tickets(s, to, o, /* keeps_last= */ false), f->fields);
     if (to == NULL) {
         rc = no_memory(e);
     } else {

@@ -67,7 +67,7 @@ static int book_again(struct store *s, uint32_t slot, const struct event *ev, st
     const struct order *o = record_at(s, slot)->v;
     uint32_t old_number = 0;
     int rc = move_places(o, ev, places, &old_number, e);
-    rc = rc != 0 ? rc : check_events(s, places, o->places_count, false /* must_be_open */, e);
+    rc = rc != 0 ? rc : check_events(s, places, o->places_count, /* must_be_open= */ false, e);
     rc = rc != 0
              ? rc
              : places_check(s, 0 /* no current places */, places, o->places_count, o->overbook, e);

@@ -107,8 +107,8 @@ static int split_off(struct store *s, const struct order *o, uint32_t slot, cons
     struct order *new_order =
         order_make(s, o, f->id2, customer_of(o), p->taken, p->taken_count, metadata);
     /* Of several identical tickets, the new order gets the first ones and `rest` the last ones. */
-    rest = draft_follow_tickets(s, rest, o, true /* keeps_last */);
-    new_order = draft_erase(s, draft_follow_tickets(s, new_order, o, false /* keeps_last */),
+    rest = draft_follow_tickets(s, rest, o, /* keeps_last= */ true);
+    new_order = draft_erase(s, draft_follow_tickets(s, new_order, o, /* keeps_last= */ false),
                             NOT_COPIED_BY_SPLIT);
     uint32_t new_slot = rest != NULL && new_order != NULL ? order_slot(s) : 0;
     if (new_slot == 0) {

@@ -78,7 +78,7 @@ static int confirm_late(struct store *s, const struct effect *f, struct effect_p
     } else if (!lists_same_places(p, o)) {
         return error_set(e, ERR_BADARG, "a late confirm must use the order's original seats");
     }
-    int rc = check_events(s, p->places, p->count, false /* must_be_open */, e);
+    int rc = check_events(s, p->places, p->count, /* must_be_open= */ false, e);
     if (rc == 0) {
         rc = places_check(s, 0 /* no current places */, p->places, p->count, f->overbook, e);
     }
@@ -132,7 +132,7 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
             rc = check_id(f->customer, "the customer", e);
         }
         if (rc == 0) {
-            rc = check_events(s, f->places, f->places_count, true /* must_be_open */, e);
+            rc = check_events(s, f->places, f->places_count, /* must_be_open= */ true, e);
         }
         if (rc == 0) {
             rc = places_check(s, 0 /* no current places */, f->places, f->places_count, f->overbook,

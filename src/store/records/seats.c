@@ -161,7 +161,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
         return error_set(e, ERR_TOOBIG, "the order has %u places, but the limit is %d", count,
                          ORDER_SEATS_MAX);
     }
-    exclude_own_area_places(s, slot, true /* subtract */);
+    exclude_own_area_places(s, slot, /* subtract= */ true);
     int rc = 0;
     uint32_t done = 0;
     uint64_t total = 0;
@@ -193,7 +193,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
             b->seats[p->number] = s->scratch[done];
         }
     }
-    exclude_own_area_places(s, slot, false /* subtract */);
+    exclude_own_area_places(s, slot, /* subtract= */ false);
     return rc;
 }
 

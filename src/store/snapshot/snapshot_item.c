@@ -188,7 +188,7 @@ bool item_get_order(struct reader *r, struct order_item *out)
     }
     out->places_count = get_u32(r);
     /* The top bit of the flags is unused. Exactly the held orders have an expiry time. */
-    return !r->failed && flags < 128 && order_fields_valid(out->fields, false /* patch */) &&
+    return !r->failed && flags < 128 && order_fields_valid(out->fields, /* patch= */ false) &&
            out->status <= ORDER_EXPIRED && out->places_count <= ORDER_SEATS_MAX &&
            (out->expires_ms != 0) == (out->status == ORDER_HELD);
 }

@@ -192,7 +192,7 @@ static int link_order(struct store_loader *l, struct staged_order *staged, struc
     if (staged->serial < s->next_serial || order_find(s, order_id(o)) != 0 ||
         !places_are_valid(l, o) ||
         (order_live(o) &&
-         places_check(s, 0, o->places, o->places_count, true /* overbook */, NULL) != 0)) {
+         places_check(s, 0, o->places, o->places_count, /* overbook= */ true, NULL) != 0)) {
         return loader_corrupt(e, "invalid order");
     }
     s->next_serial = staged->serial; /* order_slot() gives the order this serial number. */

@@ -258,7 +258,7 @@ static bool are_runs(const struct order_field_def *def, struct span bytes)
         uint64_t run = reader_varint(&r);
         struct span row = reader_bytes(&r);
         if (r.failed || run == 0 || run > left ||
-            (row.len > 0 && !are_rows(def, row, false /* many */))) {
+            (row.len > 0 && !are_rows(def, row, /* many= */ false))) {
             return false;
         }
         left -= run;

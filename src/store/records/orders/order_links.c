@@ -215,7 +215,7 @@ void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first
         list_restore(s, &by_customer, slot);
         list_restore(s, &all, slot);
     }
-    update_extra_arrays(s, slot, o, true /* add */);
+    update_extra_arrays(s, slot, o, /* add= */ true);
 }
 
 /* Removes an order from its events' order lists, from its customer's order list, and from the list
@@ -226,7 +226,7 @@ void lists_remove(struct store *s, uint32_t slot, const struct order *o)
     list_remove(s, &by_event, slot);
     list_remove(s, &by_customer, slot);
     list_remove(s, &all, slot);
-    update_extra_arrays(s, slot, o, false /* add */);
+    update_extra_arrays(s, slot, o, /* add= */ false);
 }
 
 /* Returns the event number of an order's first place, or 0 if it has no places. */
@@ -244,13 +244,13 @@ void lists_move(struct store *s, uint32_t slot, const struct order *from, const 
         list_remove(s, &a, slot);
         list_insert(s, &b, slot);
     }
-    update_extra_arrays(s, slot, from, false /* add */);
+    update_extra_arrays(s, slot, from, /* add= */ false);
     if (first_event(from) != first_event(to)) {
         struct list a = event_list(s, from), b = event_list(s, to);
         list_remove(s, &a, slot);
         list_insert(s, &b, slot);
     }
-    update_extra_arrays(s, slot, to, true /* add */);
+    update_extra_arrays(s, slot, to, /* add= */ true);
 }
 
 /* Repairs the order list of an event whose removal has just been undone. An order that was
