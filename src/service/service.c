@@ -140,7 +140,7 @@ static int accept_request(struct pending *p, struct error *e)
  * outside a cluster or is draining. */
 static int accept_transaction(struct pending *p, struct error *e)
 {
-    int rc = check_role(p->service, false /* local_read */, e);
+    int rc = check_role(p->service, /* local_read= */ false, e);
     if (rc == 0) {
         pending_make_id(p);
         pending_route(p);
