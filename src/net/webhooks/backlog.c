@@ -121,6 +121,7 @@ static void job_run(struct env_job *job)
     struct backlog *b = job->arg;
     struct backlog_writer *w = b->writer;
     w->code = w->batch.len > 0 || w->sync ? write_batch(b) : 0;
+    /* Delete the files that were dropped from the list. Errors are ignored. */
     for (uint64_t id = w->oldest; id < w->remove_end; id++) {
         char path[BACKLOG_PATH_BYTES];
         backlog_path(b->dir, id, path);
@@ -160,6 +161,7 @@ static void job_done(struct env_job *job)
             newest(b)->bytes = w->file.bytes + w->head_len + w->batch.len;
             w->kept = w->batch_reached;
         }
+        /* A job that synced has made both the file and the directory durable. */
         w->unsynced = !w->sync && (wrote || w->unsynced);
         w->dir_needs_sync = w->dir_needs_sync && !w->sync;
     } else if (wrote) {
@@ -188,12 +190,14 @@ static void drop_oldest(struct backlog *b)
 static void choose_file(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
+    /* An `unknown` lower than `from` records that the messages in between were lost. */
     struct backlog_file head = { .from = w->tail_from,
                                  .unknown = w->lost ? w->kept : w->tail_from };
     memcpy(head.totals, w->tail_totals, sizeof head.totals);
     bool needs_new_file = b->count == 0 || b->closed || newest(b)->bytes >= BACKLOG_FILE_BYTES;
     w->head_len = 0;
     if (needs_new_file) {
+        /* If the previous file has unsynced data, the job must sync that file first. */
         w->full_id = w->unsynced && b->count > 0 ? newest(b)->id : 0;
         w->dir_needs_sync = true;
         if (b->count == FILES_MAX) {
@@ -234,6 +238,8 @@ static void next_job(struct backlog *b, bool sync)
         w->file = *newest(b);
     }
     w->sync = sync && b->count > 0;
+    /* Delete the files before the oldest one in the list, a few at a time. Delete nothing while a
+     * purge is rewriting files. */
     w->remove_end = b->count > 0 && !b->purging ? b->files[0].id : w->oldest;
     if (w->remove_end > w->oldest + REMOVED_AT_ONCE) {
         w->remove_end = w->oldest + REMOVED_AT_ONCE;
@@ -283,6 +289,7 @@ void backlog_finish_entry(struct backlog *b, uint64_t index)
     if (!has_records) {
         return;
     }
+    /* The buffer exceeded its limit, so discard it. The next write records the gap. */
     if (w->overflowing) {
         buf_free(&w->tail);
         w->overflowing = false;
@@ -305,13 +312,14 @@ void backlog_skip(struct backlog *b, uint64_t index)
     struct backlog_file gap = { .from = index, .unknown = b->reached };
     memcpy(gap.totals, b->totals, sizeof gap.totals);
     record_put_head(&b->writer->tail, &gap);
-    b->writer->mid_entry = true;
+    b->writer->mid_entry = true; /* Makes backlog_finish_entry() write the new record. */
     backlog_finish_entry(b, index);
 }
 
-/* Removes the files that contain only messages up to log entry `index`. */
+/* Drops each old file whose messages all belong to log entries up to `index`. */
 void backlog_drop(struct backlog *b, uint64_t index)
 {
+    /* A file ends where the next one starts. The newest file is always kept. */
     while (b->count > 1 && b->files[1].from <= index) {
         drop_oldest(b);
     }
@@ -325,7 +333,7 @@ void backlog_tick(struct backlog *b)
         record_put_reach(&w->tail, b->reached, 0);
         w->last_reach_index = b->reached;
     }
-    next_job(b, w->unsynced);
+    next_job(b, w->unsynced); /* Sync only if something was written since the last sync. */
 }
 
 /* Prepares the removal of erased personal data by making the writer stop using the backlog files
@@ -335,6 +343,7 @@ bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t
 {
     struct backlog_writer *w = b->writer;
     if (!b->purging) {
+        /* Wait until all messages up to `index` have been passed to a write job. */
         if (b->reached < index || (w->tail.len > 0 && w->tail_from < index)) {
             return false;
         }
@@ -342,6 +351,7 @@ bool backlog_freeze(struct backlog *b, uint64_t index, uint64_t *first, uint64_t
         *end = w->next_id;
     }
     *first = w->oldest;
+    /* A running job is harmless if it deletes nothing and writes only to a newer file. */
     return !w->busy || (w->remove_end == w->oldest && w->file.id >= *end);
 }
 
@@ -386,7 +396,9 @@ static int read_files(struct backlog *b, struct buf *ids, struct error *e)
         f.id = (uint64_t)id;
         w->oldest = i == 0 ? f.id : w->oldest;
         w->next_id = f.id + 1;
-        int code = backlog_file_read(b->env, b->dir, &f, i + 1 == count, &b->reached, b->totals, e);
+        bool scan_whole_file = i + 1 == count; /* Only the newest file is read to its end. */
+        int code =
+            backlog_file_read(b->env, b->dir, &f, scan_whole_file, &b->reached, b->totals, e);
         if (code == ERR_CORRUPT) {
             log_warn("%s: its webhook messages are lost", e->message);
             continue;

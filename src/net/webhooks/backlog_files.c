@@ -28,6 +28,7 @@ static void end_record(struct buf *b, size_t at)
         size_t len = b->len - at - RECORD_HEAD_BYTES;
         uint64_t hash = hash64(b->data + at + RECORD_HEAD_BYTES, len);
         buf_set_u32(b, at, (uint32_t)len);
+        /* The 64-bit hash follows the 4-byte length, low half first. */
         buf_set_u32(b, at + 4, (uint32_t)hash);
         buf_set_u32(b, at + 8, (uint32_t)(hash >> 32));
     }
@@ -96,7 +97,7 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
         out->message.kind = reader_u8(r);
         out->message.body = span_make((const char *)r->p, reader_left(r));
     } else if (reader_left(r) > 0) {
-        out->message.time_ms = reader_varint(r);
+        out->message.time_ms = reader_varint(r); /* The optional time of a progress record. */
     }
     return !r->failed && (out->record == RECORD_REACH ||
                           (out->record == RECORD_MESSAGE && out->message.kind < MESSAGE_KINDS));
@@ -112,6 +113,7 @@ size_t record_read(struct span bytes, struct backlog_entry *out)
     uint32_t len = reader_u32(&r);
     uint64_t hash = reader_u64(&r);
     if (r.failed || len > reader_left(&r)) {
+        /* The record is incomplete. An impossibly large length means that it is damaged. */
         out->wanted = RECORD_HEAD_BYTES + (size_t)(r.failed ? 0 : len);
         out->wanted = out->wanted <= BACKLOG_RECORD_BYTES_MAX ? out->wanted : 0;
         return 0;
@@ -183,7 +185,7 @@ int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, 
     const struct env_ops *ops = env->ops;
     char path[BACKLOG_PATH_BYTES];
     struct env_file *file = NULL;
-    size_t got = 0, head = 0;
+    size_t got = 0, head_len = 0;
     backlog_path(dir, f->id, path);
     int code = ops->file_open(env, path, ENV_READ | ENV_WRITE, &file, e);
     if (code != 0) {
@@ -196,9 +198,9 @@ int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, 
         code = error_set(e, ERR_NOMEM, "out of memory");
     }
     code = code != 0 ? code : ops->file_read(file, 0, bytes, len, &got, e);
-    code = code != 0 ? code : read_head(span_make(bytes, got), f, path, &head, e);
+    code = code != 0 ? code : read_head(span_make(bytes, got), f, path, &head_len, e);
     if (code == 0 && whole) {
-        read_rest(span_make(bytes, got), head, f, reached, totals);
+        read_rest(span_make(bytes, got), head_len, f, reached, totals);
         /* Remove a torn write from the end of the file. */
         code = f->bytes < got ? backlog_file_cut(env, file, f->bytes, e) : 0;
     }

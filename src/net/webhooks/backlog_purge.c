@@ -97,6 +97,7 @@ static void job_done(struct env_job *job)
     } else if (job->run == run_write) {
         p->id++;
     }
+    /* The purge has failed or finished, so the writer may delete files again. */
     if (p->step == FILES_FREEZE || p->step == FILES_DONE) {
         p->backlog->purging = false;
         buf_free(&p->bytes);
@@ -120,7 +121,8 @@ static bool redact_slice(struct backlog_purge *p, const struct store *s)
         struct backlog_entry entry;
         char *record = (char *)p->bytes.data + p->at;
         size_t len = record_read(span_make(record, p->bytes.len - p->at), &entry);
-        /* A damaged record. Readers skip everything after it, so overwrite the rest of the file. */
+        /* A length of 0 means a damaged record. Readers skip everything after it, so overwrite the
+         * rest of the file. In an intact message, the body is at the end of the record. */
         if (len == 0) {
             len = p->bytes.len - p->at;
             memset(record, 0, len);
@@ -144,17 +146,20 @@ bool backlog_purge_step(struct backlog_purge *p, const struct store *s, uint64_t
     if (p->busy || p->backlog->env->ops->mono_ms(p->backlog->env) < p->retry_ms) {
         return false;
     }
+    /* A different purge was requested, so start from the beginning. */
     if (index != p->index) {
         p->index = index;
         p->step = FILES_FREEZE;
         p->backlog->purging = false;
     }
+    /* In the first step, the writer must stop using the files with IDs from `id` to `end` - 1. */
     if (p->step == FILES_FREEZE && backlog_freeze(p->backlog, index, &p->id, &p->end)) {
         p->step = FILE_READ;
     } else if (p->step == FILE_READ) {
         buf_clear(&p->bytes);
         p->at = 0;
         p->changed = false;
+        /* Read the next file, or finish if none is left. */
         p->step = p->id < p->end ? FILE_REDACT : FILES_DONE;
         start_job(p, p->id < p->end ? run_read : run_finish);
     } else if (p->step == FILE_REDACT && redact_slice(p, s)) {

@@ -40,6 +40,7 @@ uint64_t backlog_cursor_index(const struct backlog_cursor *p)
 static size_t find_file(const struct backlog *b, const struct backlog_cursor *p)
 {
     size_t i = b->count;
+    /* A cursor that has begun reading knows its file ID. Otherwise compare log indices. */
     while (i > 0 && (p->begun ? b->files[i - 1].id > p->file : b->files[i - 1].from > p->index)) {
         i--;
     }
@@ -67,6 +68,8 @@ static const struct backlog_file *seek_unread(const struct backlog *b, struct ba
     }
     size_t i = find_file(b, p);
     if (!p->begun || b->files[i].id != p->file) {
+        /* Records may be lost if the cursor's file is gone, or if the oldest file starts after the
+         * cursor. */
         begin_file(p, &b->files[i], p->begun || b->files[i].from > p->index);
     }
     while (p->at >= b->files[i].bytes && i + 1 < b->count) {
@@ -78,6 +81,8 @@ static const struct backlog_file *seek_unread(const struct backlog *b, struct ba
 /* Returns the number of messages after the cursor `p` whose kind is in the bit mask `kinds`. */
 uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds)
 {
+    /* `before` counts, by kind, the messages before the cursor. A cursor that has not read anything
+     * yet is treated as being at the start of its file. */
     const uint64_t *before = p->begun ? p->totals : NULL;
     uint64_t count = 0;
     if (before == NULL && b->count > 0) {
@@ -96,14 +101,15 @@ uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, 
 static void handle_head(struct backlog_reading *r, const struct backlog_entry *entry)
 {
     struct backlog_cursor *p = r->cursor;
+    /* Messages are lost if the reader has skipped records, or if the writer recorded a gap. */
     bool gap = p->jumped || entry->unknown < entry->from;
     memcpy(p->totals, entry->totals, sizeof p->totals);
     p->jumped = false;
     if (gap && backlog_cursor_index(p) < entry->from) {
         struct change_message m = { .index = entry->from };
-        r->on->message(r->arg, &m, true);
+        r->on->message(r->arg, &m, true); /* `true` reports a gap. */
         p->index = entry->from;
-        p->number = UINT32_MAX;
+        p->number = UINT32_MAX; /* After the last message of that log entry. */
     }
 }
 
@@ -118,7 +124,7 @@ static void deliver_if_after_cursor(struct backlog_reading *r, const struct chan
     }
     p->index = m->index;
     p->number = m->number + 1;
-    r->on->message(r->arg, m, false);
+    r->on->message(r->arg, m, false); /* `false`: this is a message, not a gap. */
 }
 
 /* Processes one backlog record: a header, a message or a progress record. A progress record gives
@@ -136,17 +142,17 @@ static void handle_record(struct backlog_reading *r, const struct backlog_entry 
         p->time_ms = entry->message.time_ms;
         if (entry->message.index >= p->index) {
             p->index = entry->message.index;
-            p->number = UINT32_MAX;
+            p->number = UINT32_MAX; /* After the last message of that log entry. */
         }
     }
 }
 
 /* Moves the cursor past the rest of a backlog file that cannot be read. If that is the newest file,
- * marks it as damaged, so that the writer starts a new one. */
+ * marks it as closed, so that the writer starts a new one. */
 static void skip_file(struct backlog *b, struct backlog_cursor *p)
 {
     b->closed = b->closed || (b->count > 0 && b->files[b->count - 1].id == p->file);
-    p->at = UINT64_MAX;
+    p->at = UINT64_MAX; /* Beyond the end of any file. */
     p->jumped = true;
 }
 
@@ -162,8 +168,10 @@ static void decode_chunk(struct backlog_reading *r)
         p->at = r->at + at;
         handle_record(r, &entry);
     }
+    /* If not even one record was complete, the next read must cover that record's full size. */
     p->wanted = at == 0 ? entry.wanted : 0;
     bool is_shorter = at == 0 && r->got < r->len; /* The file has shrunk. */
+    /* Leftover bytes with `wanted` 0 are a damaged record, not an incomplete one. */
     if (is_shorter || (at < r->got && entry.wanted == 0)) {
         skip_file(r->backlog, p);
     }
@@ -209,6 +217,7 @@ struct backlog_reading *backlog_read(struct backlog *b, struct backlog_cursor *c
         return NULL;
     }
     uint64_t left = f->bytes - cursor->at;
+    /* Read more than the usual chunk if the next record is known to be larger. */
     size_t len = cursor->wanted > BACKLOG_READ_BYTES ? cursor->wanted : BACKLOG_READ_BYTES;
     len = left < len ? (size_t)left : len;
     struct backlog_reading *r = mem_alloc(sizeof *r + len);

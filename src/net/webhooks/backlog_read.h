@@ -9,12 +9,14 @@ struct backlog_cursor {
     /* The position of the next unread message within the log entry `index`, or UINT32_MAX if all
      * messages of that entry have been read. */
     uint32_t number;
-    uint64_t file, at;
+    uint64_t file, at; /* The ID of the current file, and the offset of the next record in it. */
     /* The timestamp for the next messages. It comes from the last progress (REACH) record that was
      * read. */
     uint64_t time_ms;
     /* The size of the next record if the last read was too small to hold it, and otherwise 0. */
     size_t wanted;
+    /* `begun` is true once `file` and `at` are set. `jumped` is true if records may have been
+     * skipped since the last header record. */
     bool begun, jumped;
     uint64_t totals[MESSAGE_KINDS]; /* The number of messages before the cursor, by kind. */
 };

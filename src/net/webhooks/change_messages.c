@@ -110,13 +110,13 @@ static bool is_wanted(const struct message_builder *t, int kind)
 static void add_offer(struct message_builder *t, struct span payload)
 {
     struct json_scan s;
-    bool is_order = false;
+    bool follows_order_key = false;
     json_scan_init(&s, payload);
     for (enum json_token token; (token = json_next(&s)) != JSON_DONE && token != JSON_FAILED;) {
-        if (is_order && token == JSON_STRING) {
+        if (follows_order_key && token == JSON_STRING) {
             buf_put_span(&t->offers, s.text);
         }
-        is_order = token == JSON_KEY && s.depth == 1 && span_is(s.text, "order");
+        follows_order_key = token == JSON_KEY && s.depth == 1 && span_is(s.text, "order");
     }
     json_scan_free(&s);
 }
@@ -158,12 +158,13 @@ static int kind_of(const struct message_builder *t, int effect, const struct ord
 }
 
 /* Builds the body of an order message in t->body. If the order is still held or booked, the body
- * also lists the seats that were released from it. */
+ * also lists the seats that were released from it, except in an order.moved message. */
 static void write_order(struct message_builder *t, int kind, const struct order *o)
 {
     struct buf *b = &t->body, *freed = &t->change.freed;
     buf_clear(b);
     put_head(b, types[kind], t->time_ms);
+    /* The last argument is the newest ledger entry that exists after this log entry. */
     render_order_as_of(b, t->store, o, t->index, t->ledger_first + t->ledger_count - 1);
     if (order_live(o) && kind != MESSAGE_MOVED && freed->len > 0) {
         buf_put_str(b, ",\"freed\":[");
@@ -181,6 +182,7 @@ static void flush_order_message(struct message_builder *t)
 {
     const struct order *o = t->change.order;
     t->change.order = NULL;
+    /* acts_find_cause() may replace `o` with an amended copy. ACT_STEP means "no message". */
     int effect = o != NULL ? acts_find_cause(&t->acts, t->change.same_seats, &o) : ACT_STEP;
     if (effect == ACT_STEP) {
         return;
@@ -190,16 +192,17 @@ static void flush_order_message(struct message_builder *t)
         write_order(t, kind, o);
         emit_message(t, kind, t->change.event);
     }
-    t->number++;
+    t->number++; /* A message uses up a number even if no webhook subscribes to it. */
 }
 
 /* Appends a released seat or standing place to a comma-separated list of JSON objects. */
 static void put_freed(struct buf *b, const struct change *c)
 {
     const struct chart *chart = c->event != NULL ? c->event->chart : NULL;
-    bool area = (c->number & PLACE_AREA) != 0;
+    /* The bit PLACE_AREA marks a standing area. The other bits number the area or the seat. */
+    bool is_standing_area = (c->number & PLACE_AREA) != 0;
     uint32_t number = c->number & ~PLACE_AREA;
-    if (chart == NULL || number >= (area ? chart_areas(chart) : chart_seats(chart))) {
+    if (chart == NULL || number >= (is_standing_area ? chart_areas(chart) : chart_seats(chart))) {
         return; /* The event was removed, or its chart was replaced. */
     }
     if (b->len > 0) {
@@ -207,9 +210,9 @@ static void put_freed(struct buf *b, const struct change *c)
     }
     buf_put_u8(b, '{');
     json_field_string(b, "event", c->event->id);
-    json_field_string(b, "seat",
-                      area ? chart_area(chart, number).name : chart_label(chart, number));
-    if (area) {
+    json_field_string(
+        b, "seat", is_standing_area ? chart_area(chart, number).name : chart_label(chart, number));
+    if (is_standing_area) {
         json_field_int(b, "count", c->count);
     }
     buf_put_u8(b, '}');
@@ -220,18 +223,21 @@ static void put_freed(struct buf *b, const struct change *c)
 static void on_change(void *arg, const struct change *c)
 {
     struct message_builder *t = arg;
-    struct order_change *o = &t->change;
+    struct order_change *pending = &t->change;
     uint32_t event = c->event != NULL ? c->event->number : 0;
-    if (c->order != o->order) {
+    if (c->order != pending->order) {
         flush_order_message(t);
-        o->order = c->order; /* The order is NULL if the change blocked or unblocked a seat. */
-        o->event = event;
-        o->same_seats = c->count == 0;
-        buf_clear(&o->freed);
+        pending->order =
+            c->order; /* The order is NULL if the change blocked or unblocked a seat. */
+        pending->event = event;
+        pending->same_seats = c->count == 0;
+        buf_clear(&pending->freed);
     }
-    o->event = o->event == event ? event : 0;
+    /* An order whose changes span several events gets the event number 0. */
+    pending->event = pending->event == event ? event : 0;
+    /* Record seats that were released from an order that is still held or booked. */
     if (c->order != NULL && c->count > 0 && c->to == SEAT_FREE && order_live(c->order)) {
-        put_freed(&o->freed, c);
+        put_freed(&pending->freed, c);
     }
 }
 
@@ -248,6 +254,7 @@ static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
                : entry.kind == LEDGER_REFUND_OWED ? MESSAGE_REFUND_OWED
                : entry.kind == LEDGER_REFUND      ? MESSAGE_REFUND
                                                   : -1;
+    /* An entry is backdated if its time differs from the time at which it was recorded. */
     if (kind >= 0 && is_wanted(t, kind) && entry.time_ms == entry.recorded_ms) {
         const struct event *ev = store_event(t->store, entry.event);
         buf_clear(&t->body);
@@ -256,7 +263,7 @@ static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
         buf_put_u8(&t->body, '}');
         emit_message(t, kind, ev != NULL ? ev->number : 0);
     }
-    t->number++;
+    t->number++; /* Every ledger entry uses up a message number, even without a message. */
 }
 
 /* ---- Events ---------------------------------------------------------------------------------- */
@@ -282,7 +289,7 @@ static void emit_event(struct message_builder *t, struct span id)
         buf_put_u8(&t->body, '}');
         emit_message(t, MESSAGE_EVENT, ev != NULL ? ev->number : 0);
     }
-    t->number++;
+    t->number++; /* A message uses up a number even if no webhook subscribes to it. */
 }
 
 /* Emits a ticket.admitted message. `data` is the JSON that lua/commands/admission.lua has written
@@ -299,7 +306,7 @@ static void emit_check_in(struct message_builder *t, struct span data)
         buf_put_u8(&t->body, '}');
         emit_message(t, MESSAGE_ADMITTED, ev != NULL ? ev->number : 0);
     }
-    t->number++;
+    t->number++; /* A message uses up a number even if no webhook subscribes to it. */
 }
 
 /* Decodes one transaction's effects. Emits a message for each created or changed event immediately.
@@ -319,6 +326,8 @@ static void read_effects(struct message_builder *t, struct span effects, struct 
         case EFFECT_EVENT_RECHART: emit_event(t, f.id); break;
         case EFFECT_EVENT_REMOVE: buf_put_span(&t->removed, f.id); break;
         case EFFECT_EMIT:
+            /* Policy code emits "wait" for a waiting list offer, and "usher:admitted" for a
+             * check-in. */
             if (span_is(f.id, "wait")) {
                 add_offer(t, f.text);
             } else if (span_is(f.id, "usher:admitted")) {
@@ -398,6 +407,7 @@ bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, ui
     json_field_int(b, "after", (int64_t)after);
     json_field_int(b, "index", (int64_t)index);
     json_put_key(b, "events");
+    /* null tells the receiver to reload all events. */
     if (changed > MISSED_EVENTS_MAX || events.failed) {
         buf_put_str(b, "null");
     } else {

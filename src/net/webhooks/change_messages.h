@@ -42,8 +42,8 @@ struct change_message {
     /* The message's position among those of its log entry, from 0. Messages that no webhook
      * subscribes to are counted too. */
     uint32_t number;
-    /* The number of the event that the message is about, or 0 if it is about several events. The
-     * messages of one event are delivered in order. */
+    /* The store's numeric ID of the event that the message is about. It is 0 if the message is
+     * about several events or a removed event. The messages of one event are delivered in order. */
     uint32_t event;
     uint8_t kind;
     struct span body;

@@ -57,22 +57,23 @@ static bool replace_value(char *body, struct span data, const char *name, struct
     if (!json_find(data, name, &raw) || raw.len < text.len || span_eq(raw, text)) {
         return false;
     }
-    char *at = body + (raw.data - body);
+    char *at = body + (raw.data - body); /* raw.data as a writable pointer. */
     memset(at, ' ', raw.len);
     memcpy(at, text.data, text.len);
     return true;
 }
 
-/* Removes the member `name`, which Usher has written as ,"name":VALUE. Returns whether it
- * existed. */
+/* Overwrites the text ,"name":VALUE in the JSON object `data` with spaces. `data` must point into
+ * `body`. Returns whether the member existed. */
 static bool remove_member(char *body, struct span data, const char *name)
 {
     struct span raw;
-    size_t before = strlen(name) + sizeof ",\"\":" - 1;
-    if (!json_find(data, name, &raw) || (size_t)(raw.data - data.data) < before) {
+    size_t prefix_len = strlen(name) + sizeof ",\"\":" - 1;
+    if (!json_find(data, name, &raw) || (size_t)(raw.data - data.data) < prefix_len) {
         return false;
     }
-    memset(body + (raw.data - body) - before, ' ', before + raw.len);
+    /* `body + (raw.data - body)` is raw.data as a writable pointer. */
+    memset(body + (raw.data - body) - prefix_len, ' ', prefix_len + raw.len);
     return true;
 }
 
@@ -98,6 +99,8 @@ bool message_redact(const struct store *s, uint64_t index, char *body, size_t le
 {
     char id[ID_BYTES_MAX + 1], customer[ID_BYTES_MAX + 1];
     struct span data;
+    /* There is nothing to do if no erasure is on record and this is not a purge, or if the message
+     * names no order and customer. */
     if ((!purging && store_key_at(s, span_of(ERASED_PREFIX), 0).len == 0) ||
         !json_find(span_make(body, len), "data", &data) ||
         !json_find_string(data, "order", id, sizeof id) ||
@@ -105,10 +108,13 @@ bool message_redact(const struct store *s, uint64_t index, char *body, size_t le
         return false;
     }
     const struct order *o = store_order(s, span_of(id));
+    /* `anonymous` is true if the customer ID must be removed too, and not only the other data. */
     bool anonymous = is_erased(s, "customer", span_of(customer), index) ||
                      is_erased(s, "order", span_of(id), index) ||
                      has_erased_address(s, span_of(customer), index) ||
                      (purging && o != NULL && is_anonymous(order_customer(o)));
+    /* The other data is also removed if it contains an erased email address, or if a purge finds
+     * that the order is gone or has no personal data left. */
     if (!anonymous && !has_erased_address(s, data, index) &&
         !(purging && (o == NULL || !has_personal_data(s, o)))) {
         return false;

@@ -77,6 +77,7 @@ static void put_amendment(struct order_acts *a, const struct effect *f)
         already_changed = earlier.effect != EFFECT_ORDER_FIELDS && span_eq(earlier.order, f->id);
     }
     put_act(a, EFFECT_AMEND, f->id);
+    /* The metadata and the price each follow a flag that says whether the effect sets them. */
     buf_put_u8(&a->list, (f->set & SET_METADATA) != 0);
     buf_put_span(&a->list, f->text);
     buf_put_u8(&a->list, (f->set & SET_PRICE) != 0);
@@ -94,6 +95,7 @@ void acts_put(struct order_acts *a, const struct effect *f)
         buf_put_span(&a->list, f->fields);
         buf_put_varint(&a->list, f->time_ms);
         break;
+    /* A reinstated order is reported like a new one. */
     case EFFECT_REINSTATE: put_act(a, EFFECT_TAKE, f->id); break;
     case EFFECT_TAKE:
     case EFFECT_CONFIRM:
@@ -124,9 +126,10 @@ static const struct order *apply_act(struct order_acts *a, const struct order *o
                                      const struct order_act *act)
 {
     /* Use the buffer that does not hold `o` itself. */
-    struct buf *b = &a->amended[(const void *)o == a->amended[0].data];
+    struct buf *b = &a->amended[(const void *)o == a->amended[0].data ? 1 : 0];
     struct span metadata = act->has_metadata ? act->metadata : order_metadata(o);
     buf_clear(b);
+    /* An order is stored as its struct, followed by its seats, ID, metadata and fields. */
     buf_put(b, o, sizeof *o + o->places_count * sizeof o->places[0]);
     buf_put(b, order_id(o).data, order_id(o).len);
     buf_put(b, metadata.data, metadata.len);
@@ -175,9 +178,13 @@ int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **
     reader_init(&r, a->list.data + a->taken, a->list.len - a->taken);
     while (next_act(&r, &act)) {
         bool changes_seats = act.effect != EFFECT_AMEND && act.effect != EFFECT_GIVE;
+        /* Take the next effect on this order that can explain the change. An effect that leaves the
+         * seats alone cannot explain a version with different seats. */
         if (act.effect != EFFECT_ORDER_FIELDS && (changes_seats || same_seats) &&
             span_eq(act.order, order_id(*o))) {
             a->taken = a->list.len - reader_left(&r);
+            /* `belongs` marks an amendment that was already reported with an earlier effect of the
+             * same transaction. */
             *o = act.belongs ? *o : amend(a, *o, r, act.transaction);
             return act.belongs ? ACT_STEP : act.effect;
         }

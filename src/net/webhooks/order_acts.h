@@ -14,7 +14,7 @@ struct order_acts {
      * the previous one, so the two buffers are used in turn. */
     struct buf amended[2];
     uint32_t transaction;
-    size_t begin; /* The offset in `list` at which the current transaction's effects start. */
+    size_t begin; /* Where the effects of the transaction being recorded start in `list`. */
     size_t taken; /* The offset in `list` at which acts_find_cause() continues its search. */
 };
 

@@ -66,6 +66,7 @@ static uint64_t now_of(const struct webhook *w) { return w->o.env->ops->mono_ms(
  * records the log index from which to read the backlog again. */
 static void add_post(struct webhook *w, const struct change_message *m, uint32_t number)
 {
+    /* After one message was dropped, drop the later ones too, to preserve their order. */
     struct webhook_post *p = w->lost == 0 ? mem_alloc(sizeof *p + m->body.len) : NULL;
     if (p == NULL) {
         w->lost = w->lost != 0 ? w->lost : m->index;
@@ -120,6 +121,7 @@ static void on_read(void *arg)
     struct webhook *w = arg;
     w->reading = NULL;
     if (w->lost != 0) { /* A message was dropped for lack of memory, so read the messages again. */
+        /* Restart just before the oldest undelivered message, whether queued or dropped. */
         webhook_begin(w, w->window.first != NULL ? w->window.first->index - 1 : w->lost - 1);
     } else {
         resume_sending(w);
@@ -149,6 +151,7 @@ static uint64_t retry_delay_ms(const struct webhook *w, unsigned failures)
 /* Clears the backoff after a successful delivery. */
 static void record_success(struct webhook *w)
 {
+    /* The receiver was considered down, so retry all waiting messages immediately. */
     if (w->fails >= FAILS_MAX) {
         log_info("%s accepts messages again", w->o.config->name);
         for (struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
@@ -163,10 +166,11 @@ static void record_success(struct webhook *w)
  * repeated failures. `requested_ms` is the delay from the receiver's Retry-After header, or 0. */
 static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t requested_ms)
 {
-    uint64_t now = now_of(w), pause = retry_delay_ms(w, ++p->tries);
-    p->due_ms = now + (pause > requested_ms ? pause : requested_ms);
+    uint64_t now = now_of(w), message_delay = retry_delay_ms(w, ++p->tries);
+    p->due_ms = now + (message_delay > requested_ms ? message_delay : requested_ms);
     w->failed++;
-    pause = ++w->fails >= FAILS_MAX ? retry_delay_ms(w, w->fails - FAILS_MAX + 1) : 0;
+    /* `failed` counts all failures, and `fails` only the consecutive ones. */
+    uint64_t pause = ++w->fails >= FAILS_MAX ? retry_delay_ms(w, w->fails - FAILS_MAX + 1) : 0;
     uint64_t until = now + (pause > requested_ms ? pause : requested_ms);
     /* Never shorten the pause, because a parallel request may have received a longer
      * Retry-After. */
@@ -187,7 +191,7 @@ static void on_reply(void *arg, const struct http_reply *r)
     w->last_ms = w->o.env->ops->wall_ms(w->o.env);
     /* Only the HTTP status determines the outcome. The body is never used, so a truncated or
      * oversized body is not a failure. */
-    if (r->status == 0) {
+    if (r->status == 0) { /* No response arrived. */
         (void)snprintf(w->last_text, sizeof w->last_text, "%s",
                        r->reason != NULL ? r->reason : "no final status");
     } else {
@@ -262,6 +266,7 @@ static int call_receiver(struct webhook *w, struct webhook_post *p, struct error
 static void post(struct webhook *w, struct webhook_post *p)
 {
     struct error e;
+    /* Personal data may have been erased since the message was built. */
     (void)message_redact(cluster_store(w->o.cluster), p->index, p->body, p->len, false);
     if (call_receiver(w, p, &e) == 0) {
         p->sending = true;
@@ -269,7 +274,7 @@ static void post(struct webhook *w, struct webhook_post *p)
     } else {
         w->last_ms = w->o.env->ops->wall_ms(w->o.env);
         (void)snprintf(w->last_text, sizeof w->last_text, "%s", e.message);
-        record_failure(w, p, 0);
+        record_failure(w, p, 0); /* There is no response, and so no Retry-After delay. */
     }
 }
 
@@ -291,7 +296,10 @@ static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
 static uint64_t send_due(struct webhook *w, uint64_t now)
 {
     uint64_t next = UINT64_MAX;
+    /* After a failure, only one request is open at a time. */
     size_t max_parallel = w->fails > 0 ? 1 : WEBHOOK_CALLS_MAX;
+    /* While the whole webhook is paused, a timer is needed only if a message is waiting and no open
+     * request will trigger the next attempt. */
     if (w->pause_ms > now) {
         return w->window.first != NULL && w->in_flight == 0 ? w->pause_ms : UINT64_MAX;
     }
@@ -319,7 +327,7 @@ static void resume_sending(struct webhook *w)
     }
     uint64_t now = now_of(w), next = send_due(w, now);
     fill_window(w);
-    if (next != UINT64_MAX) {
+    if (next != UINT64_MAX) { /* UINT64_MAX means that no retry is waiting for the timer. */
         w->o.env->ops->timer_start(w->timer, next > now ? next - now : 1);
     }
 }
@@ -380,7 +388,7 @@ static uint64_t delivered_index(const struct webhook *w)
 /* Fills `out` with the webhook's delivery progress and counters. */
 void webhook_state(const struct webhook *w, struct webhook_state *out)
 {
-    uint64_t now = now_of(w), wall = w->o.env->ops->wall_ms(w->o.env), next = UINT64_MAX;
+    uint64_t now = now_of(w), wall = w->o.env->ops->wall_ms(w->o.env), next_attempt = UINT64_MAX;
     *out = (struct webhook_state){ .sending = w->sending,
                                    .ended = w->ended,
                                    .failing = w->fails >= FAILS_MAX,
@@ -393,15 +401,16 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
     if (!w->sending) {
         return;
     }
+    /* Count the queued messages and those that are still unread in the backlog. */
     out->waiting = w->count + backlog_count(w->o.backlog, &w->cursor, w->kinds);
     out->since_ms = w->window.first != NULL ? w->window.first->time_ms : 0;
     for (const struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
         out->failing = out->failing || p->tries >= FAILS_MAX;
-        next = p->due_ms < next ? p->due_ms : next;
+        next_attempt = p->due_ms < next_attempt ? p->due_ms : next_attempt;
     }
-    next = next > w->pause_ms ? next : w->pause_ms;
-    if (w->window.first != NULL && w->in_flight == 0 && next > now) {
-        out->next_ms = wall + (next - now);
+    next_attempt = next_attempt > w->pause_ms ? next_attempt : w->pause_ms;
+    if (w->window.first != NULL && w->in_flight == 0 && next_attempt > now) {
+        out->next_ms = wall + (next_attempt - now); /* Convert monotonic time to wall-clock time. */
     }
 }
 

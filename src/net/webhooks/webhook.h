@@ -40,8 +40,8 @@ struct webhook_state {
     bool ended;         /* The receiver responded with 410. */
     bool failing;       /* The receiver, or one message, failed several times in a row. */
     uint64_t delivered; /* All messages up to this log index have been delivered. */
-    /* The number of messages read from the backlog so far. It shows whether the webhook has made
-     * progress, or has only passed log entries that had no messages. */
+    /* The number of messages read from the backlog so far. `delivered` also grows with log entries
+     * that have no messages, whereas this count grows only with real work. */
     uint64_t messages;
     uint64_t waiting;
     uint64_t since_ms; /* The time of the oldest undelivered message, or 0. */

@@ -13,13 +13,13 @@ static uint64_t read_member(struct span json, const char *name)
 {
     struct json_scan s;
     uint64_t value = 0;
-    bool wanted = false;
+    bool follows_key = false;
     json_scan_init(&s, json);
     for (enum json_token t; (t = json_next(&s)) != JSON_DONE && t != JSON_FAILED;) {
-        if (t == JSON_INT && wanted && s.integer > 0) {
+        if (t == JSON_INT && follows_key && s.integer > 0) {
             value = (uint64_t)s.integer;
         }
-        wanted = t == JSON_KEY && s.depth == 1 && span_is(s.text, name);
+        follows_key = t == JSON_KEY && s.depth == 1 && span_is(s.text, name);
     }
     json_scan_free(&s);
     return value;
@@ -57,8 +57,8 @@ uint64_t checkpoint_read_retry(const struct tracked_webhook *x)
     return value;
 }
 
-/* Returns the webhook's status for its checkpoint. "ended" means that a 410 response has stopped
- * the webhook. */
+/* Returns the webhook's status as it is stored in the checkpoint: "ended" if the receiver has
+ * stopped the webhook with HTTP 410, and otherwise "failing" or "sending". */
 static const char *state_name(const struct tracked_webhook *x, const struct webhook_state *s)
 {
     if (x->ended) {
@@ -155,6 +155,7 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
                         uint64_t age_ms)
 {
     uint64_t index = delivered_index(x, s);
+    /* After a failed save, wait before trying again. */
     if (x->failed && age_ms < WEBHOOK_SAVE_MS) {
         return false;
     }
@@ -162,6 +163,7 @@ static bool should_save(const struct tracked_webhook *x, const struct webhook_st
         s->failing != x->checkpoint_failing) {
         return true;
     }
+    /* The index has advanced because of messages, not only because of log entries without any. */
     if (index != x->checkpoint_index && progress(s) != x->checkpoint_progress) {
         return age_ms >= WEBHOOK_SAVE_MS;
     }

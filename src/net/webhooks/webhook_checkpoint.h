@@ -24,7 +24,9 @@ struct tracked_webhook {
      * `retried` is the time of the last `webhooks --retry` that has been handled. */
     uint64_t ended_ms, retried;
     /* These fields describe the newest committed checkpoint. `checkpoint_failing` and
-     * `checkpoint_ended` are the webhook status that it recorded. */
+     * `checkpoint_ended` are the webhook status that it recorded. `checkpoint_index` is the log
+     * index that it recorded as delivered, and `checkpoint_entry` is the log entry that stored
+     * it. */
     bool has_checkpoint, checkpoint_failing, checkpoint_ended;
     uint64_t checkpoint_index, checkpoint_entry, checkpoint_progress, checkpoint_ms;
     /* `saving` is true while a checkpoint is being saved, and `saved` is the state that it records.

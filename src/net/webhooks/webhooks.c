@@ -52,11 +52,12 @@ static uint64_t applied_of(const struct webhooks *w)
 static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_checkpoint checkpoint = { 0 };
-    bool known = checkpoint_read(x, &checkpoint);
+    bool has_stored_checkpoint = checkpoint_read(x, &checkpoint);
     x->retried = checkpoint_read_retry(x);
+    /* Both values are times: of the 410 response, and of the last retry request. */
     x->ended = checkpoint.ended_ms > x->retried;
     x->ended_ms = checkpoint.ended_ms;
-    x->has_checkpoint = known && checkpoint.ended_ms <= x->retried;
+    x->has_checkpoint = has_stored_checkpoint && checkpoint.ended_ms <= x->retried;
     x->checkpoint_failing = x->checkpoint_ended = false;
     x->checkpoint_index = checkpoint.index;
     if (x->ended) {
@@ -65,7 +66,7 @@ static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
         /* If the webhook was stopped by a 410 response and has now been restarted, start at the
          * current log index. Changes from the time in between are not delivered. */
         uint64_t index = checkpoint.ended_ms != 0 ? applied_of(w) : checkpoint.index;
-        webhook_begin(x->webhook, known ? index : w->first);
+        webhook_begin(x->webhook, has_stored_checkpoint ? index : w->first);
     }
     checkpoint_begin(x);
 }
@@ -95,6 +96,8 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_state s;
     webhook_state(x->webhook, &s);
+    /* s.ended is true if this node has received HTTP 410. x->ended is true once that has been noted
+     * here, or was read from the checkpoint. */
     if (!s.sending && !s.ended && !x->ended) {
         start_from_checkpoint(w, x);
     } else {
@@ -111,7 +114,7 @@ static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
 /* Removes from the backlog the messages that every receiver has accepted, according to the
  * committed checkpoints (saved delivery progress). The leader's store may hold uncommitted
  * checkpoints, so the leader uses its own copy of the last committed ones. Nothing is removed while
- * any webhook has no checkpoint. */
+ * an active webhook has no checkpoint. */
 static void drop_delivered(struct webhooks *w)
 {
     uint64_t lowest_index = UINT64_MAX;
@@ -120,6 +123,7 @@ static void drop_delivered(struct webhooks *w)
         struct webhook_checkpoint checkpoint = { 0 };
         bool known = w->role == ROLE_LEADER ? x->has_checkpoint : checkpoint_read(x, &checkpoint);
         uint64_t index = w->role == ROLE_LEADER ? x->checkpoint_index : checkpoint.index;
+        /* Ignore a webhook that its receiver has stopped with HTTP 410. */
         if (checkpoint.ended_ms == 0 && !x->ended && (!known || index < lowest_index)) {
             lowest_index = known ? index : 0;
         }
@@ -192,6 +196,7 @@ void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
  * replaced the store. */
 void webhooks_restored(struct webhooks *w, const struct store *store)
 {
+    /* A webhook without a checkpoint must not start before the snapshot. */
     w->first = store_index(store) > w->first ? store_index(store) : w->first;
     backlog_skip(w->backlog, store_index(store));
 }
@@ -206,8 +211,8 @@ bool webhooks_purge(struct webhooks *w, uint64_t index)
 
 /* ---- Status and metrics ---------------------------------------------------------------------- */
 
-/* Appends a JSON array that describes each webhook. The member "here" is its live state on this
- * node, and "noted" is its stored checkpoint. Either may be null. */
+/* Appends a JSON array that describes each webhook. The JSON member "here" is the webhook's live
+ * state on this node, and "noted" is its stored checkpoint. Either may be null. */
 void webhooks_json(const struct webhooks *w, struct buf *out)
 {
     buf_put_u8(out, '[');
