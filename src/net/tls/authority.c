@@ -46,6 +46,7 @@ static EVP_PKEY *make_key(const EC_GROUP *group, const BIGNUM *number, BN_CTX *c
     OSSL_PARAM_BLD *build = OSSL_PARAM_BLD_new();
     EVP_PKEY_CTX *key_ctx = EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
     OSSL_PARAM *params = NULL;
+    /* Compute the public point from the scalar, and then import both as a key pair. */
     if (point != NULL && build != NULL && key_ctx != NULL &&
         EC_POINT_mul(group, point, number, NULL, NULL, ctx) == 1 &&
         EC_POINT_point2oct(group, point, POINT_CONVERSION_UNCOMPRESSED, point_bytes, POINT_BYTES,
@@ -75,6 +76,9 @@ static bool sign_deterministically(X509 *x, const uint8_t seed[SEED_BYTES], cons
     BIGNUM *k = BN_CTX_get(ctx), *e = BN_CTX_get(ctx), *r = BN_new(), *s = BN_new();
     EC_POINT *point = EC_POINT_new(group);
     ECDSA_SIG *signature = ECDSA_SIG_new();
+    /* The names are those of the standard: `e` is the hash of the signed data, and `k` is the
+     * nonce. Modulo the group's order, r is the x coordinate of k times the generator, and s = (e +
+     * r * key) / k. */
     bool ok = signed_len > 0 && point != NULL && signature != NULL && r != NULL && s != NULL &&
               EVP_Digest(signed_data, (size_t)signed_len, digest, NULL, EVP_sha256(), NULL) == 1 &&
               HMAC(EVP_sha512(), seed, SEED_BYTES, digest, sizeof digest, number, NULL) != NULL &&
@@ -85,7 +89,7 @@ static bool sign_deterministically(X509 *x, const uint8_t seed[SEED_BYTES], cons
               BN_mod_mul(s, r, key, order, ctx) == 1 && BN_mod_add(s, s, e, order, ctx) == 1 &&
               BN_mod_inverse(k, k, order, ctx) != NULL && BN_mod_mul(s, s, k, order, ctx) == 1;
     if (ok && ECDSA_SIG_set0(signature, r, s) == 1) {
-        r = s = NULL;
+        r = s = NULL; /* `signature` now owns them. */
         der_len = i2d_ECDSA_SIG(signature, &der);
     }
     const ASN1_BIT_STRING *old_signature;
@@ -115,7 +119,9 @@ static bool fill_ca_fields(X509 *x, EVP_PKEY *key)
     }
     (void)snprintf(name, sizeof name, "Usher cluster %02x%02x%02x%02x", digest[0], digest[1],
                    digest[2], digest[3]);
-    digest[0] &= 0x7f; /* A serial number must be positive and at most 20 bytes long. */
+    /* The first 16 bytes of the digest become the serial number. Make it positive, with a nonzero
+     * first byte. */
+    digest[0] &= 0x7f;
     digest[0] |= 0x40;
     return certificate_set_subject(x, name, digest) &&
            ASN1_TIME_set_string_X509(X509_getm_notBefore(x), "20250101000000Z") == 1 &&
@@ -135,13 +141,15 @@ static bool make_authority(struct authority *a, const uint8_t seed[SEED_BYTES])
     bool ok = group != NULL && ctx != NULL;
     if (ok) {
         BN_CTX_start(ctx);
-        BIGNUM *number = BN_CTX_get(ctx);
-        ok = number != NULL &&
-             to_scalar(seed, SEED_BYTES, EC_GROUP_get0_order(group), number, ctx) &&
-             (a->key = make_key(group, number, ctx)) != NULL &&
+        BIGNUM *private_scalar = BN_CTX_get(ctx);
+        /* X509_sign() fills in the signature fields with a random signature, which
+         * sign_deterministically() then replaces. */
+        ok = private_scalar != NULL &&
+             to_scalar(seed, SEED_BYTES, EC_GROUP_get0_order(group), private_scalar, ctx) &&
+             (a->key = make_key(group, private_scalar, ctx)) != NULL &&
              (a->certificate = X509_new()) != NULL && fill_ca_fields(a->certificate, a->key) &&
              X509_sign(a->certificate, a->key, EVP_sha256()) > 0 &&
-             sign_deterministically(a->certificate, seed, group, number, ctx) &&
+             sign_deterministically(a->certificate, seed, group, private_scalar, ctx) &&
              X509_verify(a->certificate, a->key) == 1;
         BN_CTX_end(ctx);
     }
@@ -173,6 +181,7 @@ int authority_new(struct span secret, struct authority **out, struct error *e)
         return ERR_BADARG;
     }
     struct authority *a = mem_zalloc(sizeof *a);
+    /* 8 and 1 are scrypt's block size (r) and parallelism (p). */
     bool ok = a != NULL &&
               EVP_PBE_scrypt(secret.data, secret.len, salt, sizeof salt, SCRYPT_N, 8, 1,
                              SCRYPT_BYTES, seed, sizeof seed) == 1 &&

@@ -125,9 +125,12 @@ int certificate_read(const char *certificate, const char *key, struct certificat
 
 /* ---- Issuing certificates -------------------------------------------------------------------- */
 
+/* Sets the version, the serial number and the subject's common name (CN) of the certificate `x`.
+ * Returns false on failure. */
 bool certificate_set_subject(X509 *x, const char *name, const uint8_t serial[16])
 {
     BIGNUM *number = BN_bin2bn(serial, 16, NULL);
+    /* The arguments -1, -1, 0 append the NUL-terminated name as a new entry. */
     bool ok = number != NULL && X509_set_version(x, X509_VERSION_3) == 1 &&
               BN_to_ASN1_INTEGER(number, X509_get_serialNumber(x)) != NULL &&
               X509_NAME_add_entry_by_txt(X509_get_subject_name(x), "CN", MBSTRING_UTF8,
@@ -155,6 +158,7 @@ static void put_alt_names(struct buf *b, const char *const *names)
     buf_put_str(b, "DNS:localhost,IP:127.0.0.1,IP:::1");
     for (; *names != NULL; names++) {
         bool is_ip = inet_pton(AF_INET, *names, &ip) == 1 || inet_pton(AF_INET6, *names, &ip) == 1;
+        /* Skip a name that contains a comma, a wildcard, a percent sign or a space. */
         if (strcspn(*names, ",*% ") == strlen(*names)) {
             buf_printf(b, ",%s:%s", is_ip ? "IP" : "DNS", *names);
         }

@@ -26,7 +26,7 @@ struct renewal {
     struct env_job job;
     struct tls *tls;
     int64_t now_s;
-    char *secret; /* If not NULL, `authority` is derived from it and issues the certificate. */
+    char *secret; /* A new cluster secret from which to derive a new CA, or NULL. */
     struct authority *authority;
     struct certificate new_certificate;
     int code;
@@ -142,6 +142,7 @@ static void renewal_done(struct env_job *job)
         log_error("keeping the old certificate, valid until %s: %s", format_date(t->expires_s, day),
                   r->e.message);
     }
+    /* After a change of the secret, the new CA issues all later certificates. */
     if (r->authority != NULL) {
         authority_free(t->authority);
         t->authority = r->authority;
@@ -212,6 +213,7 @@ static void on_check(void *arg)
     } else if (now_s(t) >= t->expires_s - CERTIFICATE_RENEW_DAYS * DAY_S) {
         tls_renew(t);
     }
+    /* Check hourly for a renewal, but only daily for the warning. */
     t->inner->ops->timer_start(t->check, t->authority != NULL ? CHECK_MS : 24 * CHECK_MS);
 }
 
@@ -246,6 +248,7 @@ static int prepare(struct tls *t, const struct tls_options *o, int64_t now, stru
     if (!copy_options(t, o)) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
+    /* Without a certificate file, the cluster's own CA issues the certificate. */
     int code = o->certificate == NULL ? authority_new(o->secret, &t->authority, e) : 0;
     code = code != 0 ? code : get_certificate(t, now, c, e);
     return code != 0 ? code : install_certificate(t, c, e);

@@ -51,6 +51,7 @@ int64_t tls_expires_s(const struct tls *t);
 
 /* Describes where a connection came from. It is passed back unchanged to tls_first_cb. */
 struct tls_origin {
+    /* `web` is true for the HTTP port, and `local` for a client with a loopback address. */
     bool web, local;
     uint8_t address[16];
 };

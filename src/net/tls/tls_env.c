@@ -84,10 +84,11 @@ struct connect_request {
  * without encryption, and passes it to the caller's callback. */
 static void on_connected(void *arg, int status, struct env_stream *s)
 {
-    struct connect_request d = *(struct connect_request *)arg;
+    struct connect_request request = *(struct connect_request *)arg;
     mem_free(arg);
-    struct env_stream *plain = s != NULL ? tls_plain(d.t, s) : NULL;
-    d.cb(d.arg, status == 0 && plain == NULL ? ERR_NOMEM : status, plain);
+    struct env_stream *plain = s != NULL ? tls_plain(request.t, s) : NULL;
+    /* If the connection succeeded but has no wrapper, memory has run out. */
+    request.cb(request.arg, status == 0 && plain == NULL ? ERR_NOMEM : status, plain);
 }
 
 /* Opens an outgoing connection without TLS. */

@@ -44,7 +44,8 @@ struct tls {
      * immediately. */
     uint8_t record[RECORD_BYTES];
 
-    /* The source of the certificate (see tls.c). */
+    /* The source of the certificate: either the paths of PEM files (`certificate` and `key`), or an
+     * `authority` that issues it for the host names in `names`. */
     char *certificate, *key, **names;
     struct authority *authority;
     int64_t expires_s;

@@ -145,7 +145,7 @@ static void leave_waiting_lists(struct tls_stream *s)
     if (s->phase != STREAM_OPEN) {
         DEQUE_UNLINK(&t->opening, s);
         t->waiting--;
-        s->phase = STREAM_OPEN;
+        s->phase = STREAM_OPEN; /* Also for a closing stream: it means "not in `opening`". */
     }
 }
 
@@ -209,6 +209,7 @@ static void encrypt_pending(struct tls_stream *s)
            ops_of(s)->stream_queued(s->inner) < TLS_SEALED_BYTES) {
         size_t len = s->plaintext.len - s->plaintext_at, done = 0;
         len = len < TLS_SEALED_BYTES ? len : TLS_SEALED_BYTES;
+        /* Reserve space for the ciphertext, including the overhead of each TLS record. */
         (void)buf_reserve(&s->encrypted, len + (len / RECORD_BYTES + 1) * RECORD_OVERHEAD);
         ERR_clear_error();
         if (SSL_write_ex(s->ssl, s->plaintext.data + s->plaintext_at, len, &done) != 1) {
@@ -293,6 +294,7 @@ void tls_stream_close(struct env_stream *stream)
         stream_free(s);
         return;
     }
+    /* Send close_notify, unless the stream is already shutting down or has failed. */
     if (s->ssl != NULL && !s->closing && !s->finishing && !s->broken) {
         ERR_clear_error();
         (void)SSL_shutdown(s->ssl);
@@ -333,8 +335,10 @@ static size_t read_record(struct tls_stream *s)
     if (SSL_read_ex(s->ssl, s->tls->record, sizeof s->tls->record, &len) == 1) {
         return len;
     }
+    /* SSL_ERROR_ZERO_RETURN means that the client has sent close_notify. Report that through the
+     * `ended` callback if there is one, and otherwise close the stream. */
     if (SSL_get_error(s->ssl, 0) != SSL_ERROR_ZERO_RETURN) {
-        (void)can_retry(s);
+        (void)can_retry(s); /* Closes the stream unless OpenSSL just needs more I/O. */
     } else if (s->phase != STREAM_OPEN || s->events.ended == NULL) {
         close_inner(s, 0);
     } else if (!s->ended) {
@@ -355,7 +359,7 @@ static bool has_input(const struct tls_stream *s)
  * stream is paused or closed. */
 static void deliver_plaintext(struct tls_stream *s)
 {
-    size_t len = 1;
+    size_t len = 1; /* The length of the last record. Any positive value starts the loop. */
     while (len > 0 && !s->paused && !s->closing && has_input(s)) {
         len = read_record(s);
         if (len > 0) {
@@ -379,6 +383,7 @@ static void deliver_buffered(void *arg)
         return;
     }
     buf_init(&s->early);
+    /* First deliver the plaintext that was decrypted for protocol detection. */
     if (early.len > 0) {
         s->events.data(s->arg, early.data, early.len);
         buf_free(&early);
@@ -389,7 +394,7 @@ static void deliver_buffered(void *arg)
 /* Decrypts the client's first bytes and passes them to the protocol detection callback. */
 static void detect_protocol(struct tls_stream *s)
 {
-    size_t len = 1;
+    size_t len = 1; /* The length of the last record. Any positive value starts the loop. */
     while (len > 0 && s->phase == STREAM_DETECTING && !s->closing) {
         len = read_record(s);
         buf_put(&s->early, s->tls->record, len);
@@ -397,7 +402,7 @@ static void detect_protocol(struct tls_stream *s)
             close_inner(s, ERR_NOMEM);
         } else if (len > 0 && s->first(s->first_arg, (struct env_stream *)s, s->from, s->early.data,
                                        s->early.len)) {
-            break;
+            break; /* The callback `first` has taken over or closed the stream. */
         }
     }
     if (!s->closing) {
@@ -418,6 +423,7 @@ void tls_stream_start(struct env_stream *stream, const struct env_stream_events 
     s->started = true;
     if (s->ssl != NULL) {
         leave_waiting_lists(s);
+        /* The underlying stream of a TLS connection has been running since the handshake. */
         ops_of(s)->defer(s->tls->inner, &s->deliver_buffered);
     } else {
         ops_of(s)->stream_start(s->inner, &inner_events, s);
@@ -472,6 +478,7 @@ static void run_handshakes(void *arg)
         }
         t->backing_off = ops->mono_ns(t->inner) - start_ns >= TLS_SHAKE_NS;
     }
+    /* If the time ran out with handshakes left, continue after a short delay. */
     t->backing_off = t->handshakes.first != NULL;
     if (t->backing_off) {
         ops->timer_start(t->backoff, HANDSHAKE_BACKOFF_MS);
@@ -541,7 +548,9 @@ static void on_ended(void *arg)
     struct tls_stream *s = arg;
     if (s->ssl == NULL && s->events.ended != NULL) {
         s->events.ended(s->arg);
-    } else if (!s->ended) { /* Without close_notify, the connection counts as truncated. */
+    } else if (!s->ended) {
+        /* An open TLS stream that ends without close_notify was truncated, which is an error. Any
+         * other stream is closed normally. */
         close_inner(s, s->ssl == NULL || s->phase != STREAM_OPEN ? 0 : ERR_IO);
     }
 }
@@ -553,6 +562,7 @@ static void on_closed(void *arg, int status)
     struct tls_stream *s = arg;
     if (!s->closing) {
         s->closing = true;
+        /* A TLS stream that closes without the client's close_notify was truncated. */
         s->status = status == 0 && s->ssl != NULL && !s->ended ? ERR_IO : status;
         ops_of(s)->undefer(s->tls->inner, &s->deliver_buffered);
         leave_waiting_lists(s);
