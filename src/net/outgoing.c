@@ -57,6 +57,7 @@ int outgoing_check(const struct config_outgoing *config, struct error *e)
     int code = a != NULL ? allow_addresses(config, a, e) : error_set(e, ERR_NOMEM, "out of memory");
     for (size_t i = 0; code == 0 && i < config->webhooks_count; i++) {
         struct buf out = BUF_INIT;
+        /* Signing an empty message fails if a secret is malformed. */
         if (!webhook_sign(config->webhooks[i].secrets, "", 0, SPAN_EMPTY, &out)) {
             code = error_set(e, ERR_BADARG, "webhooks.%s.secret: is not valid base64",
                              config->webhooks[i].name);
@@ -105,9 +106,9 @@ static int send_request(void *arg, const struct http_call *call, uint64_t *id, s
     }
     CURLU *url = NULL;
     const char *ca;
+    /* There is no HTTP client if the allowlist is empty. allowed_find() then fails, and is called
+     * only to set the error. */
     return o->client != NULL ? http_client_call(o->client, call, id, e)
-                             /* With an empty allowlist there is no HTTP client. This lookup then
-                              * fails and sets the error. */
                              : allowed_find(o->allowed, call->url, &url, &ca, e);
 }
 

@@ -37,7 +37,7 @@ static void free_transfer(struct http_transfer *t)
 {
     struct http_client *c = t->client;
     LIST_UNLINK(&c->transfers, t);
-    c->scripts -= !t->own;
+    c->scripts -= !t->own; /* Only the requests of scripts were counted. */
     (void)curl_multi_remove_handle(c->multi, t->easy);
     curl_easy_cleanup(t->easy);
     curl_url_cleanup(t->url);
@@ -153,6 +153,7 @@ static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *
     if (w == NULL) {
         return -1; /* This makes libcurl fail the requests. */
     }
+    /* `what` is CURL_POLL_IN, CURL_POLL_OUT or CURL_POLL_INOUT. */
     w->events =
         (what != CURL_POLL_OUT ? UV_READABLE : 0) | (what != CURL_POLL_IN ? UV_WRITABLE : 0);
     return uv_poll_start(&w->poll, w->events, on_poll) == 0 ? 0 : -1;
@@ -189,7 +190,7 @@ static int begin_transfer(struct http_client *c, const struct http_call *call, C
     t->id = ++c->next_id;
     (void)snprintf(t->name, sizeof t->name, "%s %s", call->method, call->url);
     LIST_PUSH(&c->transfers, t);
-    c->scripts += !t->own;
+    c->scripts += !t->own; /* Count only the requests of scripts, not the node's own. */
     t->easy = curl_easy_init();
     int code = t->easy != NULL ? transfer_prepare(t, call, ca, e)
                                : error_set(e, ERR_NOMEM, "out of memory");

@@ -42,18 +42,19 @@ static size_t on_header(char *data, size_t size, size_t count, void *arg)
     }
     t->too_big = t->too_big || len > OUTGOING_HEAD_BYTES_MAX - t->head.len;
     if (colon == NULL || t->too_big) {
-        return t->too_big ? 0 : len;
+        return t->too_big ? 0 : len; /* Returning 0 aborts the transfer. */
     }
-    size_t name = (size_t)(colon - line.data), value = name + 1;
-    while (value < line.len && (line.data[value] == ' ' || line.data[value] == '\t')) {
-        value++;
+    size_t name_len = (size_t)(colon - line.data), value_start = name_len + 1;
+    while (value_start < line.len &&
+           (line.data[value_start] == ' ' || line.data[value_start] == '\t')) {
+        value_start++;
     }
-    for (size_t i = 0; i < name; i++) {
+    for (size_t i = 0; i < name_len; i++) {
         char c = line.data[i];
-        buf_put_u8(&t->head, (uint8_t)(c >= 'A' && c <= 'Z' ? c + 32 : c));
+        buf_put_u8(&t->head, (uint8_t)(c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c));
     }
     buf_put_str(&t->head, ": ");
-    buf_put(&t->head, line.data + value, line.len - value);
+    buf_put(&t->head, line.data + value_start, line.len - value_start);
     buf_put_u8(&t->head, '\n');
     return t->head.failed ? 0 : len;
 }
@@ -112,8 +113,12 @@ static int add_given_header(struct http_transfer *t, const char *text, struct er
 {
     size_t name_len = strcspn(text, ":");
     int code = check_header(text, e);
-    if (code != 0 || text[name_len + 1 + strspn(text + name_len + 1, " \t")] != 0) {
-        return code != 0 ? code : add_header(t, text, e);
+    if (code != 0) {
+        return code;
+    }
+    bool has_value = text[name_len + 1 + strspn(text + name_len + 1, " \t")] != 0;
+    if (has_value) {
+        return add_header(t, text, e);
     }
     char *copy = mem_strndup(text, name_len + 1);
     if (copy == NULL) {
@@ -141,8 +146,9 @@ static int add_headers(struct http_transfer *t, const struct http_call *call, st
     return code != 0 || has_content_type ? code : add_header(t, "Content-Type:", e);
 }
 
-/* Sets the trusted CAs. The system's CAs are loaded on demand from their directory, because parsing
- * the bundle file blocks the event loop for about 10 ms per connection. */
+/* Trusts only the CA file `ca`, or the system's CAs if `ca` is NULL. The system's CAs are loaded on
+ * demand from their directory, because parsing the bundle file blocks the event loop for about 10
+ * ms per connection. */
 static void set_trust(CURL *easy, const char *ca)
 {
     (void)curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
@@ -151,6 +157,7 @@ static void set_trust(CURL *easy, const char *ca)
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO, ca);
         (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     } else if (curl_version_info(CURLVERSION_NOW)->capath != NULL) {
+        /* A CA directory exists, so turn off the bundle file. */
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
     }
 }
@@ -183,6 +190,7 @@ static void set_body(CURL *easy, const struct http_call *call)
 static bool was_sent(const struct http_transfer *t)
 {
     long bytes = 0;
+    /* If libcurl cannot tell, assume that something was sent. */
     return curl_easy_getinfo(t->easy, CURLINFO_REQUEST_SIZE, &bytes) != CURLE_OK || bytes > 0;
 }
 
@@ -273,6 +281,7 @@ int transfer_prepare(struct http_transfer *t, const struct http_call *call, cons
 static const char *header_value(CURL *easy, const char *name)
 {
     struct curl_header *h = NULL;
+    /* 0 selects the first header with this name, and -1 the most recent request. */
     return curl_easy_header(easy, name, 0, CURLH_HEADER, -1, &h) == CURLHE_OK ? h->value : NULL;
 }
 
@@ -284,14 +293,14 @@ static uint64_t retry_after_ms(CURL *easy)
     if (value == NULL) {
         return 0;
     }
-    if (value[strspn(value, "0123456789")] == 0) {
+    if (value[strspn(value, "0123456789")] == 0) { /* The value has only digits. */
         /* On overflow, strtoull() returns the largest value. */
         unsigned long long seconds = strtoull(value, NULL, 10);
         return (seconds < UINT32_MAX ? seconds : UINT32_MAX) * 1000;
     }
     time_t until = curl_getdate(value, NULL);
-    value = header_value(easy, "Date");
-    time_t now = value != NULL ? curl_getdate(value, NULL) : -1;
+    const char *date = header_value(easy, "Date");
+    time_t now = date != NULL ? curl_getdate(date, NULL) : -1;
     now = now >= 0 ? now : time(NULL);
     return until > now ? (uint64_t)(until - now) * 1000 : 0;
 }
@@ -303,6 +312,8 @@ static bool is_complete(const struct http_transfer *t, CURLcode rc, int status)
 {
     curl_off_t length = -1;
     (void)curl_easy_getinfo(t->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    /* After a send error, all headers and the whole announced body must have arrived. Status 204
+     * has no body. */
     return rc == CURLE_OK || (rc == CURLE_SEND_ERROR && status != 0 && t->head_ended &&
                               (status == 204 || length == (curl_off_t)t->body.len));
 }
@@ -314,6 +325,7 @@ void transfer_result(struct http_transfer *t, CURLcode rc, struct http_reply *ou
 {
     long status = 0;
     (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+    /* An interim (1xx) status is not a response, so it is reported as 0. */
     *out = (struct http_reply){ .status = status >= 200 ? (int)status : 0,
                                 .retry_after_ms = retry_after_ms(t->easy),
                                 .head = buf_span(&t->head),

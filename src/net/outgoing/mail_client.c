@@ -58,7 +58,8 @@ static void stop_receiving(struct mail_submission *m)
 
 /* ---- On the submission's thread ---- */
 
-/* Keeps a duplicate of a socket that libcurl has opened, for stop_receiving(). */
+/* Keeps a duplicate of a socket that libcurl has opened, for stop_receiving(). Fails the connection
+ * attempt if that is impossible, or if the message has been aborted. */
 static int keep_socket(void *arg, curl_socket_t socket, curlsocktype purpose)
 {
     struct mail_submission *m = arg;
@@ -99,6 +100,7 @@ static size_t keep_error_reply(char *line, size_t size, size_t count, void *arg)
     struct mail_submission *m = arg;
     size_t len = 0;
     if (m->reason[0] == 0 && size * count > 3 && (line[0] == '4' || line[0] == '5')) {
+        /* Copy up to the first control character, which is normally the line's CR. */
         while (len < size * count && len < sizeof m->reason - 1 && line[len] >= ' ') {
             len++;
         }
@@ -147,6 +149,7 @@ static void free_submission(struct mail_submission *m)
  * itself is not the cause. */
 static void describe_failure(const struct mail_submission *m, struct error *e)
 {
+    /* `reason` is the relay's error reply, if any. The code 530 means "authentication required". */
     bool login_failed = m->result == CURLE_LOGIN_DENIED || strncmp(m->reason, "530", 3) == 0;
     bool replied = m->reason[0] != 0 && m->result != CURLE_USE_SSL_FAILED;
     int code = ERR_UNREACHABLE;
@@ -155,7 +158,7 @@ static void describe_failure(const struct mail_submission *m, struct error *e)
     } else if (replied && m->reason[0] == '5' && !login_failed) {
         code = ERR_DENIED;
     } else if (!replied && m->sent_bytes == m->message.len) {
-        code = ERR_UNKNOWN;
+        code = ERR_UNKNOWN; /* The whole message was sent, so the relay may have accepted it. */
     }
     (void)error_set(e, code, "the mail relay %s: %s", m->client->config->relay,
                     replied ? m->reason : curl_easy_strerror(m->result));
