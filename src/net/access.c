@@ -149,7 +149,7 @@ void access_set_staff_role(struct access *a, const char *name, int role)
     for (struct account *account = a->accounts; account != NULL; account = account->next) {
         if (has_name(account, span_of(name)) && role != STAFF_UNSET) {
             account->staff_role = role;
-            account->level = ACCESS_PUBLIC;
+            account->level = ACCESS_PUBLIC; /* All further rights come from the role. */
         }
     }
 }
@@ -221,6 +221,7 @@ static int add_account(struct access *a, const char *name, const char *password,
     }
     account->next = a->accounts;
     a->accounts = account;
+    /* Count this user's hashed passwords, starting with the new account. */
     unsigned hashes = 0;
     for (; account != NULL; account = account->next) {
         hashes += account->hashed && has_name(account, span_of(name));
@@ -234,6 +235,7 @@ static int add_account(struct access *a, const char *name, const char *password,
 int access_add(struct access *a, const char *name, const char *password, int level,
                const char *const *roles, struct error *e)
 {
+    /* find_account() would treat an empty name as "default". add_account() rejects it. */
     if (name[0] != 0 && find_account(a, span_of(name)) != NULL) {
         return error_set(e, ERR_BADARG, "user %s is defined twice", name);
     }
@@ -248,6 +250,7 @@ int access_add_password(struct access *a, const char *name, const char *password
     ASSERT(first != NULL);
     int code = add_account(a, name, password, first->level, (const char *const *)first->roles, e);
     if (code == 0) {
+        /* The new account is at the front of the list. */
         a->accounts->staff_role = first->staff_role;
         a->accounts->resends_ms = first->resends_ms;
     }
@@ -268,10 +271,12 @@ struct access *access_new_like(const struct access *a)
 /* Returns true if two accounts have the same name, password and rights. */
 static bool same_account(const struct account *x, const struct account *y)
 {
+    /* Skip the equal roles. The lists are the same if both end at `i`. */
     size_t i = 0;
     while (x->roles[i] != NULL && y->roles[i] != NULL && strcmp(x->roles[i], y->roles[i]) == 0) {
         i++;
     }
+    /* Passwords are compared by their PBKDF2 hash if they have one, and otherwise by their HMAC. */
     return strcmp(x->name, y->name) == 0 && x->level == y->level &&
            x->staff_role == y->staff_role && x->roles[i] == NULL && y->roles[i] == NULL &&
            x->hashed == y->hashed &&
@@ -293,8 +298,9 @@ void access_replace(struct access *a, struct access *next)
             old->retired = true;
             old->next = a->retired;
             a->retired = old;
-            /* Unchanged. Connections point to the old account, so keep it and free the copy. */
         } else {
+            /* The account is unchanged. Connections point to `old`, so keep it and free the copy.
+             */
             struct account *copy = *at;
             old->resends_ms = copy->resends_ms;
             old->next = copy->next;
@@ -349,23 +355,23 @@ enum access_result access_check(const struct access *a, struct span name, struct
 {
     unsigned char digest[DIGEST_BYTES];
     const struct account *found = NULL;
-    bool known = false, hashed = false;
+    bool user_exists = false, user_has_hash = false;
     digest_of(a, password, digest);
     for (const struct account *account = a->accounts; account != NULL; account = account->next) {
-        bool same = CRYPTO_memcmp(digest, account->digest, DIGEST_BYTES) == 0;
+        bool same_digest = CRYPTO_memcmp(digest, account->digest, DIGEST_BYTES) == 0;
         if (has_name(account, name)) {
-            known = true;
-            hashed = hashed || account->hashed;
-            found = account->has_digest && same ? account : found;
+            user_exists = true;
+            user_has_hash = user_has_hash || account->hashed;
+            found = account->has_digest && same_digest ? account : found;
         }
     }
     if (found != NULL) {
         *user = user_of(found);
         return ACCESS_GRANTED;
     }
-    /* An unknown name must take as long as a known one. Otherwise the timing would reveal which
-     * accounts exist. */
-    return (known ? hashed : a->max_iterations > 0) ? ACCESS_SLOW : ACCESS_DENIED;
+    /* An unknown name gets the slow check too, if any password is hashed (max_iterations > 0).
+     * Otherwise the timing would reveal which accounts exist. */
+    return (user_exists ? user_has_hash : a->max_iterations > 0) ? ACCESS_SLOW : ACCESS_DENIED;
 }
 
 static bool pbkdf2(struct span password, const unsigned char *salt, size_t salt_len,

@@ -44,7 +44,8 @@ int access_add(struct access *a, const char *name, const char *password, int lev
 /* Gives an existing user another password, with the same rights. Returns the errors of
  * access_add(). */
 int access_add_password(struct access *a, const char *name, const char *password, struct error *e);
-/* Creates an empty set of accounts for access_replace(). Returns NULL if out of memory. */
+/* Creates an empty set of accounts with the same HMAC key as `a`, to be filled and then passed to
+ * access_replace(). Returns NULL if out of memory. */
 struct access *access_new_like(const struct access *a);
 /* Replaces the accounts of `a` with those of `next`, and frees `next`. An old account stays valid
  * if `next` has one with the same name, password and rights. Otherwise it is retired: it accepts no

@@ -19,8 +19,7 @@
  * - When there are too many connections, or a remote client connects to a loopback-only node, the
  *   client gets a one-line error and is disconnected.
  *
- * Invariant 1: the list `pending` holds every pending connection in arrival
- * order. */
+ * Invariant: the list `pending` holds every pending connection in arrival order. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -100,7 +99,7 @@ static void on_readable(uv_poll_t *h, int status, int events)
     if (n < 0 && (errno == EAGAIN || errno == EINTR) && status == 0) {
         return;
     }
-    if (n <= 0) {
+    if (n <= 0) { /* An error or the end of input. SNIFF_MORE closes the connection. */
         listener_finish_detection(conn, SNIFF_MORE);
         return;
     }
@@ -112,7 +111,8 @@ static void on_readable(uv_poll_t *h, int status, int events)
     }
     if (protocol == SNIFF_MORE) {
         int min_bytes = (int)need;
-        /* If the client has closed its side, no more bytes will arrive and polling would spin. */
+        /* SO_RCVLOWAT delays the next callback until `need` bytes have arrived. If it cannot be
+         * set, or the client has closed its side, polling would spin, so assume RESP. */
         bool ended = (events & UV_DISCONNECT) != 0;
         if (ended ||
             setsockopt(conn->fd, SOL_SOCKET, SO_RCVLOWAT, &min_bytes, sizeof min_bytes) != 0) {
@@ -120,13 +120,14 @@ static void on_readable(uv_poll_t *h, int status, int events)
         }
         return;
     }
-    int min_bytes = 1;
+    int min_bytes = 1; /* Restore the socket's default. */
     (void)setsockopt(conn->fd, SOL_SOCKET, SO_RCVLOWAT, &min_bytes, sizeof min_bytes);
     listener_finish_detection(conn, protocol);
 }
 
 /* ---- Accepting ------------------------------------------------------------------------ */
 
+/* Returns true for an address in 127.0.0.0/8, also in its IPv4-mapped form, and for ::1. */
 static bool listener_is_loopback(const struct sockaddr_storage *a)
 {
     if (a->ss_family == AF_INET) {
@@ -142,6 +143,7 @@ static bool listener_is_loopback(const struct sockaddr_storage *a)
 /* Converts a socket address to a client address, in which IPv4 is mapped to IPv6. */
 static struct http_peer peer_of(const struct sockaddr_storage *a)
 {
+    /* An IPv4 address is stored as ::ffff:a.b.c.d, in the last 4 of the 16 bytes. */
     struct http_peer peer = { .local = listener_is_loopback(a),
                               .address = { [10] = 0xff, [11] = 0xff } };
     if (a->ss_family == AF_INET) {
@@ -152,13 +154,14 @@ static struct http_peer peer_of(const struct sockaddr_storage *a)
     return peer;
 }
 
-/* Closes the oldest connection whose protocol is still unknown, if there are too many such
- * connections or file descriptors are running low. Returns false if a connection had to be closed
- * but there was none. If descriptors are low and even the oldest such connection has only just
- * arrived, it may be a buyer's, so http_evict() first tries to close an HTTP connection instead. */
+/* Closes the oldest pending connection (one whose protocol is still unknown) if there are too many
+ * of them or file descriptors are running low. Returns false if a connection had to be closed but
+ * there was none. */
 static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
 {
     const struct pending_conn *oldest = l->pending.first;
+    /* A connection that has only just arrived may be a buyer's. So if no older one is pending,
+     * first try to free a descriptor by closing an HTTP connection. */
     if (low_on_fds && l->pending_count < SILENT_MAX && l->http != NULL &&
         (oldest == NULL || uv_now(l->o.loop) < oldest->since_ms + JUST_ARRIVED_MS) &&
         http_evict(l->http)) {
@@ -169,9 +172,10 @@ static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
     }
     if (low_on_fds || l->pending_count >= SILENT_MAX) {
         if (l->pending.first == NULL) {
+            /* Nothing is pending here, so close a TLS connection that is still being set up. */
             return l->o.tls != NULL && tls_drop_oldest(l->o.tls);
         }
-        listener_finish_detection(l->pending.first, SNIFF_MORE);
+        listener_finish_detection(l->pending.first, SNIFF_MORE); /* Closes the connection. */
     }
     return true;
 }
@@ -214,7 +218,7 @@ static void start_protocol_detection(struct listener *l, int fd, bool web, struc
     DEQUE_APPEND(&l->pending, conn);
     l->pending_count++;
     if (uv_poll_start(&conn->poll, UV_READABLE | UV_DISCONNECT, on_readable) != 0) {
-        listener_finish_detection(conn, SNIFF_MORE);
+        listener_finish_detection(conn, SNIFF_MORE); /* Closes the connection. */
     }
 }
 
@@ -255,6 +259,7 @@ static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage
     size_t reserved = 0, free_fds = listener_count_free_fds(fd, &reserved);
     bool low_on_fds = free_fds < reserved / 2;
     if (l->o.loopback_only && !listener_is_loopback(from)) {
+        /* Warn at most once every 10 seconds. */
         if (log_allowed(&l->remote_warning, uv_now(l->o.loop), 10000)) {
             log_warn("rejected a connection from another machine because the profile has neither "
                      "`users` nor `secret`");
@@ -285,10 +290,10 @@ static void listener_on_connection(uv_poll_t *h, int status, int events)
                 return;
             }
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-            shed_connection(s->l, s->fd);
+            shed_connection(s->l, s->fd); /* Descriptors or memory have run out. */
             return;
         } else if (errno != EINTR && errno != ECONNABORTED) {
-            return;
+            return; /* Usually EAGAIN: no more connections are waiting. */
         }
     }
 }
@@ -299,7 +304,7 @@ static void on_sweep(uv_timer_t *t)
     struct listener *l = t->data;
     uint64_t now = uv_now(l->o.loop);
     while (l->pending.first != NULL && now - l->pending.first->since_ms >= SILENT_MS) {
-        listener_finish_detection(l->pending.first, SNIFF_MORE);
+        listener_finish_detection(l->pending.first, SNIFF_MORE); /* Closes the connection. */
     }
 }
 
@@ -324,8 +329,8 @@ static int bind_one(struct listener *l, const struct addrinfo *ai, bool web)
     int rc =
         bind(s->fd, ai->ai_addr, ai->ai_addrlen) != 0 || listen(s->fd, BACKLOG) != 0 ? errno : 0;
     if (rc == 0) {
-        int uv = uv_poll_init(l->o.loop, &s->poll, s->fd);
-        rc = uv != 0 ? -uv : 0;
+        int uv_error = uv_poll_init(l->o.loop, &s->poll, s->fd);
+        rc = uv_error != 0 ? -uv_error : 0; /* libuv returns negated errno values. */
     }
     if (rc != 0) {
         (void)close(s->fd);
@@ -336,8 +341,8 @@ static int bind_one(struct listener *l, const struct addrinfo *ai, bool web)
     s->poll.data = s;
     l->handles++;
     l->sockets_count++;
-    int uv = uv_poll_start(&s->poll, UV_READABLE, listener_on_connection);
-    return uv != 0 ? -uv : 0;
+    int uv_error = uv_poll_start(&s->poll, UV_READABLE, listener_on_connection);
+    return uv_error != 0 ? -uv_error : 0;
 }
 
 /* Returns true if the error only means that this machine lacks the address family. That is
@@ -352,6 +357,7 @@ static int resolve_host(const char *host, const char *port, struct addrinfo **li
 {
     struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE };
     const char *fallback = address_fallback(host);
+    /* `fallback` is a numeric address for localhost, on a machine without /etc/hosts. */
     int rc = getaddrinfo(strcmp(host, "*") == 0 ? NULL : host, port, &hints, list);
     return rc != 0 && fallback != NULL ? getaddrinfo(fallback, port, &hints, list) : rc;
 }
@@ -362,6 +368,7 @@ static int resolve_host(const char *host, const char *port, struct addrinfo **li
 static bool resolves_only_to_loopback(const char *host, const struct addrinfo *list)
 {
     struct in6_addr literal;
+    /* Exclude numeric addresses, and localhost, for which address_fallback() is not NULL. */
     if (inet_pton(AF_INET, host, &literal) == 1 || inet_pton(AF_INET6, host, &literal) == 1 ||
         address_fallback(host) != NULL) {
         return false;
@@ -376,7 +383,8 @@ static bool resolves_only_to_loopback(const char *host, const struct addrinfo *l
     return list != NULL;
 }
 
-/* Listens on every IP address that the host in `address` resolves to. */
+/* Listens on every IP address that the host in `address` resolves to. `web` is true for the HTTP
+ * port. An address of an IP version that this machine lacks is skipped. */
 static int listener_bind(struct listener *l, const char *address, bool web, struct error *e)
 {
     char host[ADDRESS_BYTES_MAX + 1], port[ADDRESS_PORT_BYTES];
@@ -451,7 +459,7 @@ void listener_stop_accepting(struct listener *l)
     }
     l->sockets_count = 0;
     while (l->pending.first != NULL) {
-        listener_finish_detection(l->pending.first, SNIFF_MORE);
+        listener_finish_detection(l->pending.first, SNIFF_MORE); /* Closes the connection. */
     }
 }
 
@@ -484,7 +492,7 @@ void listener_drain(struct listener *l, void (*cb)(void *arg), void *arg)
 {
     l->drained = cb;
     l->drain_arg = arg;
-    l->draining = l->http != NULL ? 2 : 1;
+    l->draining = l->http != NULL ? 2 : 1; /* The number of servers to wait for. */
     if (l->http != NULL) {
         http_drain(l->http, on_drained, l);
     }
@@ -549,7 +557,7 @@ int listener_start(const struct listener_options *o, struct listener **out, stru
     l->spare_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
     (void)uv_timer_init(o->loop, &l->sweep);
     l->sweep.data = l;
-    l->handles = 1;
+    l->handles = 1; /* The timer is the first libuv handle. */
     struct resp_options ro = { .loop = o->loop,
                                .env = o->env,
                                .service = o->service,
@@ -557,7 +565,7 @@ int listener_start(const struct listener_options *o, struct listener **out, stru
                                .access = o->access };
     int rc = resp_new(&ro, &l->resp, e);
     if (rc == 0) {
-        rc = listener_bind(l, l->o.address, false, e);
+        rc = listener_bind(l, l->o.address, false, e); /* The main address, not the web one. */
     }
     if (rc == 0 && o->web_address != NULL) {
         rc = start_http(l, e);

@@ -31,6 +31,7 @@ static void send_and_close(const struct new_client *client, const char *text)
         return;
     }
     char discarded[4096];
+    /* Discard at most 16 buffers, so that a client that keeps sending cannot stall the node. */
     for (int i = 0; i < 16 && recv(client->fd, discarded, sizeof discarded, MSG_DONTWAIT) > 0;
          i++) {
     }
@@ -40,8 +41,8 @@ static void send_and_close(const struct new_client *client, const char *text)
     (void)close(client->fd);
 }
 
-/* Sends a plain-text HTTP error response and closes the connection. Further header lines may follow
- * the status in `status`. */
+/* Sends a plain-text HTTP error response and closes the connection. `status` is text such as "403
+ * Forbidden". It may be followed by extra header lines, each preceded by CR LF. */
 static void send_http_error(const struct new_client *client, const char *status, const char *text)
 {
     char response[1024];
@@ -127,6 +128,7 @@ static size_t get_fd_limit(size_t *reserved)
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < SIZE_MAX) {
         fd_limit = (size_t)limit.rlim_cur;
     }
+    /* Reserve DESCRIPTORS_KEPT, but at most a quarter of the limit. */
     *reserved = fd_limit / 4 < DESCRIPTORS_KEPT ? fd_limit / 4 : DESCRIPTORS_KEPT;
     return fd_limit;
 }
@@ -160,8 +162,10 @@ size_t listener_count_free_fds(int fd, size_t *reserved)
  * close an HTTP connection or the oldest connection whose protocol is still unknown. */
 static bool has_fd_for_client(struct listener *l, const struct new_client *client)
 {
+    /* The count needs any open descriptor, and that of a TLS client is not known here. */
     int open_fd = client->tls != NULL ? l->spare_fd : client->fd;
     size_t reserved = 0, free_fds = listener_count_free_fds(open_fd, &reserved);
+    /* In this case, even closing all pending connections would not restore the reserve. */
     if (free_fds + l->pending_count < reserved) {
         if (l->http != NULL && http_evict(l->http)) {
             return true;
@@ -170,7 +174,7 @@ static bool has_fd_for_client(struct listener *l, const struct new_client *clien
         return false;
     }
     if (free_fds < reserved && l->pending.first != NULL) {
-        listener_finish_detection(l->pending.first, SNIFF_MORE);
+        listener_finish_detection(l->pending.first, SNIFF_MORE); /* Closes the connection. */
     }
     return true;
 }
@@ -228,6 +232,7 @@ static void dispatch_to_http(struct listener *l, const struct new_client *client
         (void)close(client->fd);
         return;
     }
+    /* If TLS is enabled, the HTTP server uses tls_env(), so plain streams need a wrapper too. */
     if (client->tls == NULL && l->o.tls != NULL) {
         stream = tls_plain(l->o.tls, stream);
     }
@@ -319,7 +324,7 @@ void listener_dispatch(struct listener *l, const struct pending_conn *conn)
 {
     const struct new_client client = { .fd = conn->fd, .web = conn->web, .peer = conn->peer };
     switch (conn->protocol) {
-    case SNIFF_MORE: (void)close(conn->fd); break;
+    case SNIFF_MORE: (void)close(conn->fd); break; /* Detection was abandoned. */
     case SNIFF_PEER: dispatch_to_cluster(l, conn->fd); break;
     case SNIFF_TLS: dispatch_to_tls(l, conn); break;
     case SNIFF_HTTP:

@@ -20,20 +20,21 @@ enum sniff sniff(const void *bytes, size_t len, size_t *need)
         *need = 1;
         return SNIFF_MORE;
     }
-    size_t n = len < TRANSPORT_MAGIC_BYTES ? len : TRANSPORT_MAGIC_BYTES;
-    if (memcmp(p, TRANSPORT_MAGIC, n) == 0) {
+    /* Compare as many bytes as have arrived. After a partial match, more bytes are needed. */
+    size_t compared = len < TRANSPORT_MAGIC_BYTES ? len : TRANSPORT_MAGIC_BYTES;
+    if (memcmp(p, TRANSPORT_MAGIC, compared) == 0) {
         *need = TRANSPORT_MAGIC_BYTES;
-        return n == TRANSPORT_MAGIC_BYTES ? SNIFF_PEER : SNIFF_MORE;
+        return compared == TRANSPORT_MAGIC_BYTES ? SNIFF_PEER : SNIFF_MORE;
     }
     if (p[0] == 0x16) { /* This byte starts a TLS handshake record. */
         return SNIFF_TLS;
     }
     for (size_t i = 0; i < sizeof http / sizeof http[0]; i++) {
-        size_t full = strlen(http[i]);
-        n = len < full ? len : full;
-        if (memcmp(p, http[i], n) == 0) {
-            *need = full;
-            return n == full ? SNIFF_HTTP : SNIFF_MORE;
+        size_t prefix_len = strlen(http[i]);
+        compared = len < prefix_len ? len : prefix_len;
+        if (memcmp(p, http[i], compared) == 0) {
+            *need = prefix_len;
+            return compared == prefix_len ? SNIFF_HTTP : SNIFF_MORE;
         }
     }
     return SNIFF_RESP;
