@@ -54,18 +54,20 @@ local function admitted_by_place(tx, order)
     for i, place in ipairs(next(entries) and scans().places(order) or {}) do
         local entry, key = entries[i], admissions().key(place)
         if entry then
-            local one = out[key] or { count = 0, at = entry.at }
-            if entry.at >= one.at then one.at, one.door = entry.at, entry.door end
-            one.count, out[key] = one.count + 1, one
+            local total = out[key] or { count = 0, at = entry.at }
+            if entry.at >= total.at then total.at, total.door = entry.at, entry.door end
+            total.count = total.count + 1
+            out[key] = total
         end
     end
     return out
 end
 
---- Returns the order's tickets for one event and their check-in status. The response's field `order` is passed as raw
---- JSON. If it were a plain string, the engine would respond to a retry of this request with the whole order.
+--- Returns the order's tickets for one event and their check-in status.
 local function admission_status(tx, order, event)
     local admitted = admitted_by_place(tx, order)
+    -- If `order` were a plain string, the engine would respond to a retry of this request with the whole order. Raw
+    -- JSON looks the same to the client and avoids that.
     local out = { order = tx:raw(json.encode(order.id)), event = event.id, customer = order.customer,
         places = 0, admitted = 0, seats = json.list {} }
     if order.status == "booked" and order.balance > 0 then out.balance, out.currency = order.balance, order.currency end
@@ -82,21 +84,22 @@ local function admission_status(tx, order, event)
     return out
 end
 
--- Rejects the request because the ticket for `place` was already used. `one` is that earlier check-in. The error gives
--- its time and door, and lists the tickets that are still unused.
-local function deny_used_ticket(order, event, admitted, place, one)
-    local left = {}
+-- Rejects the request because the ticket for `place` was already used. The error gives the time and door of the
+-- `earlier` check-in, and lists the tickets that are still unused.
+local function deny_used_ticket(order, event, admitted, place, earlier)
+    local unused = {}
     for _, other in ipairs(order.seats) do
         local used = admitted[admissions().key(other)]
         local count = other.count - (used and used.count or 0)
         if other.event == event and count > 0 then
             local type_suffix = other.type and "=" .. other.type or ""
-            left[#left + 1] = other.seat and other.label or ("%s*%d%s"):format(other.label, count, type_suffix)
+            unused[#unused + 1] = other.seat and other.label or ("%s*%d%s"):format(other.label, count, type_suffix)
         end
     end
     deny { code = "CONFLICT", seat = place.seat or place.area.label,
-        message = ("SEAT was admitted at %s%s"):format(format_time(one.at), one.door and ", door " .. one.door or ""),
-        hint = #left > 0 and ("not admitted yet: %s"):format(table.concat(left, " "))
+        message = ("SEAT was admitted at %s%s"):format(format_time(earlier.at),
+            earlier.door and ", door " .. earlier.door or ""),
+        hint = #unused > 0 and ("not admitted yet: %s"):format(table.concat(unused, " "))
             or "each ticket can be used only once; admit --undo reverts a check-in" }
 end
 
@@ -105,9 +108,9 @@ local function check_in(tx, req, event, places)
     local admitted, check_ins = admitted_by_place(tx, req.order), admissions().read(tx, req.order)
     for _, place in ipairs(places) do
         local key = admissions().key(place)
-        local one = admitted[key]
-        if one and one.count + place.count > admissions().places_of(req.order.seats, key) then
-            deny_used_ticket(req.order, event, admitted, place, one)
+        local earlier = admitted[key]
+        if earlier and earlier.count + place.count > admissions().places_of(req.order.seats, key) then
+            deny_used_ticket(req.order, event, admitted, place, earlier)
         end
     end
     for _, place in ipairs(places) do
@@ -121,23 +124,27 @@ end
 -- Reverts the check-ins of these places. In a standing area, it first reverts the check-ins that `admit` made, and then
 -- the latest scans.
 local function undo_check_in(tx, order, places)
-    local check_ins, left, scanned, changes = admissions().read(tx, order), {}, {}, {}
+    local check_ins, scans_to_undo, scanned, changes = admissions().read(tx, order), {}, {}, {}
     local entries, tickets = scans().entries(tx, order, check_ins), scans().places(order)
     for _, place in ipairs(places) do
         local key = admissions().key(place)
-        local one = check_ins[key] or { count = 0 }
-        local reverted = math.min(one.count, place.count)
-        one.count, left[key] = one.count - reverted, (left[key] or 0) + place.count - reverted
+        local admitted = check_ins[key] or { count = 0 }
+        local reverted = math.min(admitted.count, place.count)
+        admitted.count = admitted.count - reverted
+        scans_to_undo[key] = (scans_to_undo[key] or 0) + place.count - reverted
     end
     for i = 1, #tickets do
         if entries[i] and entries[i].scanned then scanned[#scanned + 1] = i end
     end
-    table.sort(scanned, function(a, b)
+    table.sort(scanned, function(a, b) -- Latest scan first.
         return entries[a].at > entries[b].at or entries[a].at == entries[b].at and a > b
     end)
     for _, i in ipairs(scanned) do
         local key = admissions().key(tickets[i])
-        if (left[key] or 0) > 0 then changes[i], left[key] = false, left[key] - 1 end
+        if (scans_to_undo[key] or 0) > 0 then
+            changes[i] = false -- Deletes the scan.
+            scans_to_undo[key] = scans_to_undo[key] - 1
+        end
     end
     admissions().write(tx, order, check_ins)
     scans().write(tx, order, changes)
@@ -157,9 +164,9 @@ local function check_request(req, order)
     end
 end
 
---- Returns the order's admission status. It also emits the data for a `ticket.admitted` webhook message about `places`
---- (src/net/webhooks/change_messages.c). Nothing is emitted below feature level 3, because older nodes would number
---- their webhook messages differently.
+--- Returns the order's admission status, and announces the check-in of `places` (or its undoing) with `tx:emit`.
+--- src/net/webhooks/change_messages.c turns the announcement into a `ticket.admitted` webhook message. Nothing is
+--- announced below feature level 3, because older nodes would number their webhook messages differently.
 local function report(tx, req, order, event, places)
     local status = admission_status(tx, order, event)
     if tx.feature_level < LEVEL_WITH_TICKETS then return status end
@@ -186,11 +193,12 @@ local function admit(tx, req)
     return report(tx, req, req.order, event, places)
 end
 
--- Records the scan of one ticket, or rejects the request if the ticket is already used. A standing ticket also counts
--- as used when the number of people admitted to its area has reached the order's number of tickets for that area.
+-- Records the scan of the ticket at `position` in the order, or rejects the request if the ticket is already used.
 local function scan_ticket(tx, req, order, position, place)
     local entry = scans().entries(tx, order, admissions().read(tx, order))[position]
     local admitted, key = admitted_by_place(tx, order), admissions().key(place)
+    -- A ticket is used if it was scanned before, or if everyone that the order has at this seat or standing area has
+    -- already been admitted.
     if entry and (entry.scanned or admitted[key].count >= admissions().places_of(order.seats, key)) then
         deny_used_ticket(order, place.event, admitted, place, entry)
     end
@@ -249,6 +257,8 @@ local function repeat_scan(tx, req)
     return with_ticket(admission_status(tx, order, place.event), place)
 end
 
+local USED_MAX = 50 -- A page ends early once this percentage of the transaction's budget is used.
+
 --- Implements `admissions`, which lists the orders that have check-ins, oldest first. With --order, it returns that
 --- order even if the order has no check-ins.
 local function list_admitted(tx, req)
@@ -257,13 +267,13 @@ local function list_admitted(tx, req)
     end
     local list, last, more = {}, nil, false
     for order in tx:each_order { event = req.event, status = "booked", after = req.after } do
-        if #list == helpers.LIST_MAX or tx:used() >= 50 then
+        if #list == helpers.LIST_MAX or tx:used() >= USED_MAX then
             more = true
             break
         end
         last = order.id
-        local one = admission_status(tx, order, req.event)
-        if one.admitted > 0 then list[#list + 1] = one end
+        local status = admission_status(tx, order, req.event)
+        if status.admitted > 0 then list[#list + 1] = status end
     end
     return helpers.list(list, more, more and ("admissions %s --after %s"):format(req.event.id, last))
 end
@@ -287,7 +297,6 @@ local function guest_row(tx, order, event)
 end
 
 local GUESTS_PER_PAGE = 100
-local USED_MAX = 50 -- The share of the transaction's budget, in percent, after which a page ends early.
 
 --- Implements `guest-list`, which returns the rows of the given orders, or else one page of an event's live orders.
 local function guest_list(tx, req)
@@ -318,9 +327,9 @@ local function paid_for(tx, order, event, is_only_event)
         if entry.method == "comp" then paid = paid - entry.amount * (COMP_SIGNS[entry.kind] or 0) end
     end
     if is_only_event then return math.max(paid, 0) end
-    local price = 0
-    for _, line in ipairs(order.lines) do price = price + (line.event == event.id and line.total or 0) end
-    return math.floor(price / order.price * math.max(paid, 0) + 0.5)
+    local event_price = 0
+    for _, line in ipairs(order.lines) do event_price = event_price + (line.event == event.id and line.total or 0) end
+    return math.floor(event_price / order.price * math.max(paid, 0) + 0.5)
 end
 
 --- Implements `event-totals`, which adds up the tickets, check-ins and payments of an event's bookings, up to 1,000
@@ -334,7 +343,8 @@ local function event_totals(tx, req)
         local status = admission_status(tx, order, event)
         totals.bookings, totals.tickets = i, totals.tickets + status.places
         totals.admitted = totals.admitted + status.admitted
-        totals.paid = totals.paid + paid_for(tx, order, event, #status.seats == #order.seats)
+        local is_only_event = #status.seats == #order.seats
+        totals.paid = totals.paid + paid_for(tx, order, event, is_only_event)
     end
     if more or totals.bookings < #orders then totals.after = orders[totals.bookings].id end
     return totals

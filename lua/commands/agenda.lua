@@ -28,6 +28,7 @@ local function agenda(tx, req)
     end
     for _, id in ipairs(req.events) do events[#events + 1] = tx:event(id) end
     if #req.events > 0 then return { events = events } end
+    -- With a filter, read as many events as possible. Otherwise read one extra, to learn whether another page follows.
     local candidates = tx:events_by_start { from = req.from, after = req.after, backwards = req.backwards,
         limit = (req.title or req.like) and helpers.LIST_MAX or math.min(limit + 1, helpers.LIST_MAX) }
     for i, event in ipairs(candidates) do

@@ -66,7 +66,7 @@ local function alternative_to(tx, req, hold)
         if place.event ~= event then is_one_event = false end
     end
     local settings = tx:settings(event)
-    local plain = is_one_event and event == req.event
+    local plain = is_one_event and event == req.event -- The labels then need no "EVENT:" prefix.
     -- Without rules or a price function, nothing can reject free seats, so the nearest block is enough.
     local accepts_any = is_one_event and #settings.rules == 0 and settings.price == nil
     -- `alternatives.near` is nil if a copy of this file runs on an older Usher version.
@@ -83,15 +83,18 @@ end
 
 -- Adds available alternatives to `denial`, the error that reports a taken seat or a full area.
 local function add_alternatives(tx, req, hold, denial)
-    local words, field, how = denial.alternative or alternative_to(tx, req, hold), "free_nearby", "free nearby: "
-    if not words then
+    local words = denial.alternative or alternative_to(tx, req, hold)
+    local field, hint_prefix = "free_nearby", "free nearby: "
+    if not words then -- There are no seats to suggest. If an area is full, suggest other standing places.
         local request = { verb = "take", customer = req.customer, seats = req.seats, gains = req.seats, hold = hold,
             metadata = req.metadata, home = req.event }
-        words, field, how = alternatives.area(tx, request, denial.seat), "possible", "possible: "
+        words = alternatives.area(tx, request, denial.seat)
+        field, hint_prefix = "possible", "possible: "
     end
     denial.alternative = words
     if not words then return end
-    denial.hint = how .. table.concat(words, " ")
+    denial.hint = hint_prefix .. table.concat(words, " ")
+    -- `offered` tells src/policy/response/rejection.c which seats the hint suggests.
     denial.offered = { [field] = words, hint = denial.hint }
 end
 
@@ -107,9 +110,9 @@ local function check_repeated_payment(tx, order, req)
         hint = "record it with pay" }
 end
 
---- Handles a rejection by tx:take. If the customer already has an order with exactly these seats, returns that order.
---- Otherwise raises the rejection again with a better hint. `hold` is the hold's duration in milliseconds, or nil for a
---- booking.
+--- Handles a rejection by tx:take. If the customer already holds exactly these seats (or, for a booking, has booked
+--- them), returns that order. Otherwise raises the rejection again, with a better hint if the seats are taken. `hold`
+--- is the hold's duration in milliseconds, or nil for a booking.
 local function handle_rejection(tx, req, hold, denial)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" then error(denial, 0) end
     local order = own_order(req)
@@ -134,10 +137,10 @@ local function answers() return require "engine.answers" end
 --- Implements `hold`, which reserves seats for a limited time.
 local function hold(tx, req)
     if req.answers then answers().check(tx, req.seats, req.answers) end
-    local ok, order = pcall(tx.take, tx,
+    local ok, order_or_error = pcall(tx.take, tx,
         { customer = req.customer, seats = req.seats, hold = req.ttl or true, metadata = req.metadata })
-    if ok then return order end
-    return handle_rejection(tx, req, req.ttl or helpers.hold_ttl(tx, req.seats), order)
+    if ok then return order_or_error end
+    return handle_rejection(tx, req, req.ttl or helpers.hold_ttl(tx, req.seats), order_or_error)
 end
 
 --- Adds the request's payment details to `options`, the argument table for tx:take or tx:confirm, and returns that
@@ -151,10 +154,10 @@ end
 local function book(tx, req)
     if req.answers then answers().check(tx, req.seats, req.answers) end
     if req.set_price or req.booked_at then staff.require_role(tx, "manager", "--set-price or --booked-at") end
-    local ok, order = pcall(tx.take, tx, with_payment(req, { customer = req.customer, seats = req.seats,
+    local ok, order_or_error = pcall(tx.take, tx, with_payment(req, { customer = req.customer, seats = req.seats,
         metadata = req.metadata, price = req.set_price, booked_at = req.booked_at }))
-    if ok then return order end
-    return handle_rejection(tx, req, nil, order)
+    if ok then return order_or_error end
+    return handle_rejection(tx, req, nil, order_or_error)
 end
 
 -- ---- best ---------------------------------------------------------------------
@@ -179,18 +182,18 @@ local function shortest_ttl(tx, events)
     return least
 end
 
--- Rejects a `best` request that found no seats. `reason` and `why` are the failure results of tx:best. If one rule
--- rejected every block of seats, that rule's message is reported, because it is the most useful.
-local function deny_best(req, reason, why)
-    local denial = why and why.denial or {}
-    local default_code = why and "DENIED" or "TAKEN"
+-- Rejects a `best` request that found no seats. tx:best has returned the text `reason`, and also `rejection` if the
+-- rules rejected the free seats. If one rule rejected every block, its message is reported, as it is the most useful.
+local function deny_best(req, reason, rejection)
+    local denial = rejection and rejection.denial or {}
+    local default_code = rejection and "DENIED" or "TAKEN"
     local default_hint = req.split and "try fewer seats or another category"
         or "try fewer seats, another category, or --split"
     local hint = denial.hint
     -- A rule's fallback hint is useful only if it is not about one seat, because the customer did not choose any.
     if not hint and not denial.seat then hint = denial.otherwise end
     deny { code = denial.code or default_code, message = denial.message or reason,
-        rule = why and why.rule, policy = denial.policy, seat = denial.seat, hint = hint or default_hint }
+        rule = rejection and rejection.rule, policy = denial.policy, seat = denial.seat, hint = hint or default_hint }
 end
 
 --- Implements `best`, which holds or books the best available seats, or standing places if no seats fit.
@@ -209,21 +212,22 @@ local function best(tx, req)
     local search = { event = #events > 1 and events or events[1],
         customer = req.customer, count = count, types = types, category = req.category, split = req.split,
         hold = ttl, score = settings.score, orphans = settings.orphans }
-    local seats, reason, why = tx:best(search)
-    search.avoid = seats and req.seats_to_avoid and req.seats_to_avoid(seats) -- See engine/guest_share.lua.
-    if search.avoid then seats, reason, why = tx:best(search) end
-    local choices
+    local seats, reason, rejection = tx:best(search)
+    -- For a guest, engine/guest_share.lua may exclude some seats. If so, search again without them.
+    search.avoid = seats and req.seats_to_avoid and req.seats_to_avoid(seats)
+    if search.avoid then seats, reason, rejection = tx:best(search) end
+    local choices -- The alternatives to try in turn. Each is a list of places.
     if seats then
         choices = { types and helpers.with_types(seats, types) or seats }
     else
         choices = #events == 1 and helpers.areas_for(events[1], req.category, count, types) or {}
     end
-    if #choices == 0 then deny_best(req, reason, why) end
+    if #choices == 0 then deny_best(req, reason, rejection) end
     if req.answers then answers().check(tx, choices[1], req.answers) end
     local order, denial = helpers.take_first(tx, choices,
         with_payment(req, { customer = req.customer, hold = ttl, metadata = req.metadata }))
     -- If the standing areas were rejected too, report why no numbered seats were found, because those are preferred.
-    if not order and why then deny_best(req, reason, why) end
+    if not order and rejection then deny_best(req, reason, rejection) end
     return order or error(denial, 0)
 end
 
@@ -245,6 +249,7 @@ local function extend(tx, req)
         return tx:extend(order, req["until"], { rules = false })
     end
     local ends_at = tx.now + (req.ttl or helpers.hold_ttl(tx, order.seats))
+    -- Never shorten a hold that already lasts longer.
     if ends_at < order.expires_at then return helpers.with(tx, order, { already = true }) end
     return tx:extend(order, ends_at)
 end
@@ -256,18 +261,19 @@ end
 
 -- Rejects the confirmation of an expired hold unless all of its events set `late_confirm`.
 local function check_late(tx, order)
-    local event = helpers.never_late(tx, order)
+    local event = helpers.never_late(tx, order) -- An event without `late_confirm`.
     if not event then return end
-    local all = true
-    for _, place in ipairs(order.seats) do all = all and place.event == event end
+    local is_only_event = true
+    for _, place in ipairs(order.seats) do is_only_event = is_only_event and place.event == event end
     deny { code = "EXPIRED", hint = "hold the seats again",
-        message = all and "the hold has expired and its seats were released"
+        message = is_only_event and "the hold has expired and its seats were released"
             or ("the hold has expired, and event %s does not allow late confirmation"):format(event.id) }
 end
 
 --- Books a held order. If the hold has expired and late confirmation is allowed, it reserves the same seats again.
 local function confirm_order(tx, order, req)
     local metadata = helpers.metadata_of(order, req)
+    -- If the hold has not expired, update its answers first, which may change its price.
     if req.answers and order.status == "held" and not has_expired(tx, order) then
         answers().update(tx, order, req.answers)
     elseif req.answers then
@@ -322,14 +328,15 @@ local function confirm(tx, req)
     if req.answers then
         deny { code = "BADARG", message = "--answers works for one order only", hint = "use set-answers on each" }
     end
-    local booked = true
+    local were_all_booked = true
     for _, order in ipairs(basket(req).orders) do
-        booked = booked and order.status == "booked"
+        were_all_booked = were_all_booked and order.status == "booked"
+        -- An order that is already booked is skipped, unless the request has metadata or a payment for it.
         if order.status ~= "booked" or req.metadata or req.merge or req.method then confirm_order(tx, order, req) end
     end
-    local answer = basket(req)
-    check_price(req.price, answer.price, booked)
-    answer.already = booked or nil
+    local answer = basket(req) -- Add up the prices again, now that the orders are confirmed.
+    check_price(req.price, answer.price, were_all_booked)
+    answer.already = were_all_booked or nil
     return answer
 end
 

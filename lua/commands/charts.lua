@@ -59,7 +59,7 @@ local function check_levels(levels, sections)
         deny { code = "BADARG", message = "levels: " .. message,
             hint = "list each section once, for example " .. json.encode { sections } }
     end
-    local placed = {}
+    local placed = {} -- Maps each of the chart's sections to whether `levels` has named it yet.
     for _, name in ipairs(sections) do placed[name] = false end
     if not is_filled_list(levels) then reject "a list of levels is expected" end
     for i = 1, #levels do
@@ -78,7 +78,8 @@ end
 
 --- Implements `arrange-chart`, which stores or removes the arrangement of a chart's sections.
 local function arrange_chart(tx, req)
-    if (req.levels == nil) ~= (req.reset == true) then
+    local has_levels, has_reset = req.levels ~= nil, req.reset == true
+    if has_levels == has_reset then
         deny { code = "BADARG", message = "give either the levels or --reset" }
     end
     local response = describe_arrangement(tx, req.chart)

@@ -11,12 +11,13 @@ local LIST_MAX = 200
 --- Masks a voucher or other code for the audit trail. Codes are secrets, so at most the last quarter of the characters
 --- is shown.
 local function masked(code)
+    -- The pattern drops any bytes of a multi-byte character that the cut has split.
     return "…" .. (#code >= 4 and code:sub(-(#code // 4)):match "[%w_-]*$" or "")
 end
 
 --- Implements `set-code`, which creates or replaces a voucher, pass, gift card or access code.
 local function set_code(tx, req)
-    local percent = req.percent and (tonumber(req.percent) or req.percent)
+    local percent = req.percent and (tonumber(req.percent) or req.percent) -- `set` rejects text that is not a number.
     local events = {}
     for i, event in ipairs(req.event or {}) do events[i] = event.id end
     local code = code_data().normalize(req.code)
@@ -60,6 +61,7 @@ local function list_codes(tx, req)
     local list, last = {}, nil
     for i, name in ipairs(names_after(tx, req.after or "")) do
         if i > LIST_MAX then return helpers.list(list, true, "codes --after " .. json.encode(last)) end
+        -- A code that is both declared in the policy and stored appears twice in a row.
         if name ~= last then list[#list + 1] = code_data().describe(tx, name) end
         last = name
     end

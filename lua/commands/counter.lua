@@ -66,6 +66,7 @@ local function set_contact(tx, req)
     for _, name in ipairs { "name", "email", "phone", "language" } do
         if type(metadata[name]) == "string" then
             stored[name] = stored[name] or metadata[name]
+            -- `changes` collects the members of a JSON object. An empty value becomes null, which deletes the field.
             if req[name] and req[name] ~= metadata[name] then
                 changes[#changes + 1] = ('"%s":%s'):format(name, req[name] == "" and "null" or json.encode(req[name]))
             end

@@ -6,10 +6,11 @@ local LISTED_MAX, STEP_ERASURES_MAX = 10000, 1000
 local HASH_DIGITS = 32
 local KINDS = { customer = true, email = true, order = true, key = true }
 
---- Implements `erasures`.
+--- Implements `erasures`, which returns one page of the stored erasure records.
 local function list(tx, req)
     local rows = require("engine.erasures").list(tx, req.after, LISTED_MAX + 1)
-    local more = #rows > LISTED_MAX and table.remove(rows) ~= nil
+    local more = #rows > LISTED_MAX
+    if more then table.remove(rows) end -- The extra row only shows that there is another page.
     return helpers.list(rows, more, more and ("erasures --after %s/%s"):format(rows[#rows].kind, rows[#rows].hash))
 end
 
@@ -32,6 +33,7 @@ local function erasures_of(tx, text)
         if not is_erasure(erasure) then
             deny { code = "BADARG", message = "an erasure needs the `kind`, `hash` and `time` that `erasures` lists" }
         elseif (erasure.kind ~= "email" or erasure.time) and tx.user.access ~= "admin" then
+            -- A new erasure of an email address has no `time`. Any other erasure comes from a saved list.
             deny { code = "NOPERM", message = "applying earlier erasures needs access `admin`" }
         end
     end

@@ -63,12 +63,14 @@ end
 --- `zone` if the event has none.
 local function resolve_start(attributes)
     local start, time_zone = attributes.start, zones()
-    local written = time_zone.resolve(start)
-    local named = select(2, time_zone.split(start))
-    if not written and named and named:find "/" then check_zone("start", named) end
+    local written = time_zone.resolve(start) -- The time as it is written, without the attribute `zone`.
+    local _, zone_name = time_zone.split(start)
+    -- If the text ends in something like "Europe/Berlim", report the unknown zone instead of a general error.
+    if not written and zone_name and zone_name:find "/" then check_zone("start", zone_name) end
     if not written then deny_start(start) end
     ---@cast written -nil
     attributes.zone = attributes.zone or written.zone
+    -- A zone matters only if the text names one, or has neither a zone nor an offset.
     local zone = written.zone or written.is_local and attributes.zone
     if not zone then return end
     check_zone("zone", zone)
@@ -89,6 +91,7 @@ local function check_time(attributes, stored)
     if not is_new "start" and not is_new "zone" then return false end
     if zone ~= nil and is_new "zone" then check_zone("zone", zone) end
     if type(start) == "string" then
+        -- If only the zone has changed, resolve the stored start again, unless it is unreadable.
         if is_new "start" or zones().resolve(start) then resolve_start(attributes) end
     elseif start ~= nil and is_new "start" then
         if type(start) == "number" then check_numeric_start(start) else deny_start(start) end
@@ -111,7 +114,8 @@ local function merged(event, merge)
     if not merge then return nil end
     local attributes = event.attributes_text ~= "" and json.decode(event.attributes_text) or {}
     local changes = json.decode(helpers.object_text(merge, "merge"))
-    local given = require("engine.cjson").decode(merge) -- cjson keeps nulls. Older versions lack the module.
+    -- `changes` lacks the fields that are null, but cjson keeps them. It is required late, as older versions lack it.
+    local given = require("engine.cjson").decode(merge)
     if next(given) == nil then
         deny { code = "BADARG", message = "--merge is empty", hint = "name the attributes to change" }
     end
@@ -123,8 +127,10 @@ end
 --- Returns a true value if `text` is a seating plan rather than a chart ID. IDs never start with a bracket or contain a
 --- space.
 local function is_plan(text)
-    return text:find("^%s*[%[{]") or text:find("[\r\n]") or text:find("^%S*%s.*%w%s*%-%s*%a?%d")
-        or text:find("^data:")
+    return text:find("^%s*[%[{]") -- JSON
+        or text:find("[\r\n]") -- several lines, such as CSV
+        or text:find("^%S*%s.*%w%s*%-%s*%a?%d") -- one line with a range, such as "A 1-20"
+        or text:find("^data:") -- a file as a data URL
 end
 
 --- Returns the ID of a new event's chart. If the request has a seating plan instead of a chart ID, it stores the plan
@@ -201,18 +207,19 @@ local function summary_of(changes)
 end
 
 --- Gives an event another chart and keeps its orders on their seats. Returns the seat changes. Returns nil if the chart
---- stays the same, or if the cluster's feature level is too low for remapping seats.
+--- stays the same, or if the cluster's feature level is too low for remapping seats. Except in a dry run, it rejects
+--- the request if an occupied or blocked seat is missing from the new chart.
 local function change_chart(tx, req)
     if not req.chart or req.chart == req.event.chart then return nil end
     local changes = tx:event_rechart(req.event, req.chart)
     if not changes or #changes.lost == 0 or tx.dry_run then return changes end
-    local seats = {}
-    for i = 1, math.min(#changes.lost, 5) do
+    local seats, listed_max = {}, 5
+    for i = 1, math.min(#changes.lost, listed_max) do
         local lost = changes.lost[i]
         seats[i] = lost.order and ("%s (order %s)"):format(lost.seat, lost.order) or lost.seat .. " (blocked)"
     end
     deny { code = "CONFLICT", message = ("the new chart has no seat for %s%s"):format(table.concat(seats, ", "),
-        #changes.lost > 5 and (" and %d more"):format(#changes.lost - 5) or ""),
+        #changes.lost > listed_max and (" and %d more"):format(#changes.lost - listed_max) or ""),
         hint = "move or unblock them first, or give their seats the same alias in both charts; --dry-run lists them" }
 end
 
@@ -270,6 +277,7 @@ local function open_event(tx, req)
         deny { code = "CONFLICT", message = ("event '%s' belongs to a draft"):format(event.id),
             hint = ("set-production %s --status published"):format(attributes.production) }
     end
+    -- Attributes can also withhold the event from online sale. Older nodes lack `productions` and ignore them.
     local withheld = helpers.productions and (attributes.online_sale == "closed" or attributes.production_draft)
     if event.status ~= "open" or withheld then
         local text = withheld and merged(event, '{"online_sale":null,"production_draft":null}') or nil
@@ -299,18 +307,20 @@ local function cancel_orders(tx, event)
     local ended, removal = 0, nil
     while true do
         local orders = tx:orders { event = event, status = "live" }
+        -- If all nodes support it, keep a record of the removal, so that `restore-event` can undo it.
         if #orders > 0 and not removal and helpers.productions and tx.feature_level >= 3 then
             removal = require("engine.removed_events").begin(tx, event) -- Required late: older versions lack it.
         end
         for _, order in ipairs(orders) do
-            local here = {}
+            local at_event = {}
             for _, place in ipairs(order.seats) do
-                if place.event == event then here[#here + 1] = place end
+                if place.event == event then at_event[#at_event + 1] = place end
             end
             if removal then
-                removal.cancel(order, here)
+                removal.cancel(order, at_event)
             else
-                tx:finish(order, "cancelled", #here < #order.seats and here or nil)
+                -- Passing nil for the places cancels the whole order.
+                tx:finish(order, "cancelled", #at_event < #order.seats and at_event or nil)
             end
             ended = ended + 1
         end
@@ -323,9 +333,9 @@ end
 --- Removes an event. If its waiting list or queue is too long to delete in one transaction, the event is only closed,
 --- and the response says how to continue.
 local function remove_event(tx, req)
-    local id, ended = req.event.id, 0
+    local id, cancelled = req.event.id, 0
     if req.cancel_orders then
-        ended = cancel_orders(tx, req.event)
+        cancelled = cancel_orders(tx, req.event)
     else
         local live = #tx:orders { event = req.event, status = "live" }
         if live > 0 then
@@ -337,16 +347,16 @@ local function remove_event(tx, req)
     end
     if not (waiting_list.clear(tx, req.event) and queue.clear(tx, req.event)) then
         if req.event.status == "open" then tx:event_set(req.event, { open = false }) end
-        return { event = id, removed = false, cancelled = ended, next = "remove-event " .. id }
+        return { event = id, removed = false, cancelled = cancelled, next = "remove-event " .. id }
     end
     local production = production_of(tx, req.event)
     tx:event_remove(req.event)
     if production then
-        helpers.productions.link(tx, production, id, nil)
+        helpers.productions.link(tx, production, id, nil) -- nil removes the event from the production.
         helpers.productions.save(tx, production)
     end
     audit.record(tx, "date", "removed", id)
-    return { event = id, removed = true, cancelled = ended }
+    return { event = id, removed = true, cancelled = cancelled }
 end
 
 --- Implements `events`, which returns one page of events.
@@ -357,12 +367,12 @@ local function events(tx, req)
     return helpers.list(list, more, more and "events --after " .. last.id)
 end
 
---- Implements `event`. The response also reports a waiting room whose opening time cannot be determined, because that
---- room's rule rejects every buyer.
+--- Implements `event`, which describes an event and says whether it has a waiting room.
 local function event(tx, req)
     local out, room = describe_event(tx, req.event), tx:settings(req.event).waiting_room
     if room then
         local is_known, opens = pcall(room.opens, req.event)
+        -- If `room.opens` returns nil, the event has no waiting room. If it fails, the room rejects every buyer.
         out.waiting_room = (not is_known or opens ~= nil) or nil
     end
     return out

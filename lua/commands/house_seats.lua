@@ -61,10 +61,12 @@ local function release(tx, req)
     local labels, chosen, response = labels_of(req), {}, { dates = 0, count = 0, skipped = json.list() }
     for _, label in ipairs(labels) do chosen[label] = true end
     local events, production = target_events(tx, req)
+    -- Also remove the seats from the production's own list, so that dates that are added later do not keep them.
     if production then house_seats().set_for_production(tx, production.id, labels, nil) end
     for _, event in ipairs(events) do
         local count = house_seats().release(tx, event, function(label) return #req.seats == 0 or chosen[label] end)
-        response.dates, response.count = response.dates + math.min(count, 1), response.count + count
+        if count > 0 then response.dates = response.dates + 1 end
+        response.count = response.count + count
     end
     return response
 end

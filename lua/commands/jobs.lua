@@ -46,7 +46,8 @@ local function is_id(text) return #text == 26 and text:find "^%d[%u%d]+$" ~= nil
 --- Returns the job with this ID from whichever queue has it, or rejects the request.
 local function find(tx, id)
     for _, queue in ipairs(tx:job_queues()) do
-        local job = tx:job(queue.queue, id, true)
+        local with_data = true
+        local job = tx:job(queue.queue, id, with_data)
         if job then return job end
     end
     deny { code = "NOTFOUND", message = ("there is no job '%s'"):format(id),
@@ -67,7 +68,7 @@ local function list_jobs(tx, scope, state, after)
         end
     end
     if #list <= helpers.LIST_MAX then return helpers.list(list, false) end
-    list[#list] = nil
+    list[#list] = nil -- The extra job only shows that there is another page.
     return helpers.list(list, true, ("jobs list %s--state %s --after %s/%s"):format(
         scope ~= "" and scope .. " " or "", state, list[#list].queue, list[#list].id))
 end
@@ -191,11 +192,13 @@ end
 --- Records the outcome of one attempt to run a job. Returns false if the outcome is stale, because the job is gone or
 --- that attempt is already recorded.
 local function record(tx, outcome)
-    local job = tx:job(outcome.queue, outcome.id, outcome.repeat_ms ~= nil)
+    local with_data = outcome.repeat_ms ~= nil -- Repeating a job needs its data.
+    local job = tx:job(outcome.queue, outcome.id, with_data)
     if not job then return false end
     if outcome.error then
         if job.state == "dead" or job.failures + 1 ~= outcome.attempt then return false end
-        tx:job_fail(job.queue, job.id, outcome.error, outcome.last or outcome.attempt >= job.attempts)
+        local is_final = outcome.last or outcome.attempt >= job.attempts
+        tx:job_fail(job.queue, job.id, outcome.error, is_final)
     elseif outcome.repeat_ms then
         repeat_job(tx, job, outcome.repeat_ms)
     else

@@ -38,6 +38,7 @@ end
 
 --- Returns the record of the key that a `key create` request describes.
 local function requested(req)
+    -- A key with a staff role gets the lowest access level, so that only the role grants permissions.
     return { name = req.name, access = req.staff_role and "public" or req.access or "client",
         staff_role = req.staff_role }
 end
@@ -100,6 +101,7 @@ function actions.revoke(tx, req)
     if not stored_key then deny { code = "NOTFOUND", message = ("there is no key '%s'"):format(req.name) } end
     check_manageable(tx, tx:get(stored_key))
     tx:set(stored_key, nil)
+    -- Record the revocation, so that it can be repeated after a backup is restored.
     erasures.record(tx, { kind = "key", hash = erasures.hash(stored_key:sub(#PREFIX + 1)) })
     audit.record(tx, "key", "revoked", req.name)
     return revoked(tx, req.name)

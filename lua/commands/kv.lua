@@ -5,6 +5,7 @@ local helpers = require "engine.order_helpers"
 local function value_of(text)
     local value, message = json.decode(text)
     if value ~= nil or text == "null" then return value end
+    -- Text that starts with [, { or " was meant as JSON, so report the syntax error.
     if message and text:find('^%s*[%[{"]') then deny { code = "BADARG", message = "value: " .. message } end
     return text
 end
@@ -45,11 +46,13 @@ local INTERNAL = {
     { "^webhooks/[^/]+/retry$", function(value) return math.type(value) == "integer" end },
 }
 
---- Returns true if a key holds Usher's own data for waiting lists or webhooks.
+--- Returns a true value if a key holds Usher's own data for waiting lists or webhooks. A policy may use some of the
+--- same key names, so for those the value is checked too.
 local function is_internal(tx, key)
-    if key:sub(1, 1) ~= "w" then return false end
+    if key:sub(1, 1) ~= "w" then return false end -- All internal keys start with "w".
     for _, entry in ipairs(INTERNAL) do
-        if key:find(entry[1]) then return not entry[2] or entry[2](tx:get(key), tx) end
+        local key_pattern, is_internal_value = entry[1], entry[2]
+        if key:find(key_pattern) then return not is_internal_value or is_internal_value(tx:get(key), tx) end
     end
     return false
 end
@@ -66,7 +69,8 @@ local function keys(tx, req)
     repeat
         local page = tx:keys(prefix, after, helpers.LIST_MAX)
         for i, key in ipairs(page) do
-            if #list == helpers.LIST_MAX or i % 100 == 0 and tx:used() >= USED_MAX then
+            -- End the page if it is full or the execution budget runs low. The budget is checked every 100 keys.
+            if #list == helpers.LIST_MAX or (i % 100 == 0 and tx:used() >= USED_MAX) then
                 return helpers.list(list, true, ("keys '%s' --after '%s'"):format(prefix, after))
             end
             if show_internal or not is_internal(tx, key) then list[#list + 1] = key end

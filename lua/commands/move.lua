@@ -15,12 +15,12 @@ local function read_pairs(order, seats)
     end
     local from, to = {}, {}
     for i = 1, #seats, 2 do
-        local a, b = seats[i], seats[i + 1]
-        if a.count ~= b.count then
-            deny { code = "BADARG", message = ("%s has %d places but %s has %d"):format(a.label, a.count,
-                b.label, b.count) }
+        local old, new = seats[i], seats[i + 1]
+        if old.count ~= new.count then
+            deny { code = "BADARG", message = ("%s has %d places but %s has %d"):format(old.label, old.count,
+                new.label, new.count) }
         end
-        from[#from + 1], to[#to + 1] = a, b
+        from[#from + 1], to[#to + 1] = old, new
     end
     local places_after, given_up = helpers.without(order, from)
     local index, replacements = 0, {}
@@ -106,12 +106,13 @@ local function with_added(order, added)
     for _, list in ipairs { order.seats, added } do
         for _, place in ipairs(list) do
             local key = ("%s:%s=%s"):format(place.event.id, place.label, place.type or "")
-            local same = place.area and index_of[key]
-            if same then
-                places[same] = { area = place.area, event = place.event, type = place.type,
-                    count = places[same].count + place.count }
+            local existing_index = place.area and index_of[key]
+            if existing_index then
+                places[existing_index] = { area = place.area, event = place.event, type = place.type,
+                    count = places[existing_index].count + place.count }
             else
-                places[#places + 1], index_of[key] = place, #places + 1
+                places[#places + 1] = place
+                index_of[key] = #places
             end
         end
     end
@@ -129,9 +130,9 @@ local function set_seats(tx, req)
         deny { code = "EXPIRED", message = "the hold has expired", hint = "hold the seats again" }
     end
     local seats = req.add and with_added(order, req.seats) or req.seats
-    local done, result = pcall(tx.reseat, tx, order, seats)
-    if done then return result end
-    error(add_alternatives(tx, order, seats, result), 0)
+    local ok, order_or_error = pcall(tx.reseat, tx, order, seats)
+    if ok then return order_or_error end
+    error(add_alternatives(tx, order, seats, order_or_error), 0)
 end
 
 --- Implements `swap`, which exchanges one seat between two orders. Check-ins stay with their orders.
@@ -141,14 +142,15 @@ local function swap(tx, req)
     end
     helpers.need_live(req.order)
     helpers.need_live(req.other)
+    -- These two calls only reject the request if an order does not have its seat.
     helpers.without(req.order, { req.seat })
     helpers.without(req.other, { req.other_seat })
     local seats, admitted = req.order.seats, admissions().read(tx, req.order)
     local other_seats, other_admitted = req.other.seats, admissions().read(tx, req.other)
-    local one, two = tx:swap(req.order, { req.seat }, req.other, { req.other_seat })
-    admissions().follow(tx, one, admitted, seats, { req.seat }, { req.other_seat })
-    admissions().follow(tx, two, other_admitted, other_seats, { req.other_seat }, { req.seat })
-    return { orders = json.list { one, two } }
+    local order, other_order = tx:swap(req.order, { req.seat }, req.other, { req.other_seat })
+    admissions().follow(tx, order, admitted, seats, { req.seat }, { req.other_seat })
+    admissions().follow(tx, other_order, other_admitted, other_seats, { req.other_seat }, { req.seat })
+    return { orders = json.list { order, other_order } }
 end
 
 --- Implements `split`, which moves some of an order's seats and their check-ins to a new order.

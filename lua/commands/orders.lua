@@ -103,17 +103,18 @@ local function forget(tx, req)
         deny { code = "BADARG", hint = "forget CUSTOMER, or forget --email ADDRESS",
             message = req.email and "--email needs a running node" or "forget needs customer or --email" }
     end
-    local name = {} -- Repeats erasures.anonymous_id, since a copy of this file may run on a version without it.
+    -- This duplicates erasures.anonymous_id, because a policy's copy of this file may run on a version that lacks it.
+    local name = {}
     for i = 1, 20 do
         local at = tx:random(1, #DIGITS)
         name[i] = DIGITS:sub(at, at)
     end
     local replacement = "forgotten-" .. table.concat(name)
-    local waited, queued = waiting_list.forget(tx, req.customer), queue.forget(tx, req.customer)
+    local was_waiting, was_queued = waiting_list.forget(tx, req.customer), queue.forget(tx, req.customer)
     local had_policy_data = tx:forget_kept(req.customer, replacement)
     if #tx:orders { customer = req.customer, limit = 1 } > 0 then
         tx:forget(req.customer, replacement)
-    elseif waited or queued or had_policy_data then
+    elseif was_waiting or was_queued or had_policy_data then
         erasures.record_customer(tx, req.customer)
     else
         deny { code = "NOTFOUND", message = "this customer has no orders and is not on any waiting list or queue",

@@ -179,8 +179,9 @@ local function show_payment(tx, req) return response_of(find_attempt(tx, req.pay
 local function payment_by_id_or_reference(tx, req)
     if not req.provider then return show_payment(tx, req) end
     check_provider(req.provider)
-    return response_of(#req.payment <= REFERENCE_BYTES_MAX and attempts.find_reference(tx, req.provider, req.payment)
-        or reject("NOTFOUND", nil, "no payment attempt at %s has this reference", req.provider))
+    local attempt = #req.payment <= REFERENCE_BYTES_MAX and attempts.find_reference(tx, req.provider, req.payment)
+    if not attempt then reject("NOTFOUND", nil, "no payment attempt at %s has this reference", req.provider) end
+    return response_of(attempt)
 end
 
 --- Implements `payments`, which lists all payment attempts. The request can limit the list to one order's attempts, to

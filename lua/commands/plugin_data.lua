@@ -27,9 +27,11 @@ end
 --- Stores or deletes one of a plugin's own keys. Only an installed plugin can store a value.
 local function set(tx, req)
     local key, value = prefix_of(tx, req.plugin) .. checked_key(req.key, 1), req.value and json.decode(req.value)
-    if value ~= nil and tx:get("\1plugin/" .. req.plugin) == nil then
+    local plugin_record_key = "\1plugin/" .. req.plugin
+    if value ~= nil and tx:get(plugin_record_key) == nil then
         deny { code = "NOTFOUND", message = ("the plugin '%s' is not installed"):format(req.plugin) }
     end
+    -- Deleting a key that does not exist needs no write.
     if value ~= nil or tx:get(key) ~= nil then tx:set(key, value) end
     return { key = req.key }
 end
@@ -37,8 +39,10 @@ end
 --- Returns one page of a plugin's own keys, without their internal prefix.
 local function keys(tx, req)
     local prefix = prefix_of(tx, req.plugin)
-    local list = tx:keys(prefix .. checked_key(req.prefix or "", 0), req.after and prefix .. checked_key(req.after, 0),
-        KEYS_MAX)
+    local min_length = 0 -- Unlike a key, --prefix and --after may be empty.
+    local wanted_prefix = prefix .. checked_key(req.prefix or "", min_length)
+    local after = req.after and prefix .. checked_key(req.after, min_length)
+    local list = tx:keys(wanted_prefix, after, KEYS_MAX)
     for i, key in ipairs(list) do list[i] = key:sub(#prefix + 1) end
     return { keys = json.list(list) }
 end

@@ -152,6 +152,7 @@ end
 local function apply_settings(req, manifest, values)
     local kept = {}
     for _, field in ipairs(manifest.settings) do kept[field.name] = values[field.name] end
+    -- Returns a successful result of the `settings` module, or rejects the request with its error.
     local function check(ok, message, name)
         if ok then return ok end
         reject("BADARG", ("plugin %s: %s"):format(manifest.name, message), name and ("add --set %s=VALUE"):format(name))
@@ -197,7 +198,8 @@ end
 
 -- ---- Installing ---------------------------------------------------------------------------
 
---- Returns true if `path` is a safe relative file name for a plugin bundle.
+--- Returns true if `path` is a safe relative file name for a plugin bundle. No part of it may be empty or start with a
+--- dot, which excludes "..".
 local function is_path(path)
     return type(path) == "string" and #path <= 200 and path:find "^[%w_%-][%w_%-./]*$" and not path:find "/[./]"
         and not path:find "/$"
@@ -235,15 +237,17 @@ end
 --- Stores and activates a new revision of a plugin, deleting an old one if there are too many. Returns the new record.
 local function add_revision(tx, req, old, manifest, base64, sha256)
     local name, stored = manifest.name, revisions_of(tx, manifest.name)
-    local revision = { revision = (stored[1] and stored[#stored].revision or 0) + 1, previous = old and old.revision,
-        sha256 = sha256, author = tx.user.name ~= "" and tx.user.name or req.author or "", time = tx.now,
-        manifest = manifest }
+    local newest_number = stored[1] and stored[#stored].revision or 0
+    local author = tx.user.name ~= "" and tx.user.name or req.author or ""
+    local revision = { revision = newest_number + 1, previous = old and old.revision, sha256 = sha256, author = author,
+        time = tx.now, manifest = manifest }
     local record = activate(tx, req, old, revision, old and old.values or {})
     tx:set(revision_key(name, revision.revision), revision)
     put_files(tx, name, revision.revision, base64)
     audit.record(tx, "plugin", "installed", name, { revision = revision.revision, version = manifest.version })
     if #stored >= REVISIONS_STORED then -- Delete the oldest revision, except the one that a rollback needs.
-        drop_revision(tx, name, stored[stored[1].revision == revision.previous and 2 or 1].revision)
+        local is_oldest_needed = stored[1].revision == revision.previous
+        drop_revision(tx, name, stored[is_oldest_needed and 2 or 1].revision)
     end
     return record
 end
@@ -268,6 +272,7 @@ local function install(tx, req)
             reject("LIMIT", ("%d plugins are installed, which is the limit"):format(PLUGINS_MAX))
         end
         response = change_response(add_revision(tx, req, old, manifest, base64, sha256))
+        -- Without --yes, this rejection undoes the installation. Any other error has been reported by now.
         if not req.yes and not tx.dry_run then
             local request = "asks for no new permission, but installing it needs confirmation"
             if adds[1] then request = (old and "now also asks to: " or "asks to: ") .. table.concat(adds, "; ") end
@@ -316,11 +321,11 @@ function changes.rollback(tx, req, record)
     end
     -- A setting keeps its current value if the restored revision accepts that value. Otherwise it returns to the value
     -- that was saved with the restored revision.
-    local values, current = revision.values or {}, {}
-    for _, field in ipairs(record.manifest.settings) do current[field.name] = true end
+    local values, in_active_revision = revision.values or {}, {}
+    for _, field in ipairs(record.manifest.settings) do in_active_revision[field.name] = true end
     for _, field in ipairs(revision.manifest.settings) do
         local value = record.values[field.name]
-        if current[field.name] and accepts_value(field, value) then values[field.name] = value end
+        if in_active_revision[field.name] and accepts_value(field, value) then values[field.name] = value end
     end
     audit.record(tx, "plugin", "restored", name, { revision = { from = record.revision, to = to } })
     return change_response(activate(tx, req, record, revision, values),
@@ -330,12 +335,12 @@ end
 --- Deletes a plugin's data until none is left or the limit for one transaction is reached. Returns the number of
 --- deleted keys.
 local function purge(tx, name)
-    local count = 0
+    local count, keys_per_read, count_max = 0, 200, 10000
     repeat
-        local keys = tx:keys(DATA .. name .. "/", nil, 200)
+        local keys = tx:keys(DATA .. name .. "/", nil, keys_per_read)
         for _, key in ipairs(keys) do tx:set(key, nil) end
         count = count + #keys
-    until #keys == 0 or count >= 10000 or tx:used() >= USED_MAX
+    until #keys == 0 or count >= count_max or tx:used() >= USED_MAX
     return count
 end
 
@@ -344,8 +349,9 @@ local function has_data(tx, name) return tx:keys(DATA .. name .. "/", nil, 1)[1]
 --- Uninstalls a plugin. With --purge, it also deletes the plugin's data, which may take several calls.
 local function remove(tx, req)
     local name = req.name
-    local leftover = req.purge and plugin.is_name(name) and not tx:get(RECORD .. name) and has_data(tx, name)
-    if not leftover then
+    -- An earlier call may have uninstalled the plugin and left some of its data.
+    local only_data_left = req.purge and plugin.is_name(name) and not tx:get(RECORD .. name) and has_data(tx, name)
+    if not only_data_left then
         check_expected(req, name, record_of(tx, name))
         for _, one in ipairs(revisions_of(tx, name)) do drop_revision(tx, name, one.revision) end
         save(tx, name, nil)

@@ -82,6 +82,7 @@ local function deploy(tx, req) return put(tx, req, files_of(req.source)) end
 local function source_of(tx, version)
     local record = version > 0 and tx:policy_record(version)
     if not record then return nil end
+    -- `restored` is negative for an ordinary deployment.
     if record.restored then return record.restored >= 0 and record.restored or nil end
     for v = version - 1, math.max(1, version - VERSIONS_STORED + 1), -1 do
         local old = tx:policy_record(v)
@@ -94,7 +95,10 @@ end
 --- further and further back. Version 0 is the default policy.
 local function previous(tx, version)
     local source = version
-    while source do version, source = source, source_of(tx, source) end
+    while source do -- Follow the chain of rollbacks back to an ordinary deployment.
+        version = source
+        source = source_of(tx, version)
+    end
     return version > 0 and version - 1 or nil
 end
 
@@ -158,8 +162,9 @@ local function deploy_again(tx, req) return repeated_response(tx, req, files_of(
 
 --- Returns the response to a retried rollback, without deploying anything.
 local function rollback_again(tx, req)
-    local to = req.version or req.expect and restored(tx, req, req.expect)
-    return repeated_response(tx, req, to and content(tx, to), { restored = to })
+    -- If the request names no version, --expect shows which version was the newest at the time of the rollback.
+    local target = req.version or req.expect and restored(tx, req, req.expect)
+    return repeated_response(tx, req, target and content(tx, target), { restored = target })
 end
 
 -- Builds the response that describes a policy version. It includes the policy's name and, for a rollback, the version
@@ -167,12 +172,13 @@ end
 local function version_details(tx, version, extra)
     local record = tx:policy_record(version)
     extra.name = record.name
+    -- `record.restored` is negative for an ordinary deployment.
     extra.restored = record.restored and record.restored >= 0 and record.restored or nil
     return version_response(tx, version, extra)
 end
 
--- Patterns for the keys of a command definition that releases before 0.3.0 reject. They are removed from the copies
--- that default_files returns. Guests can still call a copied command that has no `guest` key.
+-- Releases before 0.3.0 reject some keys of a command definition. default_files removes those keys from its copies with
+-- these patterns. Guests can still call a copied command that has no `guest` key.
 local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{},", "\n +guest = %b{},",
     '%s+staff_role = "%a+",' }
 

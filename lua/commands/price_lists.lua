@@ -55,6 +55,7 @@ local function warnings_for(tx, list, chart_ids)
                 :format(id, table.concat(unpriced, ", "))
         end
     end
+    -- If no chart was found, `exists` is empty, and there is nothing to compare the price list's categories with.
     for _, category in ipairs(next(exists) and named_categories(list) or {}) do
         if not exists[category] then unknown[#unknown + 1] = category end
     end
@@ -153,7 +154,7 @@ local function set_list(tx, req)
     if #req.id > ID_BYTES_MAX or not req.id:find "^[^%c%s*,/:=-][^%c%s*,/:=]*$" then
         deny { code = "BADARG", message = "the price list's ID must have 1 to 128 bytes, without spaces or * , / : =" }
     end
-    local list, specs = format().read(req.definition)
+    local list, specs = format().read(req.definition) -- `specs` has the definitions of the promotion codes.
     local old = lists().get(tx, req.id)
     local old_codes = codes_of(tx, req.id, old)
     check_currency(tx, req.id, list.currency)
@@ -163,7 +164,9 @@ local function set_list(tx, req)
     end
     tx:set(lists().PREFIX .. req.id, list)
     replace_codes(tx, req.id, list, specs, old_codes)
-    if not old or json.encode(format().describe(old, old_codes)) ~= json.encode(format().describe(list, specs)) then
+    local is_new_or_changed = not old
+        or json.encode(format().describe(old, old_codes)) ~= json.encode(format().describe(list, specs))
+    if is_new_or_changed then
         audit.record(tx, "prices", old and "changed" or "created", req.id,
             old and changes_between(summary_of(old, old_codes), summary_of(list, specs)) or summary_of(list, specs))
     end
@@ -206,8 +209,10 @@ local function preview_charges(list, specs, code)
         if not specs[name] then deny { code = "NOTFOUND", message = "the price list has no such code" } end
         uses[1] = code_uses.new_use(uses, name, specs[name])
     end
-    local all, fees_and_taxes = code_uses.discounts(uses, true), lists().charges_of(list)
-    local read, problem = require("engine.charges").read(table.move(fees_and_taxes, 1, #fees_and_taxes, #all + 1, all))
+    local is_first_event = true -- Only an order's first event gets the fixed discounts per order.
+    local all, fees_and_taxes = code_uses.discounts(uses, is_first_event), lists().charges_of(list)
+    table.move(fees_and_taxes, 1, #fees_and_taxes, #all + 1, all)
+    local read, problem = require("engine.charges").read(all)
     return read or deny { code = "BADARG", message = "the discount and the charges conflict: " .. problem }
 end
 
@@ -215,8 +220,8 @@ end
 local function preview_order(list, charges, tickets)
     local lines, prices = json.list {}, {}
     for i, word in ipairs(tickets) do
-        local rest, kind = word:match "^(.*)=([^=]+)$"
-        local category, digits = (rest or word):match "^(.*)%*(%d%d?%d?%d?)$"
+        local rest, kind = word:match "^(.*)=([^=]+)$" -- Split off =TYPE.
+        local category, digits = (rest or word):match "^(.*)%*(%d%d?%d?%d?)$" -- Split off *COUNT.
         local count = math.tointeger(digits or 1)
         category = category or rest or word
         local price = lists().ticket_price(list, category, kind)
@@ -228,9 +233,12 @@ local function preview_order(list, charges, tickets)
         lines[i] = { category = category, type = kind, count = count, total = count * price }
     end
     local total, amounts = require("engine.charges").total(charges, prices)
-    for i, one in ipairs(charges) do
-        lines[#lines + 1] = amounts[i] ~= 0 and { text = one.text, total = one.included and 0 or amounts[i],
-            included = one.included and amounts[i] or nil } or nil
+    for i, charge in ipairs(charges) do
+        if amounts[i] ~= 0 and charge.included then -- The ticket prices already contain this charge.
+            lines[#lines + 1] = { text = charge.text, total = 0, included = amounts[i] }
+        elseif amounts[i] ~= 0 then
+            lines[#lines + 1] = { text = charge.text, total = amounts[i] }
+        end
     end
     return { price = total, lines = lines }
 end
@@ -242,7 +250,7 @@ local function preview(tx, req)
     local categories = req.chart and tx:chart(req.chart).categories or named_categories(list)
     if not req.chart and list.prices.default then categories[#categories + 1] = "default" end
     for _, category in ipairs(categories) do
-        for _, kind in ipairs { {}, table.unpack(list.types) } do
+        for _, kind in ipairs { {}, table.unpack(list.types) } do -- {} stands for a ticket without a type.
             local price = lists().ticket_price(list, category, kind.type)
             prices[#prices + 1] = price and require("engine.event_prices").describe(tx, category, kind, price, charges)
         end

@@ -11,8 +11,9 @@ local function prices(tx, req)
     if req.staff and not require("engine.price_lists").is_staff(tx.user) then
         deny { code = "NOPERM", message = "--staff needs access `client`" }
     end
-    return { event = event.id, currency = event.currency ~= "" and event.currency or tx:raw "null",
-        currency_exponent = event.currency ~= "" and require("usher.money").exponent(event.currency) or nil,
+    local has_currency = event.currency ~= ""
+    return { event = event.id, currency = has_currency and event.currency or tx:raw "null",
+        currency_exponent = has_currency and require("usher.money").exponent(event.currency) or nil,
         prices = event_prices.tickets(tx, event, req.staff), charges = event_prices.charges(tx, event) }
 end
 

@@ -25,8 +25,8 @@ local function checked_text(option, text, characters_max, forbidden)
         reject("BADARG", ("--%s must be text of up to %d characters, without control characters"):format(option,
             characters_max))
     end
-    local first = text:find "%S"
-    return first and text:match("^.*%S", first) or ""
+    local first_nonspace = text:find "%S"
+    return first_nonspace and text:match("^.*%S", first_nonspace) or "" -- Trim both ends.
 end
 
 --- Validates an option that is a number of minutes, and returns its value. It returns nil for 0, which removes the
@@ -40,7 +40,9 @@ end
 
 --- Validates the request's title, chart, currency, time zone, price list and duration, and sets them in `production`.
 local function read_details(req, production)
-    production.title = req.title and checked_text("title", req.title, TITLE_CHARACTERS_MAX, "%c") or production.title
+    local control_characters = "%c" -- They are not allowed in a title.
+    production.title = req.title and checked_text("title", req.title, TITLE_CHARACTERS_MAX, control_characters)
+        or production.title
     production.chart = req.chart or production.chart
     production.currency = req.currency and req.currency:upper() or production.currency
     production.zone = req.zone or production.zone
@@ -63,8 +65,8 @@ end
 --- setting.
 local function read_sale_dates(req, production)
     for option, text in pairs { on_sale = req.on_sale, presale = req.presale } do
-        production[option .. "_at"] = text ~= ""
-            and date_patterns.time("--" .. option:gsub("_", "-"), text, production.zone) or nil
+        local flag = "--" .. option:gsub("_", "-")
+        production[option .. "_at"] = text ~= "" and date_patterns.time(flag, text, production.zone) or nil
     end
     if req.presale == "" then production.presale_code = nil end
     if req.presale_code then
@@ -85,8 +87,8 @@ local function read_options(tx, req, production)
     read_details(req, production)
     read_sale_dates(req, production)
     if req.text then
-        productions.set_text(tx, production.id,
-            checked_text("text", req.text, TEXT_CHARACTERS_MAX, "[\0-\8\11\12\14-\31]"))
+        local forbidden = "[\0-\8\11\12\14-\31]" -- Control characters other than tabs and line breaks.
+        productions.set_text(tx, production.id, checked_text("text", req.text, TEXT_CHARACTERS_MAX, forbidden))
     end
     if req.picture then
         if production.picture then pictures.delete(tx, production.picture) end
@@ -149,6 +151,7 @@ local function check_change(tx, before, production, events)
         need_no_orders(tx, events, "stop the sale with close-event, or call it off with cancel-production")
     elseif production.status ~= "draft"
         and (before.status == "draft" or production.price_list ~= before.price_list) then
+        -- The production is being published, or is already on sale and gets another price list.
         local problem = price_lists.problem(tx, production.price_list, production.chart, production.currency)
         if problem then reject("CONFLICT", problem, "set the prices with set-price-list") end
     end
@@ -167,11 +170,12 @@ end
 --- time zone changes, the event keeps its local start time.
 local function update_date(tx, event, before, production)
     local attributes, changes = event.attributes, {}
-    local unchanged = json.encode(attributes)
+    local old_json = json.encode(attributes)
     for _, name in ipairs { "title", "duration" } do
         if production[name] ~= before[name] then attributes[name] = production[name] end
     end
     if production.zone ~= before.zone then
+        -- The local start time, such as "2026-05-01T19:30:00", without its offset.
         local wall = time_zone.format(event.time_zone or before.zone, event.starts_at):sub(1, 19)
         attributes.zone = production.zone
         attributes.start = time_zone.format(production.zone, date_patterns.time("--zone", wall, production.zone))
@@ -182,7 +186,7 @@ local function update_date(tx, event, before, production)
     end
     if production.chart ~= before.chart then change_chart(tx, event, production.chart) end
     if production.currency ~= before.currency then changes.currency = production.currency end
-    if json.encode(attributes) ~= unchanged then changes.attributes = json.encode(attributes) end
+    if json.encode(attributes) ~= old_json then changes.attributes = json.encode(attributes) end
     if next(changes) then tx:event_set(event, changes) end
 end
 
@@ -203,6 +207,7 @@ end
 
 --- Implements `set-production`, which changes a production and all of its events.
 local function set_production(tx, req)
+    -- Read two copies. `before` stays unchanged for comparison.
     local before, production = programme.need(tx, req.id), programme.need(tx, req.id)
     local events, text = productions.events(tx, req.id), productions.text(tx, req.id)
     production.status = req.status or production.status
@@ -211,7 +216,8 @@ local function set_production(tx, req)
     for _, event in ipairs(events) do update_date(tx, event, before, production) end
     if production.picture then pictures.set_public(tx, production.picture, production.status ~= "draft") end
     productions.save(tx, production)
-    record_changes(tx, before, production, productions.text(tx, req.id) ~= text)
+    local has_new_text = productions.text(tx, req.id) ~= text
+    record_changes(tx, before, production, has_new_text)
     return programme.describe(tx, production)
 end
 
@@ -223,11 +229,11 @@ local function remove_production(tx, req)
         if not (waiting_list.clear(tx, event) and queue.clear(tx, event)) then
             reject("CONFLICT", ("event '%s' has a long waiting list"):format(event.id), "remove-event " .. event.id)
         end
-        productions.link(tx, production, event.id, nil)
+        productions.link(tx, production, event.id, nil) -- nil removes the event from the production.
         tx:event_remove(event)
     end
     if production.picture then pictures.delete(tx, production.picture) end
-    house_seats.set_for_production(tx, production.id, {})
+    house_seats.set_for_production(tx, production.id, {}) -- An empty list removes all of its house seats.
     productions.delete(tx, production)
     audit.record(tx, "production", "removed", production.id, { title = production.title })
     return { production = production.id, removed = true }
@@ -267,7 +273,7 @@ local function add_dates(tx, req)
         if event.attributes.cancelled ~= true then taken[event.starts_at or 0] = true end
     end
     for i, start in ipairs(date_patterns.starts(req, production.zone, productions.DATES_MAX - #existing)) do
-        local shown = time_zone.format(production.zone, start):sub(1, 16):gsub("T", " ")
+        local shown = time_zone.format(production.zone, start):sub(1, 16):gsub("T", " ") -- "2026-05-01 19:30"
         if start <= tx.now then reject("BADARG", ("%s is in the past"):format(shown)) end
         if taken[start] then reject("CONFLICT", ("the production would have %s twice"):format(shown)) end
         events[i], taken[start] = create_date(tx, production, start), true

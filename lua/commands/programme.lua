@@ -23,7 +23,7 @@ local function local_day(event)
     return start and (start + (event.utc_offset_ms or 0)) // DAY_MS
 end
 
---- Returns the first and last day that --day or --month selects, or nil without them.
+--- Returns the first and last day that --day or --month selects, as days since 1970. Returns nil without these options.
 local function selected_days(req)
     if req.day and req.month then deny { code = "BADARG", message = "--day and --month cannot be combined" } end
     if req.day then return date_patterns.day("--day", req.day), date_patterns.day("--day", req.day) end
@@ -31,7 +31,7 @@ local function selected_days(req)
     local seconds = #req.month == 7 and calendar.parse(req.month .. "-01")
     if not seconds then deny { code = "BADARG", message = "--month: expected a month such as 2027-03" } end
     local year, month = calendar.date(seconds // 86400)
-    return seconds // 86400, calendar.days(year, month + 1, 0)
+    return seconds // 86400, calendar.days(year, month + 1, 0) -- Day 0 of the next month is this month's last day.
 end
 
 --- Returns whether the `programme` command lists an event. A closed event is listed only if it belongs to a production
@@ -64,6 +64,7 @@ local function each_date(events, filter)
     return function()
         repeat
             at = at + 1
+        -- Stop at the end of the list, at any event if there is no time filter, or at an event that ends late enough.
         until not (events[at] and filter.ends_after) or (productions.ends_at(events[at]) or 0) > filter.ends_after
         return events[at]
     end
@@ -75,11 +76,13 @@ end
 local function months_of(tx, iterate, ends_after, can_seek)
     local months, seen, next_event = json.list {}, {}, iterate { ends_after = ends_after }
     local event = next_event()
+    -- The page of dates may have used USED_MAX percent of the budget, so allow 20 more for the months.
     while event and event.starts_at and #months < MONTHS_MAX and tx:used() < USED_MAX + 20 do
         local year, month = calendar.date(local_day(event))
         local name = ("%04d-%02d"):format(year, month)
         if not seen[name] and is_listed(tx, event) then
             months[#months + 1], seen[name] = name, true
+            -- One day before the next month starts in UTC, because it can start earlier in the event's time zone.
             local next_month = (calendar.days(year, month + 1, 1) - 1) * DAY_MS
             if can_seek and next_month > event.starts_at then
                 next_event = iterate { ends_after = ends_after, from = next_month }
@@ -117,22 +120,26 @@ local function list_dates(tx, req)
     if req.past and not sale_dates.is_box_office(tx.user) then
         deny { code = "NOPERM", message = "--past needs access `operator`" }
     end
-    local own_dates = req.production and productions.events(tx, programme.need(tx, req.production).id)
-    local function iterate(filter) return own_dates and each_date(own_dates, filter) or each_event(tx, filter) end
-    local first, last = selected_days(req)
+    local production_dates = req.production and productions.events(tx, programme.need(tx, req.production).id)
+    local function iterate(filter)
+        return production_dates and each_date(production_dates, filter) or each_event(tx, filter)
+    end
+    local first_day, last_day = selected_days(req)
     local ends_after = not req.past and tx.now or nil
     local dates, previous = json.list {}, nil
     local response = { dates = dates }
-    for event in iterate { from = first and (first - 1) * DAY_MS, after = req.after, ends_after = ends_after } do
+    local from = first_day and (first_day - 1) * DAY_MS -- Start a day early, as a local day can begin before UTC's.
+    for event in iterate { from = from, after = req.after, ends_after = ends_after } do
         local is_selected = true
-        if first then
+        if first_day then
             local day = local_day(event) or math.maxinteger
             -- Events are sorted by UTC. In another time zone, a later event's local day can be up to two days earlier.
-            if day > last + 2 then break end
-            is_selected = day >= first and day <= last
+            if day > last_day + 2 then break end
+            is_selected = day >= first_day and day <= last_day
         end
         local wanted = is_selected and is_listed(tx, event)
         local overflows_page = wanted and #dates == req.limit
+        -- End the page if it is full or the execution budget runs low. `after` tells the client where to continue.
         if overflows_page or (previous and tx:used() >= USED_MAX) then
             response.after = assert(previous).id
             break
@@ -140,7 +147,7 @@ local function list_dates(tx, req)
         if wanted then dates[#dates + 1] = describe(event) end
         previous = event
     end
-    response.months = months_of(tx, iterate, ends_after, not own_dates)
+    response.months = months_of(tx, iterate, ends_after, not production_dates)
     return response
 end
 

@@ -20,13 +20,14 @@ local function reserve(tx, req)
     local order = tx:take { customer = req.customer, seats = req.seats, hold = true,
         metadata = helpers.object_text(req.metadata, "metadata") }
     if contact then tx:set_contact(order, contact) end
+    -- The rules have checked an ordinary hold. Extend it to the deadline without them.
     return tx:extend(order, req["until"], { rules = false })
 end
 
 -- ---- Calling off an event ----
 
 local STEP_PERCENT = 30 -- One `cancel-orders` call stops at this percentage of the transaction's budget.
-local STEP_ORDERS = 200 -- The most orders per transaction, which bounds how long other requests wait.
+local STEP_ORDERS = 200 -- One transaction cancels at most this many orders, so that other requests need not wait long.
 
 --- Cancels an order's tickets for one event. Everything that was paid for them, including fees, is recorded as a refund
 --- that the customer is owed.
@@ -34,12 +35,12 @@ local function cancel_order(tx, order, event)
     for _, attempt in ipairs(attempts.list(tx, { order = order.id })) do
         if attempt.status == "open" then attempts.close(tx, attempt, "expired") end
     end
-    local here = {}
+    local at_event = {}
     for _, place in ipairs(order.seats) do
-        if place.event == event then here[#here + 1] = place end
+        if place.event == event then at_event[#at_event + 1] = place end
     end
-    tx:finish(order, "cancelled", #here < #order.seats and here or nil,
-        { refund_fees = true, owed = true, force = true })
+    local places = #at_event < #order.seats and at_event or nil -- nil cancels the whole order.
+    tx:finish(order, "cancelled", places, { refund_fees = true, owed = true, force = true })
 end
 
 --- Closes the event and marks it as cancelled, unless that has been done.
@@ -56,9 +57,11 @@ local function cancel_orders(tx, req)
     local event = req.event
     local response = { event = event.id, cancelled = 0, failed = json.list(), done = false, after = req.after }
     mark_cancelled(tx, event)
+    -- Delete the waiting list and the queue first. If they are too long for one call, the next call continues.
     if not (waiting_list.clear(tx, event) and queue.clear(tx, event)) then return response end
     local orders, more = tx:orders { event = event, status = "live", after = req.after, limit = STEP_ORDERS }
     for _, order in ipairs(orders) do
+        -- Stop when the execution budget runs low, but process at least one order in each call.
         if response.after ~= req.after and tx:used() >= STEP_PERCENT then return response end
         local cancelled, problem = tx:attempt(cancel_order, tx, order, event)
         if cancelled then

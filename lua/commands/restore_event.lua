@@ -7,7 +7,7 @@ local removed_events = require "engine.removed_events"
 
 --- `restore-event` stops after using this percentage of the transaction's budget, and must then be called again.
 local USED_MAX = 40
-local LISTED_MAX = 50 -- Listing a removed event parses its attributes, which can be long.
+local LISTED_MAX = 50 -- The page size of `removed-events`. It is small because each row decodes the event's attributes.
 
 local function unless_empty(text) return text ~= "" and text or nil end
 
@@ -24,7 +24,7 @@ local function add_event(tx, removal)
     local id = event.attributes.production
     local production = type(id) == "string" and helpers.productions.get(tx, id)
     if production then
-        helpers.productions.link(tx, production, event.id, true)
+        helpers.productions.link(tx, production, event.id, true) -- Make it a performance of the production again.
         helpers.productions.save(tx, production)
     end
     audit.record(tx, "date", "created", event.id)
@@ -58,8 +58,9 @@ local function take_back_refund(tx, event, order, at)
     return 0
 end
 
---- Gives an order for several events back the places that it lost when `event` was removed. Its total rises by the
---- amount by which it fell then, whatever the places cost now.
+--- Adds back the places that an order lost when `event` was removed, for an order that still has places at other
+--- events. The order's total rises by `part.reduction`, the amount that was taken off at the removal. Current prices
+--- are ignored.
 local function add_places(tx, event, order, part)
     local price = math.max(order.price + part.reduction, 0)
     local places = table.move(order.seats, 1, #order.seats, 1, {})
@@ -74,13 +75,13 @@ local function add_places(tx, event, order, part)
     if order.price ~= price then tx:amend(order, { price = price }) end
 end
 
---- Restores one order with its payments. Cancelling a complimentary ticket records its refund immediately, so a new
---- payment with the method "comp" is recorded for it.
+--- Restores one order's tickets for the event, with its payments. `part` records what the event's removal cancelled.
 local function restore_order(tx, event, order, part)
     local withheld_fees = take_back_refund(tx, event, order, part.at)
     if part.places then add_places(tx, event, order, part) end
     tx:reinstate(order, event, withheld_fees)
     if part.codes then code_uses.restore(tx, order, part.codes) end
+    -- Complimentary tickets were refunded as soon as they were cancelled, so they need a new "comp" payment.
     for _, entry in ipairs(order.balance > 0 and tx:ledger(order) or {}) do
         if entry.kind == "refund" and entry.method == "comp" and entry.recorded_at == part.at then
             tx:pay(order, { method = "comp", amount = math.min(entry.amount, order.balance) })
@@ -120,6 +121,7 @@ local function restore_event(tx, req)
     event = event or add_event(tx, removal)
     local result = { event = event.id, restored = false, orders = 0, failed = json.list(), unpaid = json.list() }
     repeat
+        -- The removal was stored in parts. Each part has either some blocked seats or a batch of orders.
         local part = removed_events.take_part(tx, event.id)
         if not part then
             removed_events.delete(tx, event.id)

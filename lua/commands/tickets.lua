@@ -18,21 +18,21 @@ local function check_owner(tx, req)
     end
 end
 
--- Implements `tickets`, which lists an order's tickets and whether each was admitted. The response's field `order` is
--- passed as raw JSON. If it were a plain string, the engine would respond to a retry of this request with the whole
--- order.
+-- Implements `tickets`, which lists an order's tickets and whether each was admitted.
 local function list_tickets(tx, req)
     check_owner(tx, req)
     local order, tickets = req.order, req.order.tickets
     local entries = #tickets > 0 and scans().entries(tx, order, require("engine.admissions").read(tx, order)) or {}
     for i, ticket in ipairs(tickets) do ticket.admitted = entries[i] ~= nil end
+    -- If `order` were a plain string, the engine would respond to a retry of this request with the whole order. Raw
+    -- JSON looks the same to the client and avoids that.
     return { order = tx:raw(json.encode(order.id)), status = order.status, tickets = tickets }
 end
 
 --- Implements `ticket`, which returns the event and seat of a ticket code, and the status of its order.
 local function find_ticket(tx, req)
     local order, position = scans().find(tx, req.code)
-    if not position then return { order = order.id, status = order.status } end
+    if not position then return { order = order.id, status = order.status } end -- The code is the order's own ID.
     local place = scans().places(order)[position]
     -- The holder of one ticket must not learn the order's ID, because anyone with that ID can view the whole order.
     return { order = not tx.user.guest and order.id or nil, status = order.status,

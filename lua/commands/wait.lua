@@ -44,15 +44,15 @@ end
 --- Responds to a repeated `wait` with the customer's current position, or with the order that they have received, or
 --- with `waiting = false` if they have left the list.
 local function wait_again(tx, req)
-    local one, place = waiting_list.find(tx, req.event, req.customer)
-    if one then return wait_status(req.event, one, place) end
+    local entry, position = waiting_list.find(tx, req.event, req.customer)
+    if entry then return wait_status(req.event, entry, position) end
     local out = { event = req.event.id, customer = req.customer, waiting = false }
     local order = waiting_list.served_with(tx, req.event, req.customer)
     return order and helpers.with(tx, order, out) or out
 end
 
--- Rejects the request if the rules would never allow seats to be offered to this customer. The rules are evaluated in
--- the same way as for a waiting-list offer: with the request's codes, and without the current user's roles.
+-- Rejects a `wait` request if the rules would never allow an offer of seats to this customer. As for a real offer, the
+-- rules see the codes that the customer entered, but not the current user's roles.
 local function judge(tx, req)
     tx:with_codes(req.code or {}, tx.now)
     local granted, denial = tx:judge { verb = "wait", event = req.event, customer = req.customer,
@@ -106,25 +106,25 @@ end
 --- Implements `waits`, which returns one page of an event's waiting list, or one customer's entry.
 local function waits(tx, req)
     if req.customer then
-        local one, place = waiting_list.find(tx, req.event, req.customer)
-        return one and json.list { wait_status(req.event, one, place) } or json.list {}
+        local entry, position = waiting_list.find(tx, req.event, req.customer)
+        return entry and json.list { wait_status(req.event, entry, position) } or json.list {}
     end
-    local before = req.after or 0
-    if before < 0 then deny { code = "BADARG", message = "--after must not be negative" } end
-    local list = waiting_list.list(tx, req.event, waiting_list.key_at(tx, req.event, before), helpers.LIST_MAX)
+    local skipped = req.after or 0
+    if skipped < 0 then deny { code = "BADARG", message = "--after must not be negative" } end
+    local list = waiting_list.list(tx, req.event, waiting_list.key_at(tx, req.event, skipped), helpers.LIST_MAX)
     local more = #list == helpers.LIST_MAX and #waiting_list.list(tx, req.event, list[#list].key, 1) > 0
-    local last = before + #list
-    for i, one in ipairs(list) do list[i] = wait_status(req.event, one, before + i) end
+    local last = skipped + #list
+    for i, entry in ipairs(list) do list[i] = wait_status(req.event, entry, skipped + i) end
     return helpers.list(list, more, more and ("waits %s --after %d"):format(req.event.id, last))
 end
 
 --- Implements `unwait`, which removes a customer from an event's waiting list.
 local function unwait(tx, req)
-    local one = waiting_list.find(tx, req.event, req.customer)
-    if not one then
+    local entry = waiting_list.find(tx, req.event, req.customer)
+    if not entry then
         deny { code = "NOTFOUND", message = "this customer is not on the event's waiting list" }
     end
-    waiting_list.leave(tx, one)
+    waiting_list.leave(tx, entry)
     return { event = req.event.id, customer = req.customer, waiting = false }
 end
 

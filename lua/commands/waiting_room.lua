@@ -38,7 +38,7 @@ local function set_room(tx, req)
     if req.resume then room.paused = nil end
     audit.record(tx, "date", "changed", req.event.id, { room_rate = room.rate or settings.rate,
         room_active = room.active_max or settings.active, room_paused = room.paused or false })
-    room.marks = nil -- The speed that was measured so far no longer applies.
+    room.marks = nil -- Discard the measurements of how fast the queue moves, as they no longer apply.
     flow.advance(tx, req.event, room, settings, opens)
     return status(tx, req)
 end

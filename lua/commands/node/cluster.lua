@@ -4,8 +4,8 @@ local node = ...
 --- Returns the public fields of node.status(), plus the active policy.
 local function status()
     local s = node.status()
-    for _, own in ipairs { "members", "in_flight", "profile", "time_ms", "backup_ms", "resent", "resent_ms" } do
-        s[own] = nil
+    for _, internal in ipairs { "members", "in_flight", "profile", "time_ms", "backup_ms", "resent", "resent_ms" } do
+        s[internal] = nil
     end
     local policy = node.policy()
     s.policy = { version = policy.version, hash = policy.hash }
@@ -29,7 +29,7 @@ local function overview()
         if member.vitals then newest = math.max(newest, member.vitals.commit) end
     end
     for _, member in ipairs(members) do
-        local v = member.vitals
+        local v = member.vitals -- The member's last status report, or nil if it has sent none.
         rows[#rows + 1] = {
             address = member.address, role = v and v.role or "unknown", leader = member.leader,
             reachable = member.reachable, term = v and v.term, commit = v and v.commit, applied = v and v.applied,
@@ -49,7 +49,7 @@ local function probe(timeout_ms)
         local state = node.change(id, "probe", "", "", timeout_ms, false)
         if state.done then
             if state.code then return nil, state.text, state.code, state.hint end
-            return state.match
+            return state.match -- For a probe, this field holds the duration.
         end
         sleep(0.02)
     end

@@ -22,11 +22,13 @@ local function starts(text, prefix) return text:sub(1, #prefix) == prefix end
 local function split(line)
     local words, at = {}, 1
     while true do
+        -- A word is in single quotes, in double quotes or unquoted. The closing quote may not be typed yet.
         local from, to, word = line:find("^%s*('[^']*'?)", at)
         if not from then from, to, word = line:find('^%s*("[^"]*"?)', at) end
         if not from then from, to, word = line:find("^%s*(%S+)", at) end
         if not from then break end
-        words[#words + 1] = { text = word:gsub("^['\"](.-)['\"]?$", "%1"), from = to - #word }
+        local unquoted = word:gsub("^['\"](.-)['\"]?$", "%1")
+        words[#words + 1] = { text = unquoted, from = to - #word }
         at = to + 1
     end
     if #words == 0 or line:find("%s$") then words[#words + 1] = { text = "", from = #line } end
@@ -122,7 +124,7 @@ function by_type.bool(items)
     items:add("false")
 end
 
---- Returns the ID of the event that the line names, or nil.
+--- Returns the ID of the event that the line names, or nil. Of a comma-separated list of events, it returns the first.
 local function event_of(line)
     for i, argument in ipairs(line.positionals) do
         if argument.type == "event" and line.given[i] then return (line.given[i]:match("^[^,]+")) end
@@ -152,7 +154,8 @@ local function seats_of_event(items, event, wanted, before)
         end
     end
     for _, area in ipairs(view and view.areas or {}) do
-        items:add(before .. area.area .. "*", ("%d free"):format(area.capacity - area.held - area.booked), true)
+        local is_partial = true -- The user still has to type the count after the "*".
+        items:add(before .. area.area .. "*", ("%d free"):format(area.capacity - area.held - area.booked), is_partial)
     end
 end
 
@@ -173,19 +176,19 @@ end
 function by_type.seat(items, line)
     if ticket_types(items, line) then return end
     local event, before = event_of(line), ""
-    local range, order = items.prefix:match("^(.+%.%.)"), nil
-    local other = items.prefix:match("^([^:]+):")
+    local range, order = items.prefix:match("^(.+%.%.)"), nil -- The start of a range, such as "A1..".
+    local other_event = items.prefix:match("^([^:]+):") -- The EVENT of "EVENT:SEAT".
     if range then
         before = range
-    elseif other then
-        event, before = other, other .. ":"
+    elseif other_event then
+        event, before = other_event, other_event .. ":"
     end
     for i, argument in ipairs(line.positionals) do
         if argument.type == "order" then order = line.given[i] end
     end
     if order then
         event = seats_of_order(items, order) or event
-        if line.command.name ~= "move" then return end
+        if line.command.name ~= "move" then return end -- Only `move` also takes seats that the order does not have.
         seats_of_event(items, event, { free = true }, before)
     else
         seats_of_event(items, event, not range and SEAT_STATUSES[line.command.name] or nil, before)
@@ -331,6 +334,7 @@ local function complete(text)
     if not argument and final and final.many then argument = final end
     if argument then
         answer.hint = describe(argument)
+        -- If the argument takes several values, do not suggest those that the line already has.
         for i = 1, argument.many and #line.given or 0 do items.seen[line.given[i]] = true end
         candidates(argument, line, items)
     elseif last.text == "" then

@@ -33,7 +33,7 @@ end
 --- the same phone number and name. A name alone is not enough, because different people can have the same name.
 local function matching_orders(person)
     local found = {}
-    local text = person.email or (person.name and person.phone)
+    local text = person.email or (person.name and person.phone) -- The phone number, but only if there is a name too.
     if not text then return found end
     local rows, message, code = usher.call("usher:search", { text = json.list { text }, limit = CANDIDATES_MAX })
     if not rows and code ~= "BADARG" then error({ code = code, message = message }, 0) end
@@ -64,6 +64,7 @@ local function customer(_, req)
     end
     for _, id in ipairs(response.customers) do
         local room = ORDERS_MAX - #response.orders
+        -- A truncated list ends with the row { more = true }. If the response is full, use only that row.
         local orders = room > 0 and call("orders", { customer = id, limit = room }) or { { more = true } }
         if orders[1] and orders[#orders].more then response.more = table.remove(orders).more end
         for i = #orders, 1, -1 do table.insert(response.orders, row_of(orders[i])) end

@@ -6,6 +6,8 @@ local payment_checks = node.require "node.payment_checks"
 local profile_checks = node.require "node.profile_checks"
 
 local SEVERITIES = { ok = 0, warn = 1, error = 2 }
+local CLOCK_TOLERANCE_MS = 1000 -- Smaller clock differences are not reported.
+local CLOCK_ERROR_MS = 8000 -- A larger difference is an error, because a leader rejects writes from 10 s on.
 
 --- Builds one row of the `doctor` report. `status` is "ok", "warn" or "error".
 local function row(name, status, text, advice)
@@ -38,13 +40,13 @@ local function check_quorum(members)
         end
     end
     local quorum = voters // 2 + 1
-    local left = reachable - quorum
+    local may_fail = reachable - quorum
     local text = ("%d voters, %d reachable, %d needed"):format(voters, reachable, quorum)
-    if left < 0 then
+    if may_fail < 0 then
         return row("quorum", "error", text .. ": nothing can be booked",
             "start " .. names_of(unreachable) .. "; if they are lost for good, use `usher recover`")
     elseif #unreachable > 0 then
-        return row("quorum", left == 0 and "error" or "warn", ("%s: %d more may fail"):format(text, left),
+        return row("quorum", may_fail == 0 and "error" or "warn", ("%s: %d more may fail"):format(text, may_fail),
             ("start %s, or use remove-node, or replace-node if its disk was lost"):format(names_of(unreachable)))
     elseif voters == 1 then
         return row("quorum", "warn", "there is only one voter, so any failure stops the cluster", "add two more nodes")
@@ -52,7 +54,7 @@ local function check_quorum(members)
         return row("quorum", "warn", ("%s: one voter fewer would tolerate as many failures"):format(text),
             "add or remove one node")
     end
-    return row("quorum", "ok", ("%s: %d may fail"):format(text, left))
+    return row("quorum", "ok", ("%s: %d may fail"):format(text, may_fail))
 end
 
 --- Appends a warning to `rows` for each member that is unreachable, unresponsive, drained or not yet a voter.
@@ -62,9 +64,9 @@ local function check_members(members, rows)
             rows[#rows + 1] = row("reach", "warn", ("%s: %s"):format(member.address, member.why),
                 "check its log and start it; if its disk was lost, run replace-node " .. member.address .. " NEW")
         end
-        if member.deaf then
-            local heard = (member.heard_ms or math.huge) < 3000
-            rows[#rows + 1] = row("reach", "warn", member.address .. (heard
+        if member.deaf then -- It does not respond to this node's messages.
+            local has_sent_recently = (member.heard_ms or math.huge) < 3000
+            rows[#rows + 1] = row("reach", "warn", member.address .. (has_sent_recently
                 and " can send to this node, but does not receive from it"
                 or " accepts the connection, but does not respond"),
                 "check that its process is running, and check the network in both directions")
@@ -88,8 +90,9 @@ local function check_lag(members)
         local lag = newest - member.vitals.applied
         if lag > behind then worst, behind = member, lag end
     end
-    if worst and behind > 2000 then
-        return row("lag", behind > 100000 and "error" or "warn",
+    local warn_entries, error_entries = 2000, 100000
+    if worst and behind > warn_entries then
+        return row("lag", behind > error_entries and "error" or "warn",
             ("%s is %d entries behind"):format(worst.address, behind),
             "it should catch up automatically; if not, check its disk, its CPU and its log")
     end
@@ -109,8 +112,9 @@ local function check_writes(members)
             "check its disk and file descriptors; if it is the leader, it transfers leadership automatically")
     end
     local text = ("slowest: %s, %.1f ms for a synced write"):format(worst.address, ms)
-    if ms > 20 then
-        return row("fsync", ms > 200 and "error" or "warn", text,
+    local warn_ms, error_ms = 20, 200
+    if ms > warn_ms then
+        return row("fsync", ms > error_ms and "error" or "warn", text,
             "every booking waits for the disks of a majority: move the data directory to a faster disk")
     end
     return row("fsync", "ok", text)
@@ -119,7 +123,7 @@ end
 --- Returns the report row about differences between the members' clocks, or a log that is ahead of this node's clock.
 local function check_clocks(members, status)
     local ahead = status.time_ms - now()
-    if ahead > 1000 then
+    if ahead > CLOCK_TOLERANCE_MS then
         return row("clock", "error", ("the newest entry is %.0f s ahead of this node's clock: the clocks were set back")
             :format(ahead / 1000), "correct the clocks; no hold expires until they pass that time")
     end
@@ -128,8 +132,8 @@ local function check_clocks(members, status)
         local ms = math.abs(member.clock_ms or 0)
         if ms > apart then worst, apart = member, ms end
     end
-    if worst and apart > 1000 then
-        return row("clock", apart > 8000 and "error" or "warn",
+    if worst and apart > CLOCK_TOLERANCE_MS then
+        return row("clock", apart > CLOCK_ERROR_MS and "error" or "warn",
             ("%s differs by %.1f s from this node"):format(worst.address, apart / 1000),
             "run a time service (chrony, ntpd) on every machine; beyond 10 s a leader rejects writes")
     end
@@ -140,6 +144,7 @@ end
 local function check_digest(members)
     local equal, wrong = 0, {}
     for _, member in ipairs(members) do
+        -- `digest_agrees` is 1 if the state hashes are equal, -1 if they differ, and 0 if they were not compared.
         if member.digest_agrees == 1 then equal = equal + 1 end
         if member.digest_agrees == -1 then wrong[#wrong + 1] = member end
     end
@@ -212,9 +217,11 @@ local function policy_error(reporting)
     local refused, place, version = members_reporting(reporting, "policy_refused")
     if #refused > 0 then
         local where = place ~= "" and (" (%s)"):format(place) or ""
-        local unruled = #members_reporting(refused, "policy_unruled") > 0
+        local has_no_policy = #members_reporting(refused, "policy_unruled") > 0
+        local effect = has_no_policy and "it sells nothing while it is the leader"
+            or "the previous policy stays active there"
         return row("policy", "error", ("%s: policy %d does not load%s: %s"):format(names_of(refused), version,
-            where, unruled and "it sells nothing while it is the leader" or "the previous policy stays active there"),
+            where, effect),
             ("inspect it with `policy show %d`, then deploy a fix or run `policy rollback`"):format(version))
     end
     local failed
@@ -227,9 +234,10 @@ local function policy_error(reporting)
     end
     for _, case in ipairs { { "plugin_refused", "does not load, so requests that need its hooks or rules fail" },
         { "plugin_failed", "failed inside a transaction in the last 5 minutes" } } do
-        local troubled, name = members_reporting(reporting, case[1])
+        local flag, description = case[1], case[2]
+        local troubled, name = members_reporting(reporting, flag)
         if #troubled > 0 then
-            return row("policy", "error", ("%s: plugin %s %s"):format(names_of(troubled), name, case[2]),
+            return row("policy", "error", ("%s: plugin %s %s"):format(names_of(troubled), name, description),
                 ("see that node's log, then run `plugin rollback %s` or `plugin disable %s`"):format(name, name))
         end
     end
@@ -241,10 +249,10 @@ local function check_policy(members)
     local trouble = policy_error(reporting)
     if trouble then return trouble end
     for _, member in ipairs(reporting) do
-        local mine, other = reporting[1].vitals, member.vitals
-        if mine.policy ~= other.policy or mine.policy_hash ~= other.policy_hash then
-            return row("policy", "warn", ("%s has policy %d, %s has %s"):format(reporting[1].address, mine.policy,
-                member.address, mine.policy ~= other.policy and other.policy or "a different one with that number"),
+        local first, other = reporting[1].vitals, member.vitals
+        if first.policy ~= other.policy or first.policy_hash ~= other.policy_hash then
+            return row("policy", "warn", ("%s has policy %d, %s has %s"):format(reporting[1].address, first.policy,
+                member.address, first.policy ~= other.policy and other.policy or "a different one with that number"),
                 "a lagging node catches up automatically; `policy list` shows the active version")
         end
     end
@@ -282,17 +290,17 @@ end
 
 --- Returns the report row about the member that is closest to its file descriptor limit.
 local function check_files(members)
-    local worst, share = nil, 0
+    local worst, worst_usage = nil, 0
     for _, member in ipairs(fresh(members)) do
         local v = member.vitals
-        local part = v.files_max > 0 and v.files / v.files_max or 0
-        if not worst or part > share then worst, share = member, part end
+        local usage = v.files_max > 0 and v.files / v.files_max or 0
+        if not worst or usage > worst_usage then worst, worst_usage = member, usage end
     end
     if not worst then return row("files", "warn", "no node has reported yet", "try again in a second") end
     local v = worst.vitals
     local text = ("most: %s, about %d of %d descriptors in use"):format(worst.address, v.files, v.files_max)
-    if share > 0.8 then
-        return row("files", share > 0.95 and "error" or "warn", text, "raise the limit (ulimit -n, LimitNOFILE=)")
+    if worst_usage > 0.8 then
+        return row("files", worst_usage > 0.95 and "error" or "warn", text, "raise the limit (ulimit -n, LimitNOFILE=)")
     end
     return row("files", "ok", text)
 end
@@ -302,7 +310,8 @@ end
 local function members_with_different_scripts(members)
     local first
     for _, member in ipairs(fresh(members)) do
-        if member.vitals.scripts_hash:find "[^0]" then
+        local has_hash = member.vitals.scripts_hash:find "[^0]" -- A missing hash is all zeros.
+        if has_hash then
             first = first or member
             if member.vitals.scripts_hash ~= first.vitals.scripts_hash then return first, member end
         end

@@ -6,8 +6,8 @@ local ERASURES_PER_SCAN = 1000
 local COUNTS = { "orders", "waiting", "values", "jobs", "keys" }
 local POLL_SECONDS, PURGE_TIMEOUT_MS = 0.1, 60000
 
---- Runs `erase-step` and returns its response, or raises its error. A response with the field `already` belongs to a
---- retried request and lacks the cursor, so the step is then run again.
+--- Runs `erase-step` and returns its response, or raises its error. If the request was retried, the response has the
+--- field `already` and does not say where to continue, so the step is run again.
 local function step(arguments)
     while true do
         local response, message, code, hint = usher.call("usher:erase-step", arguments)
@@ -20,6 +20,7 @@ end
 --- items of each kind were removed.
 local function erase(list)
     local totals = {}
+    -- Each scan of the stored data handles a part of the list, and takes several steps. An empty list gets one scan.
     for first = 1, math.max(#list, 1), ERASURES_PER_SCAN do
         local last, after = math.min(#list, first + ERASURES_PER_SCAN - 1), nil
         local part = json.encode(table.move(list, first, last, 1, json.list()))
@@ -32,10 +33,12 @@ local function erase(list)
     return totals
 end
 
---- Returns the lower-case spellings of an address. An international domain may be stored in Unicode or in Punycode.
+--- Returns the set of lower-case spellings of an email address. An international domain may be stored in Unicode or in
+--- Punycode, so the orders are searched for both.
 local function spellings_of(address)
     local spellings = { [address:lower()] = true }
-    if address:find "@.*[\128-\255]" or address:lower():find "@.*xn%-%-" then
+    local has_international_domain = address:find "@.*[\128-\255]" or address:lower():find "@.*xn%-%-"
+    if has_international_domain then
         for _, row in ipairs(usher.call("usher:search", { text = json.list { address }, limit = 1000 }) or {}) do
             if row.email and node.require("engine.addresses").is_same(address, row.email) then
                 spellings[row.email:lower()] = true
@@ -55,7 +58,7 @@ local function forget_email(_, req)
         list[#list + 1] = { kind = "email", hash = node.require("engine.erasures").hash(spelling) }
     end
     local totals = erase(list)
-    totals.keys = nil
+    totals.keys = nil -- The number of API keys, which erasing an address never removes.
     return totals
 end
 
@@ -96,7 +99,8 @@ end
 --- Implements `purge`, which makes every node remove erased data from its files, and waits for the reachable nodes to
 --- finish.
 local function purge(ctx, req)
-    local index, deadline = step { "[]", purge = true }.purge, now() + (req.timeout or PURGE_TIMEOUT_MS)
+    local index = step { "[]", purge = true }.purge -- Erase nothing, and get the log index of the purge request.
+    local deadline = now() + (req.timeout or PURGE_TIMEOUT_MS)
     ctx:progress("waiting for the nodes to purge their files")
     local rows, waiting = progress_of(index)
     while waiting and now() < deadline do

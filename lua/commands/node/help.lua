@@ -9,7 +9,8 @@ local function argument_lines(definition)
         local name = (argument.option and "--" or "") .. argument.name
         local about = { argument.choices and table.concat(argument.choices, ", ") }
         about[#about + 1] = argument.help
-        lines[#lines + 1] = ("  %-" .. width + 2 .. "s  %-9s %s"):format(name, argument.type, table.concat(about, ": "))
+        local layout = "  %-" .. (width + #"--") .. "s  %-9s %s"
+        lines[#lines + 1] = layout:format(name, argument.type, table.concat(about, ": "))
     end
     return table.concat(lines, "\n")
 end
@@ -79,8 +80,9 @@ local function help_all()
         table.insert(groups[group], definition.name)
     end
     table.sort(names, function(a, b)
-        local x, y = PLACE[a] or #GROUPS + 1, PLACE[b] or #GROUPS + 1
-        if x ~= y then return x < y end
+        local unlisted = #GROUPS + 1 -- Other groups come after those in GROUPS.
+        local place_a, place_b = PLACE[a] or unlisted, PLACE[b] or unlisted
+        if place_a ~= place_b then return place_a < place_b end
         return a < b
     end)
     local lines = {}
@@ -130,11 +132,12 @@ on, every, check, append, log.info, command
 
 --- Returns the command, alias or group whose name is most similar to `topic`, or nil if none is close.
 local function nearest(topic)
-    local best, best_distance = nil, math.max(1, #topic // 3) + 1
+    local edits_max = math.max(1, #topic // 3)
+    local best, best_distance = nil, edits_max + 1
     for _, definition in ipairs(node.commands()) do
         for _, name in ipairs { definition.name, definition.group or "", table.unpack(definition.aliases or {}) } do
-            local d = node.distance(topic, name)
-            if d < best_distance then best, best_distance = name, d end
+            local distance = node.distance(topic, name)
+            if distance < best_distance then best, best_distance = name, distance end
         end
     end
     return best

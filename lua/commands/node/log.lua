@@ -3,12 +3,13 @@ local node = ...
 
 local COLUMNS = { "index", "term", "time", "user", "what" }
 
-local LIST_MAX = 1000 -- Once a response has this many rows, no further log entry is added.
+local LIST_MAX = 1000 -- `log` stops reading entries once its response has this many rows.
 
 --- Truncates a long argument to 80 bytes without splitting a UTF-8 character.
 local function shorten(word)
     if #word <= 80 then return word end
-    local to = 77
+    local to = 80 - #"..."
+    -- Step back while the next byte is a UTF-8 continuation byte (10xxxxxx).
     while to > 0 and word:byte(to + 1) & 0xC0 == 0x80 do to = to - 1 end
     return word:sub(1, to) .. "..."
 end
@@ -30,16 +31,15 @@ end
 --- Appends the rows for one log entry to `into`, one for each transaction.
 local function rows_of(entry, into)
     local function add(user, what, transaction)
+        local request_id = transaction and transaction.request ~= "" and transaction.request or nil
         into[#into + 1] = {
             index = entry.index, term = entry.term, time = entry.time, user = user ~= "" and user or nil,
-            what = what, kind = entry.kind, request = transaction and transaction.request ~= "" and
-                transaction.request or nil, effects = transaction and transaction.effects,
+            what = what, kind = entry.kind, request = request_id, effects = transaction and transaction.effects,
         }
     end
     if not entry.transactions or #entry.transactions == 0 then
-        local what = entry.kind == "change" and "(membership change)" or
-            entry.unreadable and "(" .. entry.unreadable .. ")" or "(" .. entry.kind .. ")"
-        add("", what)
+        local what = entry.kind == "change" and "membership change" or entry.unreadable or entry.kind
+        add("", "(" .. what .. ")")
         return
     end
     for _, transaction in ipairs(entry.transactions) do
@@ -64,6 +64,7 @@ local function read(first, last)
 end
 
 --- Parses a range such as "7", "7..12", "7.." or "..12". Returns its first and last index, or nil if it is invalid.
+--- Without `text`, the range is the newest `limit` entries.
 local function range_of(text, oldest, newest, limit)
     if not text then return math.max(oldest, newest - limit + 1), newest end
     local single = text:match("^%d+$")
@@ -87,9 +88,10 @@ local function follow(ctx, from)
             from = last + 1
         end
         ctx:resume("log", from .. "..", "--follow")
-        local text, why, code = feed:next(2000)
-        if not text and not code then text, why, code = node.current() end
-        if not text and code then return nil, why, code end
+        -- Wait for the next commit. After 2 seconds without one, check that this node is still up to date.
+        local ok, message, code = feed:next(2000)
+        if not ok and not code then ok, message, code = node.current() end
+        if not ok and code then return nil, message, code end
     end
 end
 
@@ -123,8 +125,8 @@ local function log(ctx, req)
     end
     ---@cast last -nil
     last = math.min(last, newest)
-    local rows, shown = read(first, last)
-    if shown < last then rows[#rows + 1] = { more = true, next = ("log %d..%d"):format(shown + 1, last) } end
+    local rows, last_shown = read(first, last)
+    if last_shown < last then rows[#rows + 1] = { more = true, next = ("log %d..%d"):format(last_shown + 1, last) } end
     return rows, { columns = COLUMNS }
 end
 

@@ -3,7 +3,7 @@
 local node = ...
 
 local POLL = 0.1
-local NEW_STAGE_POLLS = 3 -- The fewest polls between two lines of progress.
+local NEW_STAGE_POLLS = 3 -- A new progress line is printed at most once in this many polls.
 local REPEAT_STAGE_POLLS = 50 -- An unchanged stage is printed again after this many polls.
 local COLUMNS = { columns = { "address", "old", "new", "change", "voters", "quorum", "message" } }
 
@@ -116,8 +116,8 @@ local function case(when, voters, reachable)
 end
 
 --- Returns the table of voters and quorum before a membership change, after it, and after one more failure. The change
---- adds `plus` voters and removes `minus` voters. `lost` is how many of the removed voters are reachable now.
-local function forecast(plus, minus, lost)
+--- adds `added` voters and removes `removed` voters, of which `removed_reachable` are reachable now.
+local function forecast(added, removed, removed_reachable)
     local voters, reachable = 0, 0
     for _, member in ipairs(node.members()) do
         if member.voter then
@@ -125,26 +125,26 @@ local function forecast(plus, minus, lost)
             if member.reachable then reachable = reachable + 1 end
         end
     end
-    local after, left = voters + plus - minus, reachable + plus - lost
-    if after < 1 then
+    local voters_after, reachable_after = voters + added - removed, reachable + added - removed_reachable
+    if voters_after < 1 then
         return nil, "the last voter cannot be removed; nothing was changed", "CONFLICT",
             "add another node first: add-node ADDR"
     end
     return json.list {
         case("before", voters, reachable),
-        case("after", after, left),
-        case("after, and one more failure", after, math.max(0, left - 1)),
+        case("after", voters_after, reachable_after),
+        case("after, and one more failure", voters_after, math.max(0, reachable_after - 1)),
     }, { columns = { "case", "voters", "reachable", "quorum", "may_fail", "serves" } }
 end
 
---- Prints how a membership change will affect the quorum. The change adds `plus` voters and removes `minus` voters.
---- `lost` is how many of the removed voters are reachable now.
-local function print_forecast(ctx, plus, minus, lost)
-    local cases = forecast(plus, minus, lost)
+--- Prints how a membership change will affect the quorum. The change adds `added` voters and removes `removed` voters,
+--- of which `removed_reachable` are reachable now.
+local function print_forecast(ctx, added, removed, removed_reachable)
+    local cases = forecast(added, removed, removed_reachable)
     if not cases then return end
-    local after, worse = cases[2], cases[3]
+    local after, after_failure = cases[2], cases[3]
     ctx:progress(("now %s; then %s; after one more failure it %s\n"):format(describe_quorum(cases[1].voters),
-        describe_quorum(after.voters), worse.serves and "still accepts writes" or "stops accepting writes"))
+        describe_quorum(after.voters), after_failure.serves and "still accepts writes" or "stops accepting writes"))
 end
 
 --- Returns two values: 1 if the member at `address` is a reachable voter and 0 if it is not, and the member itself.

@@ -9,7 +9,8 @@ local replay_download = node.require "node.replay_download"
 
 local function lines_of(text)
     local out = {}
-    for line in (text:sub(-1) == "\n" and text or text .. "\n"):gmatch("(.-)\n") do out[#out + 1] = line end
+    local terminated = text:sub(-1) == "\n" and text or text .. "\n"
+    for line in terminated:gmatch("(.-)\n") do out[#out + 1] = line end
     return out
 end
 
@@ -18,15 +19,17 @@ local CONTEXT = 2
 
 -- Compares two lists of lines by their longest common subsequence. Returns a list of { "+", "-" or " ", line }.
 local function compare(a, b)
+    -- Skip the common lines at the start and at the end. What differs is a[first..last_a] and b[first..last_b].
     local out, first = {}, 1
     while first <= #a and first <= #b and a[first] == b[first] do
         out[#out + 1] = { " ", a[first] }
         first = first + 1
     end
-    local la, lb = #a, #b
-    while la >= first and lb >= first and a[la] == b[lb] do la, lb = la - 1, lb - 1 end
-    local n, m = la - first + 1, lb - first + 1
-    if n * m > CELLS_MAX then n, m = 0, 0 end
+    local last_a, last_b = #a, #b
+    while last_a >= first and last_b >= first and a[last_a] == b[last_b] do last_a, last_b = last_a - 1, last_b - 1 end
+    local n, m = last_a - first + 1, last_b - first + 1
+    if n * m > CELLS_MAX then n, m = 0, 0 end -- Too large to compare: report the whole part as replaced.
+    -- length[i][k] is the length of the longest common subsequence of the parts from a[first + i] and b[first + k] on.
     local length = {}
     for i = n, 0, -1 do
         length[i] = {}
@@ -53,9 +56,9 @@ local function compare(a, b)
             k = k + 1
         end
     end
-    for x = first + i, la do out[#out + 1] = { "-", a[x] } end
-    for x = first + k, lb do out[#out + 1] = { "+", b[x] } end
-    for x = la + 1, #a do out[#out + 1] = { " ", a[x] } end
+    for x = first + i, last_a do out[#out + 1] = { "-", a[x] } end
+    for x = first + k, last_b do out[#out + 1] = { "+", b[x] } end
+    for x = last_a + 1, #a do out[#out + 1] = { " ", a[x] } end
     return out
 end
 
@@ -64,7 +67,8 @@ end
 local function format_changes(changes)
     local keep, any = {}, false
     for i, change in ipairs(changes) do
-        if change[1] ~= " " then
+        local marker = change[1] -- "+", "-", or " " for an unchanged line
+        if marker ~= " " then
             any = true
             for near = i - CONTEXT, i + CONTEXT do keep[near] = true end
         end
@@ -94,15 +98,15 @@ local function names_of(a, b)
 end
 
 --- Returns a diff of two maps from file name to text. `from` and `to` label them in the headers.
-local function difference(a, b, from, to)
+local function difference(old_files, new_files, from, to)
     local parts = {}
-    for _, name in ipairs(names_of(a, b)) do
-        local old_lines = a[name] and lines_of(a[name]) or {}
-        local new_lines = b[name] and lines_of(b[name]) or {}
+    for _, name in ipairs(names_of(old_files, new_files)) do
+        local old_lines = old_files[name] and lines_of(old_files[name]) or {}
+        local new_lines = new_files[name] and lines_of(new_files[name]) or {}
         local text = format_changes(compare(old_lines, new_lines))
         if text then
-            parts[#parts + 1] = ("--- %s of %s\n+++ %s of %s\n%s"):format(a[name] and name or "(no file)", from,
-                b[name] and name or "(no file)", to, text)
+            parts[#parts + 1] = ("--- %s of %s\n+++ %s of %s\n%s"):format(old_files[name] and name or "(no file)", from,
+                new_files[name] and name or "(no file)", to, text)
         end
     end
     return table.concat(parts, "\n")
@@ -144,12 +148,12 @@ local function stored(version)
     return record.files, version, record
 end
 
--- Like stored(), but for version 0 (the default policy) it omits the files of the built-in commands. The result can be
--- used by `policy diff` and `policy rehearse`.
+-- Returns the same values as stored(), for `policy diff` and `policy rehearse`. For version 0 (the default policy), the
+-- files of the built-in commands are left out.
 local function policy_of(version)
-    local files, found, code, hint = stored(version)
-    if files and found == 0 then files = { ["policy.lua"] = files["policy.lua"] } end
-    return files, found, code, hint
+    local files, number_or_message, record_or_code, hint = stored(version)
+    if files and number_or_message == 0 then files = { ["policy.lua"] = files["policy.lua"] } end
+    return files, number_or_message, record_or_code, hint
 end
 
 --- Returns a policy's files by name, from a JSON bundle or from the plain text of policy.lua.
@@ -184,10 +188,10 @@ function verbs.show(req)
     local version = version_of(req.words[1])
     if req.words[1] and not version then return fail("policy show takes a version number") end
     local files, number, record, hint = stored(version)
-    if not files then return nil, number, record, hint end
+    if not files then return nil, number, record, hint end -- These are now the error's message, code and hint.
     local parts = { number == 0 and DEFAULT or ("-- version %d by %s, SHA-256 %s"):format(number,
         record.author ~= "" and record.author or "an unnamed user", record.sha256) }
-    local only = req.only or (number == 0 and "policy.lua") or nil
+    local only = req.only or (number == 0 and "policy.lua") or nil -- By default, omit version 0's built-in commands.
     for _, name in ipairs(names_of(files, {})) do
         if not only or only == name then
             parts[#parts + 1] = ("-- %s\n%s"):format(name, (files[name]:gsub("\n$", "")))
@@ -208,25 +212,27 @@ end
 --- Implements `policy diff`, which compares two policy versions. With one argument, it compares the current policy with
 --- that version or bundle of files.
 function verbs.diff(req)
-    local ok, message, what = check_count(req, 2, "a bundle or one or two versions")
-    if not ok then return nil, message, what end
+    local ok, message, count_code = check_count(req, 2, "a bundle or one or two versions")
+    if not ok then return nil, message, count_code end
     if not req.words[1] then return fail("policy diff takes a bundle or one or two versions") end
     local first, second = req.words[1], req.words[2]
-    local a, from, code, hint = policy_of(version_of(first))
-    if not a then return nil, from, code, hint end
-    local b, to
+    -- `from` and `to` are version numbers, or the error message if the files are nil. If `first` is a bundle,
+    -- version_of returns nil, which selects the newest version.
+    local old_files, from, code, hint = policy_of(version_of(first))
+    if not old_files then return nil, from, code, hint end
+    local new_files, to
     if second then
         if not (version_of(first) and version_of(second)) then return fail("policy diff takes version numbers") end
-        b, to, code, hint = policy_of(version_of(second))
+        new_files, to, code, hint = policy_of(version_of(second))
     elseif version_of(first) then
-        b, to, code, hint = policy_of()
+        new_files, to, code, hint = policy_of()
     else
-        b, to, code = files_of(first)
-        if b then to = "yours" end
+        new_files, to, code = files_of(first)
+        if new_files then to = "yours" end
     end
-    if not b then return nil, to, code, hint end
+    if not new_files then return nil, to, code, hint end
     from, to = "version " .. from, type(to) == "number" and "version " .. to or to
-    local text = difference(a, b, from, to)
+    local text = difference(old_files, new_files, from, to)
     return text ~= "" and text or ("no difference between %s and %s"):format(from, to)
 end
 
@@ -244,9 +250,9 @@ function verbs.deploy(req)
     end
     local expect = req.expect
     if not expect then -- Expect the newest version, so that this request fails if another policy is deployed first.
-        local files, version, code, hint = stored()
-        if not files then return nil, version, code, hint end
-        expect = version
+        local files, version_or_message, code, hint = stored()
+        if not files then return nil, version_or_message, code, hint end
+        expect = version_or_message
     end
     return done(usher.deploy_policy { req.words[1], expect = expect, author = req.author, request = req.request })
 end
@@ -293,14 +299,14 @@ local function replay(req, ctx)
         return fail(("--since: '%s' is neither a time such as 2026-05-01T10:00 "
             .. "nor a duration such as 15m"):format(req.since))
     end
-    local files, label, code, hint
+    local files, version_or_message, code, hint
     if not req.words[1] or version_of(req.words[1]) then
-        files, label, code, hint = policy_of(version_of(req.words[1]))
+        files, version_or_message, code, hint = policy_of(version_of(req.words[1]))
     else
-        files, label, code = files_of(req.words[1])
+        files, version_or_message, code = files_of(req.words[1])
     end
-    if not files then return nil, label, code, hint end
-    local bundle = {}
+    if not files then return nil, version_or_message, code, hint end
+    local bundle = {} -- A flat list: name, text, name, text and so on.
     for _, name in ipairs(names_of(files, {})) do
         bundle[#bundle + 1] = name
         bundle[#bundle + 1] = files[name]
@@ -308,10 +314,11 @@ local function replay(req, ctx)
     ctx:progress("replaying recorded requests against the candidate; the node keeps serving")
     local last = req.last
     if not last and not since then last = LAST_DEFAULT end
-    local report, message, what, advice = node.rehearse { bundle = bundle, users = users(),
+    local report, message
+    report, message, code, hint = node.rehearse { bundle = bundle, users = users(),
         last = last, since = since, profile = req.verb == "profile" and 1 or nil }
-    if not report then return nil, message, what, advice end
-    report.candidate = type(label) == "number" and label or nil
+    if not report then return nil, message, code, hint end
+    report.candidate = type(version_or_message) == "number" and version_or_message or nil
     return report, files
 end
 
@@ -325,18 +332,18 @@ end
 
 --- Implements `policy profile`, which lists the lines that use the most instructions in the recorded requests.
 function verbs.profile(req, ctx)
-    local ok, message, what = check_count(req, 1, "at most one bundle or version")
-    if not ok then return nil, message, what end
-    local report, files, code, hint = replay(req, ctx)
-    if not report then return nil, files, code, hint end
+    local ok, message, count_code = check_count(req, 1, "at most one bundle or version")
+    if not ok then return nil, message, count_code end
+    local report, files_or_message, code, hint = replay(req, ctx)
+    if not report then return nil, files_or_message, code, hint end
     local total, lines = 0, json.list()
-    for _, one in ipairs(report.lines) do total = total + one.instructions end
+    for _, cost in ipairs(report.lines) do total = total + cost.instructions end
     table.sort(report.lines, function(a, b) return a.instructions > b.instructions end)
     for i = 1, math.min(#report.lines, PROFILE_LINES) do
-        local one = report.lines[i]
-        lines[i] = { line = one.file and ("%s:%d"):format(one.file, one.line) or "(engine)",
-            percent = one.instructions * 1000 // total / 10, instructions = one.instructions,
-            source = source_line(files, one.file, one.line) }
+        local cost = report.lines[i]
+        lines[i] = { line = cost.file and ("%s:%d"):format(cost.file, cost.line) or "(engine)",
+            percent = cost.instructions * 1000 // total / 10, instructions = cost.instructions,
+            source = source_line(files_or_message, cost.file, cost.line) }
     end
     return { requests = report.requests, policy_failed = report.policy_failed, instructions = total, profile = lines },
         { columns = { "requests", "instructions" } }

@@ -8,7 +8,7 @@ local function provider_names(wanted)
     local names = {}
     for _, one in ipairs(assert(usher.call "usher:commands")) do
         local name = one.name:match "^(.+)%-reconcile$"
-        if not wanted or name == wanted then names[#names + 1] = name end
+        if name and (not wanted or name == wanted) then names[#names + 1] = name end
     end
     return names
 end

@@ -27,6 +27,7 @@ local function day_at(ms, zone) return time(date(ms, zone).date .. " 00:00") // 
 --- Returns the first moment of a local day. That is not always midnight, because daylight saving skips midnight in some
 --- zones.
 local function start_of_day(day, zone)
+    -- Try midnight, and then every quarter of an hour. `time` raises an error for a local time that does not exist.
     for skipped_ms = 0, DAY_MS, 15 * 60000 do
         local exists, ms = pcall(time, date(day * DAY_MS + skipped_ms), zone)
         if exists then return ms end
@@ -39,15 +40,15 @@ end
 ---@return integer first_ms The first moment that the text includes.
 ---@return integer end_ms The first moment after it.
 local function parse_bound(option, text, zone)
-    local day = ({ today = 0, yesterday = -1 })[text]
-    if day then
-        day = day + day_at(now(), zone)
+    local days_from_today, day = ({ today = 0, yesterday = -1 })[text], nil
+    if days_from_today then
+        day = days_from_today + day_at(now(), zone)
     elseif text:find "^%d%d%d%d%-%d%d%-%d%d$" then
         local valid, ms = pcall(time, text .. " 00:00")
-        day = valid and ms // DAY_MS or day
+        day = valid and ms // DAY_MS or nil
     end
     if day then return start_of_day(day, zone), start_of_day(day + 1, zone) end
-    local has_zone = text:find "[%a%]]$" or text:find ":.*[+-]"
+    local has_zone = text:find "[%a%]]$" or text:find ":.*[+-]" -- It ends in a zone name or Z, or has an offset.
     local valid, ms = pcall(time, text, not has_zone and zone or nil)
     if not valid then
         reject(("--%s: '%s' is not a day or a time in %s"):format(option, text, zone),
@@ -72,6 +73,7 @@ local function intervals_of(req, zone, by)
     local bounds, days = { from }, { date(first_day * DAY_MS).date }
     for day = first_day + 1, last_day do
         local text = date(day * DAY_MS).date
+        -- Each day starts an interval. In a report by month, only the first of the month does.
         if by.day or text:find "%-01$" then bounds[#bounds + 1], days[#days + 1] = start_of_day(day, zone), text end
     end
     bounds[#bounds + 1] = to
@@ -131,6 +133,7 @@ local function merge_sort(list, first, last)
     local left, right = merge_sort(list, first, middle), merge_sort(list, middle + 1, last)
     local merged, i, j = {}, 1, 1
     for at = 1, last - first + 1 do
+        -- Take from the left half if the right half is used up, or if the left value is smaller.
         if right[j] == nil or left[i] ~= nil and left[i] < right[j] then
             merged[at], i = left[i], i + 1
         else
@@ -150,6 +153,7 @@ local function sorted_rows(kind, totals, groups, zone, days)
         if row[kind.count] ~= 0 or row[kind.amounts[1]] ~= 0 or row[kind.amounts[2]] ~= 0 then
             for i, name in ipairs(groups) do row[name], key[i] = total[name], total[name] or "" end
             row.zone = zone
+            -- The separator sorts before all printable characters, so the rows are sorted group by group.
             keys[#keys + 1] = table.concat(key, "\1")
             by_key[keys[#keys]] = row
         end
@@ -161,13 +165,14 @@ end
 --- Adds to each row the title of its event or production, and the event's start time. A removed event or production has
 --- no title.
 local function add_titles(rows)
-    local known = {}
+    local cache = {}
     for _, row in ipairs(rows) do
+        -- The row's field and the command that looks up its ID have the same name.
         local command = row.event and "event" or row.production and "production"
         if command then
             local key = command .. " " .. row[command]
-            known[key] = known[key] or usher.call("usher:" .. command, { row[command], ["local"] = true }) or {}
-            local found = known[key]
+            cache[key] = cache[key] or usher.call("usher:" .. command, { row[command], ["local"] = true }) or {}
+            local found = cache[key]
             local attributes = found.attributes or {}
             local title = found.title or attributes.title or attributes.name
             row.title = type(title) == "string" and title or nil

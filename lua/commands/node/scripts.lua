@@ -6,7 +6,7 @@ local begin_reload = node.require "node.begin_reload"
 local function reload(ctx)
     local done, message, code = begin_reload(node, "read")
     if not done then return nil, message .. "; the scripts keep running unchanged", code end
-    if message then
+    if message then -- On success, a message is a warning.
         message = "the list of scripts is unchanged, because the profile cannot be read: " .. message
         log.warn(message)
         ctx:progress(message)
@@ -15,7 +15,7 @@ local function reload(ctx)
         done, message, code = node.reload("step")
         if done then break end
         if message then return nil, message .. "; the scripts keep running unchanged", code end
-        sleep(0)
+        sleep(0) -- Let other requests run between the steps.
     end
     done, message, code = node.reload("swap")
     if not done then return nil, message .. "; the scripts keep running unchanged", code end

@@ -58,8 +58,10 @@ local function search(ctx, req)
     if not orders then return nil, message, code, hint end
     local ids, more = { order_of_ticket(text) }, false
     if #ids == 0 then
-        ids, more, code = node.search(text, limit, req.event, req.after)
-        if not ids then return nil, more, code end
+        local more_or_message
+        ids, more_or_message, code = node.search(text, limit, req.event, req.after)
+        if not ids then return nil, more_or_message, code end
+        more = more_or_message
     end
     orders, message, code, hint = usher.call("usher:lookup-orders", { orders = json.list(ids) })
     if not orders then return nil, message, code, hint end

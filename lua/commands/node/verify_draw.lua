@@ -3,6 +3,7 @@
 local node = ...
 local verifier = node.require "engine.room.verify"
 
+--- Implements `verify-draw`, which fetches the draw of an event's waiting room page by page and checks it.
 local function verify_draw(_, req)
     local list, message, code = usher.call("usher:draw", { req.event, token = req.token })
     if not list then return nil, message, code end

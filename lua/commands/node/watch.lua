@@ -6,22 +6,22 @@ local node = ...
 --- client moves to another node.
 ---@return string? text, integer|string? index_or_message, string? code
 local function next_change(feed)
-    local text, index, code = feed:next(2000)
-    if text or code then return text, index, code end
-    local _, message, stale = node.current()
-    return nil, message, stale
+    local text, index_or_message, code = feed:next(2000)
+    if text or code then return text, index_or_message, code end
+    local _, message, stale_code = node.current()
+    return nil, message, stale_code
 end
 
 --- Sends one event's changes after the log index `from` to the client, until the event is removed or the feed fails.
 local function follow(ctx, feed, from, event)
     while true do
-        ctx:resume("watch", event)
-        local text, index, code = next_change(feed)
+        ctx:resume("watch", event) -- The command with which the client continues if it loses this node.
+        local text, index_or_message, code = next_change(feed)
         if text then
-            if index > from then ctx:frame("change", text) end
+            if index_or_message > from then ctx:frame("change", text) end
             if json.decode(text).removed == true then return end
         elseif code then
-            return nil, index, code
+            return nil, index_or_message, code
         end
     end
 end
@@ -32,18 +32,19 @@ local function follow_all(ctx, feed, from)
     local last = from
     while true do
         ---@type string?, any, string?
-        local text, index, code = feed:next(0)
+        local text, index_or_message, code = feed:next(0)
+        -- All changes up to `last` have been sent once the feed is empty, or once a later log entry begins.
         if not text and not code then
             ctx:resume("watch", "--after", tostring(last))
-            text, index, code = next_change(feed)
-        elseif text and index > last then
+            text, index_or_message, code = next_change(feed)
+        elseif text and index_or_message > last then
             ctx:resume("watch", "--after", tostring(last))
         end
         if text then
-            if index > from then ctx:frame("change", text) end
-            last = math.max(last, index)
+            if index_or_message > from then ctx:frame("change", text) end
+            last = math.max(last, index_or_message)
         elseif code then
-            return nil, index, code
+            return nil, index_or_message, code
         end
     end
 end
@@ -51,7 +52,7 @@ end
 --- Follows the changes of all events, starting after the log index `after` if it is given.
 local function watch_all(ctx, after)
     if after then
-        local feed <close> = node.feed("changes", "", after)
+        local feed <close> = node.feed("changes", "", after) -- "" selects all events.
         local _, message, code = follow_all(ctx, feed, after)
         if code == "NOTREADY" then return nil, message, code end
         ctx:progress(message .. "; continuing with new changes only")
@@ -69,10 +70,10 @@ local function watch_one(ctx, event)
         local seats, message, code = usher.seats { event, full = true }
         if not seats then return nil, message, code end
         ctx:frame("live", json.encode(seats))
-        local _, broken, why = follow(ctx, feed, seats.index, event)
-        if why == "NOTREADY" then return nil, broken, why end
-        if not broken then return nil, ("event %s has been removed"):format(event), "NOTFOUND" end
-        ctx:progress(broken .. "; starting again")
+        local _, feed_error, feed_code = follow(ctx, feed, seats.index, event)
+        if feed_code == "NOTREADY" then return nil, feed_error, feed_code end
+        if not feed_error then return nil, ("event %s has been removed"):format(event), "NOTFOUND" end
+        ctx:progress(feed_error .. "; starting again")
     end
 end
 

@@ -41,7 +41,8 @@ local function test(webhook)
         ["Content-Type"] = "application/json", ["webhook-id"] = id, ["webhook-timestamp"] = tostring(seconds),
         ["webhook-signature"] = node.sign_webhook(name, id, seconds, body),
     } }
-    response = response or status and { status = status, body = "" } -- The body is optional.
+    -- If the status arrived but the body could not be read, the status is enough.
+    response = response or status and { status = status, body = "" }
     if not response then return nil, message, code, hint end
     if response.status // 100 ~= 2 then
         local why = response.body ~= "" and ": " .. response.body:sub(1, 200) or ""
