@@ -11,7 +11,11 @@ local function extent(list)
 end
 
 --- Returns whether the value is a list with holes.
-function M.has_holes(value) return is_list(value) and select(2, extent(value)) end
+function M.has_holes(value)
+    if not is_list(value) then return false end
+    local _, has_holes = extent(value)
+    return has_holes
+end
 
 local function sorted_keys(t)
     local keys = {}
@@ -33,13 +37,13 @@ local COUNTS = { "free", "held", "booked", "blocked" }
 
 local function seat_of(item) return type(item) == "table" and (item.seat or item.area) or nil end
 
---- Formats a seat or some standing places as a command argument, such as "A1=child" or "FLOOR*3". If `events` is true,
---- the event's ID is added as a prefix.
-local function format_place(item, events)
+--- Formats a seat or some standing places as a command argument, such as "A1=child" or "FLOOR*3". If `show_event` is
+--- true, the event's ID is added as a prefix.
+local function format_place(item, show_event)
     local word = seat_of(item)
     if item.count then word = word .. "*" .. item.count end
     if item.type then word = word .. "=" .. item.type end
-    return events and item.event and item.event .. ":" .. word or word
+    return show_event and item.event and item.event .. ":" .. word or word
 end
 
 --- Returns true if the seats and standing areas in `places` are not all at the same event.
@@ -54,21 +58,22 @@ end
 ---@return string
 local function cell(context, key, value)
     if value == nil then return "" end
+    -- A smaller number would be before 1974 as milliseconds, so it is not treated as a timestamp.
     if type(value) == "number" and is_time(context, key) and value > 1e11 then
-        local whole = value // 1000
-        if context.piped then return tostring(os.date("!%Y-%m-%dT%H:%M:%SZ", whole)) end
-        local offset = tostring(os.date("%z", whole)):gsub("(%d%d)$", ":%1") -- Commands accept this form.
-        return os.date("%Y-%m-%dT%H:%M:%S", whole) .. (offset == "+00:00" and "Z" or offset)
+        local seconds = value // 1000
+        if context.piped then return tostring(os.date("!%Y-%m-%dT%H:%M:%SZ", seconds)) end
+        local offset = tostring(os.date("%z", seconds)):gsub("(%d%d)$", ":%1") -- "+0100" becomes "+01:00".
+        return os.date("%Y-%m-%dT%H:%M:%S", seconds) .. (offset == "+00:00" and "Z" or offset)
     end
     if type(value) ~= "table" then return (tostring(value):gsub("[%c\127]", "?")) end
     if is_list(value) then
-        local parts, events = {}, seat_of(value[1]) and several_events(value)
+        local parts, show_event = {}, seat_of(value[1]) and several_events(value)
         for i = 1, extent(value) do
             local item = value[i]
             if item == nil then
                 parts[i] = "nil"
             elseif seat_of(item) then
-                parts[i] = format_place(item, events)
+                parts[i] = format_place(item, show_event)
             else
                 parts[i] = cell(context, "", item)
             end
@@ -76,6 +81,7 @@ local function cell(context, key, value)
         return table.concat(parts, " ")
     end
     local parts = {}
+    -- A table with the key `free` holds seat counts, which are shown in a fixed order.
     for _, k in ipairs(value.free and COUNTS or sorted_keys(value)) do
         local text = cell(context, tostring(k), value[k])
         if text ~= "" then parts[#parts + 1] = ("%s=%s"):format(k, text) end
@@ -135,6 +141,7 @@ end
 local function with_event(rows)
     local out = {}
     for i, row in ipairs(rows) do
+        -- `places` is set only if the row is an order that has no `event` field yet.
         local places = type(row) == "table" and row.order and row.event == nil and row.seats
         local first = type(places) == "table" and places[1]
         out[i] = row

@@ -14,7 +14,8 @@ local M = {}
 --- number, a phone number, or one word such as "@ann". Such text cannot call a function, and programs that use it as an
 --- ID need it unchanged.
 local function is_plain(text)
-    return tonumber(text) ~= nil or text:find "^%+%d[%d ()./-]*$" or text:find "^[+@-][%w_.@\128-\255-]*$"
+    local phone_number, one_word = "^%+%d[%d ()./-]*$", "^[+@-][%w_.@\128-\255-]*$"
+    return tonumber(text) ~= nil or text:find(phone_number) or text:find(one_word)
 end
 
 --- Formats a cell. Text that a spreadsheet would run as a formula gets a leading apostrophe.
@@ -58,8 +59,8 @@ end
 
 --- Formats one field of a row. A column such as `price_decimal` shows the field `price` in major units.
 local function csv_field(context, row, name)
-    local amount = row[name] == nil and tostring(name):match "^(.+)_decimal$"
-    return amount and amounts.decimal(row, amount) or csv_value(context, name, row[name])
+    local amount_field = row[name] == nil and tostring(name):match "^(.+)_decimal$"
+    return amount_field and amounts.decimal(row, amount_field) or csv_value(context, name, row[name])
 end
 
 --- Converts a response of `seats` to one row for each seat, and one for each status of an area.
@@ -77,6 +78,7 @@ local function seat_rows(value)
                 category = seat.category }
         end
     end
+    -- Without --full, the response has no `rows`, and lists only the occupied seats in `taken`.
     for _, name in ipairs(value.rows and {} or sorted_keys(value.taken or {})) do
         add { seat = name, status = value.taken[name] }
     end
@@ -95,7 +97,7 @@ end
 --- Returns the orders of a response, with the response's other fields copied into each.
 local function order_rows(value)
     local rows = {}
-    if type(value.orders[1]) ~= "table" then return value.orders end
+    if type(value.orders[1]) ~= "table" then return value.orders end -- The list is empty or has only IDs.
     for i, order in ipairs(value.orders) do
         rows[i] = beside_orders(value)
         for key, item in pairs(order) do rows[i][key] = item end
@@ -129,18 +131,19 @@ local function as_csv(context, value, columns, header)
     elseif type(value) == "table" and value.orders and is_list(value.orders) then
         value = order_rows(value)
     end
-    local rows, rest = answer_rows.rest_of(is_list(value) and value or { value })
-    local always = csv_columns.of(context.command, rows[1])
-    local note = rest and "more: " .. rest
-    local has_columns = always or (columns and #columns > 0)
+    local rows, next_command = answer_rows.rest_of(is_list(value) and value or { value })
+    local fixed_columns = csv_columns.of(context.command, rows[1])
+    local note = next_command and "more: " .. next_command
+    local has_columns = fixed_columns or (columns and #columns > 0)
+    -- A list of plain values is printed with one value per line and no header.
     if type(rows[1]) ~= "table" and not has_columns then
         local lines = {}
         for i, item in ipairs(rows) do lines[i] = csv_cell(cell(context, "", item)) end
         return table.concat(lines, "\n"), note
     end
     rows = answer_rows.with_event(rows)
-    local is_fixed = always ~= nil and #(columns or {}) == 0
-    rows, columns = answer_rows.expand_counts(rows, columns_of(rows, columns, always), is_fixed)
+    local is_fixed = fixed_columns ~= nil and #(columns or {}) == 0
+    rows, columns = answer_rows.expand_counts(rows, columns_of(rows, columns, fixed_columns), is_fixed)
     local function line(get)
         local parts = {}
         for j, name in ipairs(columns) do parts[j] = csv_cell(get(name)) end

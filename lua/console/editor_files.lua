@@ -52,10 +52,13 @@ local function referenced_declarations(files, blocks)
     local found = {}
     local function follow(text)
         for annotation in text:gmatch "%-%-%-@([^\n]*)" do
-            for name in annotation:gmatch "%f[%w_.]%u%w*" do
+            for name in annotation:gmatch "%f[%w_.]%u%w*" do -- Every capitalized word may be a type.
                 local block = blocks[name]
-                blocks[name], found[#found + 1] = nil, block
-                if block then follow(block) end
+                if block then
+                    blocks[name] = nil -- Visit each declaration only once.
+                    found[#found + 1] = block
+                    follow(block)
+                end
             end
         end
     end
@@ -73,9 +76,9 @@ end
 function M.files(kind, sources, commands)
     local files, blocks = kind == "policy" and {} or M.generated(commands), {}
     for name, text in pairs(sources) do
-        if name:find "^engine/[^/]*$" then
+        if name:find "^engine/[^/]*$" then -- Of the engine, only the type declarations are needed.
             add_declarations(blocks, text)
-        elseif name:find "^usher/" and name ~= GLOBALS.policy[1] then
+        elseif name:find "^usher/" and name ~= GLOBALS.policy[1] then -- The globals depend on `kind`; see below.
             files[name .. ".lua"] = text
         end
     end

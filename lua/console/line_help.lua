@@ -47,14 +47,14 @@ end
 --- Reads the word at `at`. Returns the word, the position after it, and whether its quotes and brackets are closed.
 local function word_at(line, at)
     local parts, quote = {}, nil
-    if line:find("^[%[{]", at) then
+    if line:find("^[%[{]", at) then -- A JSON list or object is one word, even if it contains spaces.
         local stop = json_end(line, at)
         if not stop then return line:sub(at), #line + 1, false end
         return line:sub(at, stop), stop + 1, true
     end
     while at <= #line do
         local c = line:sub(at, at)
-        if c == "\\" and quote ~= "'" and at < #line then -- as in src/script/tasks/script_session.c
+        if c == "\\" and quote ~= "'" and at < #line then -- An escape, as in src/script/tasks/script_session.c.
             at = at + 1
             parts[#parts + 1] = line:sub(at, at)
         elseif quote and c == quote then
@@ -84,7 +84,9 @@ function M.words(line)
         words[#words + 1], at, closed = word_at(line, at)
         if not closed then break end
     end
-    return words, not line:find("%s$") or not closed, not closed
+    local broken = not closed
+    local open = not line:find("%s$") or broken
+    return words, open, broken
 end
 
 --- Returns the definition of the command that a line runs, or nil if the line is Lua.
@@ -92,10 +94,12 @@ local function command_of(line)
     local word, rest = line:match("^%s*([%w_-]+)(.*)$")
     local definition = word and by_name[word:lower()]
     if not definition then return nil end
-    local blank, follow, then_ = rest:match("^(%s*)(.?)(.?)")
-    if follow == "" then return definition end
-    if blank ~= "" and follow == "[" and then_:find('^[%[{"]') then return definition end
-    if follow:find("^[=(%[.:,]") then return nil end
+    local space, first_char, second_char = rest:match("^(%s*)(.?)(.?)")
+    if first_char == "" then return definition end
+    local is_json_list = space ~= "" and first_char == "[" and second_char:find('^[%[{"]')
+    if is_json_list then return definition end
+    -- Lines such as `order = 1`, `order(...)` and `order.id` are Lua.
+    if first_char:find("^[=(%[.:,]") then return nil end
     return definition
 end
 M.command_of = command_of
@@ -111,6 +115,7 @@ local function usage_parts(definition)
     local positionals, options = {}, {}
     local text, at = definition.usage, #definition.name + 1
     while true do
+        -- A part is either in brackets and optionally followed by "...", or a single word.
         local from, to = text:find("^%s*%b[]%.*", at)
         if not from then from, to = text:find("^%s*%S+", at) end
         if not from then break end
@@ -126,29 +131,29 @@ end
 --- of options used; the definition of a final option that still needs its value, or nil; and the first positional
 --- argument.
 local function count_arguments(definition, words, count)
-    local positionals, used, waiting, ended, first = 0, {}, nil, false, nil
+    local positionals, used, open_option, options_ended, first = 0, {}, nil, false, nil
     for i = 2, count do
         local word = words[i]
-        if waiting then
-            waiting = nil
-        elseif not ended and word == "--" then
-            ended = true
-        elseif not ended and word:find("^%-%-.") then
+        if open_option then
+            open_option = nil -- This word is the option's value.
+        elseif not options_ended and word == "--" then
+            options_ended = true
+        elseif not options_ended and word:find("^%-%-.") then
             local name = word:match("^%-%-([^=]*)"):gsub("_", "-")
             used[name] = true
             if not word:find("=", 1, true) then
                 for _, argument in ipairs(definition.args) do
                     if argument.option and argument.name:gsub("_", "-") == name and argument.type ~= "bool" then
-                        waiting = argument
+                        open_option = argument
                     end
                 end
-                if COMMON[name] then waiting = { name = name, option = true, meta = "ID" } end
+                if COMMON[name] then open_option = { name = name, option = true, meta = "ID" } end
             end
         else
             positionals, first = positionals + 1, first or word
         end
     end
-    return positionals, used, waiting, first
+    return positionals, used, open_option, first
 end
 
 --- Returns the command's name if the line requests help, as in `hold ?`.
@@ -172,6 +177,7 @@ local PROGRAMS = { bench = true, check = true, config = true, demo = true, plan 
 --- works only in the shell. Returns nil for any other line.
 function M.misplaced(line)
     if command_of(line) or line:find "^%s*%a+%s*[(,{]" then return nil end -- a command, or Lua
+    -- The first word, if it stands alone or is followed by an argument. "run = 1" would be a Lua assignment.
     local word = (line:match "^%s*(%a+)%s+[^=%s]" or line:match "^%s*(%a+)%s*$" or ""):lower()
     if word == "run" then return "specify a file: run SCRIPT ARG..." end
     if word == "auth" then return "log in from the shell: usher console --user NAME" end
@@ -182,7 +188,8 @@ end
 ---@param row { next: string }
 function M.list_rest(row)
     local after = row.next:match "^.* %-%-after (.*)$"
-    return row.next, after and (after:match "^'(.*)'$" or after)
+    local unquoted = after and (after:match "^'(.*)'$" or after)
+    return row.next, unquoted
 end
 
 --- Finds the next `@FILE` argument of a command line, at or after position `from`. Returns nil if there is none.
@@ -193,8 +200,9 @@ function M.file(line, from)
     if not definition or help_of(line) then return nil end
     local words, list = M.words(line), positionals_of(definition)
     return typed_lines.file(line, assert(math.tointeger(tonumber(from))), word_at, function(i)
-        local positionals, _, waiting = count_arguments(definition, words, i - 1)
-        return waiting or list[math.min(positionals + 1, #list)]
+        -- Word `i` is the value of the option before it, or else the next positional argument.
+        local positionals, _, open_option = count_arguments(definition, words, i - 1)
+        return open_option or list[math.min(positionals + 1, #list)]
     end)
 end
 
@@ -220,6 +228,7 @@ local function arguments_of(line)
         -- The word is the value of the preceding option, the next positional argument, or another value of the last.
         local argument = waiting or list[count + 1]
         if not argument and last and last.many then argument = last end
+        -- `texts` also has the command's name. The name goes to words[0], so it is not part of the resulting list.
         words[#texts] = { source = line:sub(at, after - 1), text = text, from = at, argument = argument }
         texts[#texts + 1] = text
         at = line:find("%S", after)
@@ -284,18 +293,21 @@ end
 ---@param line string
 ---@return string
 function M.hint(line)
+    -- For the console's own command `set output`, show the formats until one is typed.
     if line:find("^%s*set%s+output%f[%s\0]") then return line:find("^%s*set%s+output%s*$") and OUTPUT or "" end
     local definition = command_of(line)
     if not definition or help_of(line) then return "" end
     local words, open = M.words(line)
+    -- Show nothing while the user is typing an alias, which may be the start of another command's name.
     if #words == 1 and open and not line:find("%s$") and words[1] ~= definition.name then return "" end
-    local positionals, used, waiting = count_arguments(definition, words, #words)
+    local positionals, used, open_option = count_arguments(definition, words, #words)
     local labels, options = usage_parts(definition)
-    if waiting then
-        return (options[waiting.name] or ""):match("%s([^%]]+)") or waiting.meta or waiting.name:upper()
+    if open_option then -- Show the option's value, such as DURATION from "[--ttl DURATION]".
+        return (options[open_option.name] or ""):match("%s([^%]]+)") or open_option.meta or open_option.name:upper()
     end
     local parts, list = {}, positionals_of(definition)
     local first = positionals + 1
+    -- A final argument that accepts several values stays in the hint. It gets brackets once it has a value.
     if positionals > 0 and list[#list] and list[#list].many then first = math.min(first, #list) end
     for i = first, #list do
         local label = labels[i] or list[i].name:upper()
@@ -385,19 +397,23 @@ end
 --- Returns the confirmation prompt for a command, or nil if it needs none. `danger` is its entry in DANGEROUS, or nil.
 local function confirmation_prompt(danger, words)
     local what, used = dangerous_arguments(words)
+    -- Some commands are dangerous only with a certain option.
     if not danger or danger.option and not used[danger.option] then return nil end
     what = what or "(unspecified)"
-    return ("This will %s. Continue? [y/N] "):format((danger[1]:gsub("WHAT", function() return what end)))
+    local template = danger[1]
+    local consequence = template:gsub("WHAT", function() return what end) -- A function, as `what` may contain "%".
+    return ("This will %s. Continue? [y/N] "):format(consequence)
 end
 
 --- Returns two values: the confirmation prompt for a console line (nil if it needs none), and the line without --yes.
 ---@return string? question, string line
 function M.confirm(line)
-    local command = select(2, M.redirection(line)) or line
+    local _, without_redirection = M.redirection(line)
+    local command = without_redirection or line
     local definition = command_of(command)
     if not definition or help_of(line) then return nil, line end
     local words = M.words(command)
-    local defines_yes
+    local defines_yes -- A command that has its own --yes gets the line unchanged, and needs no prompt.
     for _, argument in ipairs(definition.args) do defines_yes = defines_yes or argument.name == "yes" end
     local danger = DANGEROUS[definition.name]
     for i = 2, #words do
@@ -412,8 +428,7 @@ end
 
 --- Returns the confirmation prompt for a dangerous command that is given as shell arguments, or nil. If the arguments
 --- include --yes, returns nil and the index of --yes as a string.
-function M.confirm_words(json_words)
-    local words = json_words
+function M.confirm_words(words)
     local danger = DANGEROUS[words[1]:lower()]
     if words[1]:lower():find "install%-plugin$" then return nil end -- --yes must be passed on to this command.
     for i = 2, #words do
@@ -484,11 +499,14 @@ end
 function M.keep(line)
     -- Matches `auth USER PASSWORD` and `hello 3 auth USER PASSWORD`, which redis-cli users may type.
     if line:lower():find("%f[%w]auth%f[%W]") then return nil end
+    -- As in a shell, a leading space keeps a line out of the history.
     if line:find("^%s") or line:lower():find("passw", 1, true) or line:lower():find("secret", 1, true) then
         return nil
     end
     local typed = line
-    line = select(2, M.redirection(line)) or line
+    local _, without_redirection = M.redirection(line)
+    line = without_redirection or line
+    -- Voucher and ticket codes must not be written to the file.
     if line:find("%-%-code") or line:find("codes?%s*=") or line:find("^[%w:]*scan%s") or line:find("^[%w:]+%-code%s")
     then return "session" end
     local definition = command_of((line:gsub("^usher:", "")))
@@ -512,12 +530,15 @@ function M.own(line)
     if plain == "?" then return "line", "help" end
     local word = help_of(line)
     if word then return "line", "help " .. word end
-    if plain:find("^run%s+[^%s=(%[:,%-]") and not by_name.run then -- a policy's `run` command takes precedence
+    -- `run FILE`, but not Lua such as `run = 1`. Here and below, a command of the same name takes precedence.
+    if plain:find("^run%s+[^%s=(%[:,%-]") and not by_name.run then
         return "run", table.concat(M.words(plain), "\n", 2)
     end
+    -- `help usher.set_event` shows the help of the command `set-event`.
     local called = (M.topic(line) or ""):match "^usher%.([%w_]+)$"
     if called and called ~= "call" and called ~= "each" then return "line", "help " .. called:gsub("_", "-") end
-    if (plain == "timing on" or plain == "timing off") and not by_name.timing then return "timing", plain:sub(8) end
+    local switch = plain:match "^timing (%a+)$"
+    if (switch == "on" or switch == "off") and not by_name.timing then return "timing", switch end
     if (plain == "edit" or plain:find "^edit%s+[%w_./~]") and not by_name.edit and #M.words(plain) <= 2 then
         return "edit", M.words(plain)[2]
     end
@@ -532,7 +553,8 @@ end
 function M.prompt(status, profile, silent)
     if not status then return "not connected> " end
     local role = silent and "not responding" or status.role
-    return ("%s(%s)@%s> "):format(status.node, role, profile ~= "" and profile or status.profile or "usher")
+    local profile_name = profile ~= "" and profile or status.profile or "usher"
+    return ("%s(%s)@%s> "):format(status.node, role, profile_name)
 end
 
 --- Returns the prompt for the continuation lines of a statement.
@@ -574,6 +596,7 @@ local function path_offset(typed)
     for _, patterns in ipairs { BEFORE_PATH, command_of(typed) and BEFORE_PATH_IN_COMMAND or {} } do
         for _, pattern in ipairs(patterns) do
             local before = typed:match(pattern)
+            -- The rest of the line must be one word, so it may have only spaces and quotes that are escaped.
             if before and not typed:sub(#before + 1):gsub("\\.", ""):find "[%s'\"]" then return #before end
         end
     end
@@ -587,8 +610,9 @@ local function path_completions(typed)
     local folder, start = typed:sub(offset + 1):match "^(.-)([^/]*)$"
     local items = {}
     for _, name in ipairs(M.native.list(folder == "" and "." or (folder:gsub("\\(.)", "%1")))) do
-        local text = name:gsub("[ '\"\\]", "\\%0")
-        local is_hidden = name:find "^%." and not start:find "^%." or name:find "%c"
+        local text = name:gsub("[ '\"\\]", "\\%0") -- Escape it for the command line.
+        -- Offer dot files only if the user has typed the dot, and never names with control characters.
+        local is_hidden = (name:find "^%." and not start:find "^%.") or name:find "%c"
         if text:sub(1, #start) == start and not is_hidden then
             items[#items + 1] = { text = text, open = name:find "/$" ~= nil }
         end
@@ -607,6 +631,7 @@ local function common_prefix(items)
         while n < #prefix and prefix:byte(n + 1) == text:byte(n + 1) do n = n + 1 end
         prefix = prefix:sub(1, n)
     end
+    -- Drop the bytes of a partial UTF-8 character at the end.
     while #prefix > 0 and not utf8.len(prefix) do prefix = prefix:sub(1, -2) end
     return prefix
 end
@@ -614,16 +639,17 @@ end
 --- Formats completion candidates for a terminal. Up to 30 candidates that have help texts get one line each. Other
 --- lists are shown in columns.
 local function format_candidates(items, width)
-    local explained, longest = false, 0
+    local has_help, longest = false, 0
     for i = 1, math.min(#items, LIST_MAX) do
-        explained = explained or items[i].help ~= nil
+        has_help = has_help or items[i].help ~= nil
         longest = math.max(longest, width_of(items[i].text))
     end
     local lines = {}
-    if explained and #items <= 30 then
+    if has_help and #items <= 30 then
         for _, item in ipairs(items) do
             local line = item.text .. (" "):rep(longest - width_of(item.text)) .. "  " .. (item.help or "")
-            if width_of(line) >= width then line = line:sub(1, (utf8.offset(line, width) or #line + 1) - 1) end
+            local cut = width_of(line) >= width and utf8.offset(line, width) -- Keep at most width - 1 characters.
+            if cut then line = line:sub(1, cut - 1) end
             lines[#lines + 1] = (line:gsub("%s+$", ""))
         end
         return table.concat(lines, "\n")
@@ -634,7 +660,7 @@ local function format_candidates(items, width)
     for r = 1, rows do
         local parts = {}
         for c = 0, columns - 1 do
-            local item = items[c * rows + r]
+            local item = items[c * rows + r] -- The list runs down each column.
             if item and c * rows + r <= count then
                 parts[#parts + 1] = item.text .. (" "):rep(longest + 2 - width_of(item.text))
             end
@@ -653,13 +679,14 @@ function M.tab(answer, typed, width)
     answer = path_completions(typed) or add_console_completions(answer, typed)
     local items = answer.items or {}
     if #items == 0 then return "", answer.hint or "" end
-    local have = typed:sub(answer.from + 1)
+    local partial_word = typed:sub(answer.from + 1)
     if #items == 1 then
         local item = items[1]
-        return item.text:sub(#have + 1) .. (item.open and "" or " "), ""
+        return item.text:sub(#partial_word + 1) .. (item.open and "" or " "), ""
     end
     local prefix = common_prefix(items)
-    if #prefix > #have and prefix:sub(1, #have) == have then return prefix:sub(#have + 1), "" end
+    local extends_word = #prefix > #partial_word and prefix:sub(1, #partial_word) == partial_word
+    if extends_word then return prefix:sub(#partial_word + 1), "" end
     return "", format_candidates(items, tonumber(width))
 end
 

@@ -12,6 +12,7 @@ local function has_address(text) return text:find "[^%s@]@[^%s@]*%.[%w\128-\255]
 ---@return boolean
 function M.looks_personal(statement)
     for _, field in ipairs(PERSONAL_FIELDS) do
+        -- Match forms such as `email =`, `["email"] =` and `"email":`, or the option --email.
         if statement:find("%f[%w]" .. field .. "[\"'%]]*%s*[=:]") or statement:find("--" .. field, 1, true) then
             return true
         end
@@ -37,25 +38,26 @@ function M.masks(definition, words)
             positionals[#positionals + 1] = argument
         end
     end
-    local expecting, ended
+    -- `open_option` is an option whose value is the next word. `argument` is the definition that a word is a value of.
+    local open_option, options_ended
     for i = 2, #words do
-        local word, argument, shown = words[i], expecting, ""
+        local word, argument, visible_prefix = words[i], open_option, ""
         local name, equals = word:match "^%-%-([^=]*)(=?)"
-        expecting = nil
-        if not argument and name and not ended then
+        open_option = nil
+        if not argument and name and not options_ended then
             local option = options[name:gsub("_", "-")]
             if not option and M.looks_personal("--" .. name) then option = { secret = true } end
-            ended = word == "--"
+            options_ended = word == "--"
             if equals == "=" then
-                argument, shown = option, "--" .. name .. "="
+                argument, visible_prefix = option, "--" .. name .. "="
             elseif option and option.type ~= "bool" then
-                expecting = option
+                open_option = option
             end
         elseif not argument then
             argument = positionals[1]
             if argument and not argument.many then table.remove(positionals, 1) end
         end
-        if argument and argument.secret or has_secret_content(word) then masks[i] = shown .. MASK end
+        if argument and argument.secret or has_secret_content(word) then masks[i] = visible_prefix .. MASK end
     end
     return masks
 end

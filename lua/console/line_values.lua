@@ -12,14 +12,15 @@ local NEVER_TEXT = { order = true, int = true, duration = true, time = true }
 local function expression_of(text)
     if text:find "^%$%b()$" then return text:sub(2) end
     local variable, path = text:match "^%$([%a_][%w_]*)(.*)$"
+    -- Only `.field` and `[NUMBER]` may follow the variable. `load` rejects keywords, as in `$end`.
     if variable and path:gsub("%.[%a_][%w_]*", ""):gsub("%[%d+%]", "") == "" and load("return " .. text:sub(2)) then
         return text:sub(2), variable
     end
 end
 
---- Returns the words of a command line that are Lua expressions to evaluate, such as `$_.order`. If `typed` is false,
---- the line comes from -c or a pipe. A word then counts only if its argument's type, such as an integer, never has a
---- value that starts with $.
+--- Returns the words of a command line that are Lua expressions to evaluate, such as `$_.order`. `typed` is false if
+--- the line comes from -c or a pipe. A leading $ may then be literal text, so a word counts as an expression only for
+--- argument types, such as integers, whose values cannot start with $.
 local function expressions(words, typed)
     local found = {}
     for _, word in ipairs(words) do
@@ -40,6 +41,7 @@ end
 function M.query(words, typed)
     local entries = {}
     for i, word in ipairs(expressions(words, typed)) do
+        -- `$name` may be plain text, so it gives false if there is no such variable. `$_` and `$_1` never do.
         local is_optional = word.variable and not word.variable:find "^_%d?$"
         entries[i] = (is_optional and ("rawget(_ENV, %q) ~= nil and "):format(word.variable) or "")
             .. ("{ value = %s }"):format(word.expression)
@@ -54,7 +56,7 @@ local function quoted(text) return '"' .. text:gsub('["\\]', "\\%0") .. '"' end
 local function argument_text(value, argument)
     if type(value) ~= "table" then return tostring(value) end
     if argument.type == "seat" and value.area then return ("%s*%d"):format(value.area, value.count or 1) end
-    local id = value[argument.type]
+    local id = value[argument.type] -- In a response, the ID's field is named after its type, such as `order`.
     return type(id) == "string" and id or nil
 end
 
@@ -72,7 +74,8 @@ local function arguments_of(value, argument, encode)
         if text:find "^%-%-" then return nil, "starts with --, so it would be read as an option" end
         texts[i] = quoted(text)
     end
-    return table.concat(texts, argument.option and " --" .. argument.name .. " " or " ")
+    local separator = argument.option and " --" .. argument.name .. " " or " " -- An option is repeated for each value.
+    return table.concat(texts, separator)
 end
 
 --- Replaces each expression argument of a line, such as `$_.order`, with its value from `results`. Returns the new
@@ -86,6 +89,7 @@ end
 function M.replace(line, words, typed, results, encode)
     local parts, at = {}, 1
     for i, word in ipairs(expressions(words, typed)) do
+        -- The result is false for a word such as `$name` that names no variable. Such a word stays as it is.
         if results[i] ~= false then
             local text, problem = arguments_of(results[i].value, word.argument or {}, encode)
             if not text then return nil, ("`%s` %s"):format(word.source, problem) end

@@ -36,9 +36,10 @@ local function redraw(context, changed)
     local lines = seat_map.draw(context, state.map, changed)
     if state.note then lines[#lines + 1] = width.short(state.note, context.width) end
     lines = fit(lines, math.max(3, (context.height or 24) - 1), context.width)
-    local up = state.lines and state.lines > 0 and ("\27[%dA\r\27[J"):format(state.lines) or ""
+    -- Move the cursor up to the first line of the previous map, and clear the screen from there.
+    local erase = state.lines and state.lines > 0 and ("\27[%dA\r\27[J"):format(state.lines) or ""
     state.lines = #lines
-    return up .. table.concat(lines, "\n") .. "\n"
+    return erase .. table.concat(lines, "\n") .. "\n"
 end
 
 --- Applies a message of seat changes to the displayed map and its status line. Returns the set of changed seats.
@@ -55,12 +56,14 @@ local function apply_changes(value)
         end
         for _, area in ipairs(change.area and state.map.areas or {}) do
             if area.area == change.area then
+                -- Move the places from the counter of their previous status to the counter of their new one.
                 if area[change.was] then area[change.was] = area[change.was] - change.count end
                 if area[change.status] then area[change.status] = area[change.status] + change.count end
             end
         end
         words[#words + 1] = change.seat or ("%s*%d"):format(change.area, change.count)
     end
+    -- A message without changes means that the event was removed.
     local last = value.changes[#value.changes] or { status = "the event has been removed" }
     state.note = ("%s  index %d: %s %s"):format(os.date("%H:%M:%S"), value.index,
         table.concat(words, " "), last and last.status or "")
@@ -111,9 +114,10 @@ local function row_line(render, context, value, columns)
     state.columns = state.columns or render.columns_of({ value }, columns)
     for j, name in ipairs(state.columns) do
         local text = render.cell(context, name, value[name])
+        -- Start with the column's usual width, so that later rows line up with the header.
         local usual = USUAL[name] or name == "time" and 20 or width.of(name)
         state.widths[j] = math.max(state.widths[j] or usual, width.of(text))
-        parts[j] = width.pad(text, j < #state.columns and state.widths[j] or 0)
+        parts[j] = width.pad(text, j < #state.columns and state.widths[j] or 0) -- The last column is not padded.
     end
     if first then
         local names = {}

@@ -23,6 +23,7 @@ local function load_command(source, name)
         may = function() return true end,
         complete = function() return nil end,
     }
+    -- A stub for the global `usher`, on which every call returns nil.
     local nothing = setmetatable({}, { __index = function() return function() return nil end end })
     local globals = setmetatable({
         command = function(definition) return definition end,
@@ -70,11 +71,13 @@ function M.complete(source, line, answer)
         end
     end
     local usage = first and usage_of(source, first)
+    -- If the first word has a usage text and no node offered anything, take the completions from that text.
     if usage and not (answer and #answer.items > 0) then
         for text in usage:gmatch("[^\n]+") do
+            -- Remove the leading "usher NAME" and the description, which follows three spaces.
             text = text:gsub("^.-usher %l+", ""):gsub("   .*", "")
             for option in text:gmatch("%-%-%l[%l%-]*") do add(option) end
-            if not rest:find("%s") then
+            if not rest:find("%s") then -- The second word is being typed, so offer subcommands such as "add|remove".
                 for word in (text:match("^[%s%l|,%-]+") or ""):gmatch("%f[%w%-]%l+") do add(word) end
             end
         end
@@ -83,6 +86,7 @@ function M.complete(source, line, answer)
     answer = answer or load_command(source, "complete").run(nil, { line = line })
     for _, item in ipairs(answer.items) do add(item.text, item.help) end
     if not first then
+        -- Offer the NAME of each usage line that starts with "usher NAME".
         for word in source.usage:gmatch("%f[^\n\0]usher (%l+)") do
             add(word, "see usher " .. word .. " --help")
         end
@@ -96,6 +100,7 @@ end
 --- copies them.
 local function troff(text)
     text = text:gsub("\\", "\\e"):gsub("%-", "\\-")
+    -- Put \& before a . or ' at the start of a line. The temporary newline makes this work for the first line too.
     return (("\n" .. text):gsub("\n([.'])", "\n\\&%1"):sub(2))
 end
 

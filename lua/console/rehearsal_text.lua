@@ -30,17 +30,18 @@ function M.lines(report)
     end
     local lines = { ("rehearsed: of the last %s, %d would get the same result"):format(
         counted(requests, "request"), report.same) }
-    for _, kind in ipairs(DIFFERENT) do
-        local tally = report[kind[1]] or {}
+    for _, difference in ipairs(DIFFERENT) do
+        local field, description = difference[1], difference[2]
+        local tally = report[field] or {}
         if (tally.count or 0) > 0 then
-            lines[#lines + 1] = ("  %d %s: %s%s"):format(tally.count, kind[2], counted(tally.seats, "seat"),
-                kind[1] == "refused_now" and rules_of(report) or "")
+            lines[#lines + 1] = ("  %d %s: %s%s"):format(tally.count, description, counted(tally.seats, "seat"),
+                field == "refused_now" and rules_of(report) or "")
         end
     end
     for i = 1, math.min(EXAMPLES, #(report.examples or {})) do
-        local one = report.examples[i]
-        lines[#lines + 1] = ("  for example `%s`%s"):format(one.command or "?",
-            one.message and ": " .. one.message or "")
+        local example = report.examples[i]
+        lines[#lines + 1] = ("  for example `%s`%s"):format(example.command or "?",
+            example.message and ": " .. example.message or "")
     end
     lines[#lines + 1] = "`usher policy rehearse PATH` shows the full report"
     local refused = report.refused_now and report.refused_now.count or 0

@@ -28,12 +28,13 @@ local function field(context, lines, name, widest, text)
         return
     end
     local indent = widest + 2
-    if context.width - indent < VALUE_MIN then
+    if context.width - indent < VALUE_MIN then -- Too little room beside the name, so put the value below it.
         lines[#lines + 1] = name
         indent = 2
     end
     for i, part in ipairs(width.wrap(text, math.max(1, context.width - indent))) do
-        lines[#lines + 1] = (i == 1 and indent > 2 and pad(name, indent) or (" "):rep(indent)) .. part
+        local is_beside_name = i == 1 and indent > 2
+        lines[#lines + 1] = (is_beside_name and pad(name, indent) or (" "):rep(indent)) .. part
     end
 end
 
@@ -57,16 +58,18 @@ local COLUMN_MIN = 24
 --- Returns the new width of each column that must be wrapped. The result is empty if the table fits, and nil if
 --- wrapping cannot make it fit.
 local function wrapped_columns(context, widths)
-    local order, total = {}, -2
+    local gap = 2 -- The spaces between two columns.
+    local order, total = {}, -gap
     for j, w in ipairs(widths) do
         order[j] = j
-        total = total + w + 2
+        total = total + w + gap
     end
     if context.piped or total <= context.width then return {} end
     table.sort(order, function(a, b)
         if widths[a] ~= widths[b] then return widths[a] > widths[b] end
         return a < b
     end)
+    -- Try to wrap only the widest column, and then the two widest, which share the space equally.
     local first, second = order[1], order[2]
     local available = context.width - (total - widths[first])
     if available >= COLUMN_MIN then return { [first] = available } end
@@ -77,16 +80,17 @@ end
 --- Appends the lines of one table row to `lines`. `list` has the text of each cell. `wrapped` gives the maximum width
 --- of the columns that must be wrapped, by column number.
 local function row_lines(lines, list, widths, wrapped)
-    local broken, height = {}, 1
+    local cell_lines, height = {}, 1
     for j, available in pairs(wrapped) do
-        broken[j] = width.wrap(list[j], available)
-        height = math.max(height, #broken[j])
+        cell_lines[j] = width.wrap(list[j], available)
+        height = math.max(height, #cell_lines[j])
     end
     for i = 1, height do
         local parts = {}
         for j = 1, #widths do
             local text = list[j]
-            if broken[j] then text = broken[j][i] or "" elseif i > 1 then text = "" end
+            -- A wrapped cell has a text for each line. Any other cell appears only on the first line.
+            if cell_lines[j] then text = cell_lines[j][i] or "" elseif i > 1 then text = "" end
             parts[j] = pad(text, widths[j])
         end
         lines[#lines + 1] = (table.concat(parts, "  "):gsub("%s+$", ""))
@@ -207,8 +211,8 @@ end
 local function format_object(context, value, wanted)
     local widest, lines = 0, {}
     local columns, seen = {}, {}
-    for _, list in ipairs { wanted, without_plain_payments({ value },
-        columns_of({ value })) } do -- wanted columns first
+    local all_fields = without_plain_payments({ value }, columns_of({ value }))
+    for _, list in ipairs { wanted, all_fields } do
         for _, name in ipairs(list) do
             if not seen[name] and value[name] ~= nil then columns[#columns + 1] = name end
             seen[name] = true
@@ -216,9 +220,9 @@ local function format_object(context, value, wanted)
     end
     for _, name in ipairs(columns) do widest = math.max(widest, width_of(name)) end
     local suggestion = not context.piped and suggest_next_command(value)
-    if suggestion then widest = math.max(widest, 4) end
+    if suggestion then widest = math.max(widest, #"next") end
     local free = value.order and value.price == 0 -- The price is hidden for an order that costs nothing.
-    local below = {}
+    local below = {} -- The fields that are shown as tables at the end.
     for _, name in ipairs(columns) do
         local text = cell(context, name, value[name])
         local hidden = text == "" or (free and (name == "price" or name == "lines"))
@@ -265,13 +269,15 @@ end
 --- Wraps plain text. In a two-column list such as `help`, a long line continues under the second column. Other lines
 --- continue with a small indent.
 local function wrap_text(context, text)
-    text = text:gsub("[^%C\n\t]", "?")
+    text = text:gsub("[^%C\n\t]", "?") -- Replace control characters other than newlines and tabs.
     if context.piped or width_of(text) <= context.width then return text end
     local lines = {}
     for line in (text .. "\n"):gmatch("(.-)\n") do
         if width_of(line) <= context.width then
             lines[#lines + 1] = line
         else
+            -- `left` is the first column, which ends at two or more spaces. If there is none or it is too wide, `left`
+            -- is just the indentation.
             local left = line:match("^%s*%S.-%s%s+") or line:match("^%s*")
             if width_of(left) > context.width // 2 then left = line:match("^%s*") end
             local indent = left:find("%S") and width_of(left) or #left + 4
@@ -300,22 +306,24 @@ end
 local function job_columns(context, rows)
     local first = context.command == "jobs" and rows[1]
     if not (first and first.queue and first.state) then return nil end
+    -- A row with an ID is a job. Any other row is a queue.
     return first.id and { "id", "queue", "failures", "due_at", "failed_at", "error" }
         or { "queue", "state", "waiting", "failing", "dead", "due_at", "error" }
 end
 
 --- Formats a list of objects. A truncated list is followed by the command that continues it.
 local function list_table(context, rows, columns)
-    local rest, legend
-    rows, rest = answer_rows.rest_of(rows)
+    local next_command, legend
+    rows, next_command = answer_rows.rest_of(rows)
     rows = with_event(rows)
     columns = columns and #columns > 0 and columns or job_columns(context, rows)
-    rows, columns = expand_counts(rows, without_plain_payments(rows, columns_of(rows, columns), columns))
+    local shown = without_plain_payments(rows, columns_of(rows, columns), columns)
+    rows, columns = expand_counts(rows, shown)
     if not context.piped then
         rows, columns, legend = with_areas(rows, without_prices(rows, columns))
     end
     local text = grid(context, rows, columns) .. (legend and "\n" .. legend or "")
-    return rest and ("%s\nmore: %s"):format(text, rest) or text
+    return next_command and ("%s\nmore: %s"):format(text, next_command) or text
 end
 
 --- Formats any response for people to read, choosing the layout by its shape.
@@ -338,10 +346,10 @@ local function as_table(context, value, columns)
         for i, item in ipairs(value) do lines[i] = cell(context, "", item) end
         return table.concat(lines, "\n")
     end
-    local inner = value.orders
-    if type(inner) == "table" and is_list(inner) then
-        local text, rest = as_table(context, inner, columns), beside_orders(value)
-        return next(rest) and text .. "\n" .. format_object(context, rest, {}) or text
+    local orders = value.orders
+    if type(orders) == "table" and is_list(orders) then -- Show the orders as a table, and any other fields below it.
+        local text, other_fields = as_table(context, orders, columns), beside_orders(value)
+        return next(other_fields) and text .. "\n" .. format_object(context, other_fields, {}) or text
     end
     return format_object(context, value, columns)
 end
@@ -352,12 +360,13 @@ for word in ([[and break do else elseif end false for function goto if in local 
 
 --- Formats a table key for a Lua constructor, in brackets unless it is a plain identifier.
 local function lua_key(key)
-    local plain = type(key) == "string" and key:match("^[%a_][%w_]*$")
-    return plain and not RESERVED[plain] and plain or ("[%q]"):format(key)
+    local is_identifier = type(key) == "string" and key:match("^[%a_][%w_]*$") and not RESERVED[key]
+    return is_identifier and key or ("[%q]"):format(key)
 end
 
 --- Formats a value as indented Lua source with sorted keys.
 local function as_lua(value, indent)
+    -- %q writes a newline as a backslash and a real line break. Show it as \n instead.
     if type(value) == "string" then return ("%q"):format(value):gsub("\\\n", "\\n") end
     if type(value) ~= "table" then return tostring(value) end
     if next(value) == nil then return "{}" end
@@ -366,7 +375,7 @@ local function as_lua(value, indent)
         for _, item in ipairs(value) do lines[#lines + 1] = inner .. as_lua(item, inner) end
     else
         local keys = sorted_keys(value)
-        if is_list(value) then table.sort(keys) end
+        if is_list(value) then table.sort(keys) end -- A list with holes: sort its indexes as numbers.
         for _, key in ipairs(keys) do
             lines[#lines + 1] = ("%s%s = %s"):format(inner, lua_key(key), as_lua(value[key], inner))
         end

@@ -54,7 +54,7 @@ local function draw_seat(context, map, seat)
     local text, colour = seat_appearance(map, seat)
     map.seen[text] = true
     if map.changed[seat.seat] then
-        return context.colour and paint(context, text, "7;" .. colour) or text
+        return context.colour and paint(context, text, "7;" .. colour) or text -- The ANSI code 7 is reverse video.
     end
     return paint(context, text, colour)
 end
@@ -78,17 +78,19 @@ end
 
 --- Appends one row of seats to `lines`, with gaps for aisles, wrapping it if it is too wide.
 local function draw_row(context, map, row, lines)
-    local step, available, used = map.step, map.available, 0
-    local line = width.pad(width.short(row.row, map.name_width, 3), map.name_width + map.gap)
+    local seat_width, available, used = map.step, map.available, 0
+    local kept_at_end = 3 -- Long row names tend to differ in their last characters.
+    local line = width.pad(width.short(row.row, map.name_width, kept_at_end), map.name_width + map.gap)
     for _, seat in ipairs(row.seats) do
-        if used + step > available then
+        if used + seat_width > available then
             lines[#lines + 1] = line
             line, used = (" "):rep(map.name_width + map.gap), 0
         end
-        line = line .. (step == 2 and " " or "") .. draw_seat(context, map, seat)
-        used = used + step
-        if seat.aisle_after and used + 2 * step <= available then
-            line, used = line .. (" "):rep(step), used + step
+        line = line .. (seat_width == 2 and " " or "") .. draw_seat(context, map, seat)
+        used = used + seat_width
+        -- An aisle is as wide as a seat. Draw it only if another seat fits after it.
+        if seat.aisle_after and used + 2 * seat_width <= available then
+            line, used = line .. (" "):rep(seat_width), used + seat_width
         end
     end
     lines[#lines + 1] = line
@@ -99,14 +101,15 @@ end
 --- Returns a map from terminal columns to seat numbers for one section. Returns nil if the seat numbers of its rows do
 --- not line up, or if a row wraps.
 local function numbers_of(map, rows)
-    local numbers, places = {}, {}
+    local numbers, columns = {}, {}
     for _, row in ipairs(rows) do
         local at = 0
         if row_width(row, map.step) > map.available then return nil end
         for _, seat in ipairs(row.seats) do
             local number = seat.seat:match("(%d+)$")
-            if not number or (numbers[at] or number) ~= number or (places[number] or at) ~= at then return nil end
-            numbers[at], places[number] = number, at
+            -- Across all rows, each column must have only one number, and each number only one column.
+            if not number or (numbers[at] or number) ~= number or (columns[number] or at) ~= at then return nil end
+            numbers[at], columns[number] = number, at
             at = at + map.step + (seat.aisle_after and map.step or 0)
         end
     end
@@ -122,18 +125,19 @@ local function ruler(map, rows)
     if #columns < 5 then return nil end
     table.sort(columns)
     local line = (" "):rep(map.name_width + map.gap + map.step - 1)
-    local start = #line
+    local margin = #line
     for i, at in ipairs(columns) do
         local text = numbers[at]
-        local free = #line == start or #line - start < at
-        if (i == 1 or tonumber(text) % 5 == 0) and free then
-            line = line .. (" "):rep(start + at - #line) .. text
+        -- Skip a number that would touch the previous one.
+        local has_room = #line == margin or #line - margin < at
+        if (i == 1 or tonumber(text) % 5 == 0) and has_room then
+            line = line .. (" "):rep(margin + at - #line) .. text
         end
     end
     return line
 end
 
---- Returns whether the event has numbered seats.
+--- Returns false if the event has only standing areas, and otherwise true. `value` is a response of `seats`.
 function M.has_seats(value)
     for _, n in pairs(value.counts) do
         if n > 0 then return true end
@@ -156,7 +160,7 @@ local function legend(context, map)
     local parts, widths = {}, {}
     local function add(mark, colour, text)
         parts[#parts + 1] = paint(context, mark, colour) .. " " .. text
-        widths[#widths + 1] = 1 + 1 + width.of(text)
+        widths[#widths + 1] = 1 + 1 + width.of(text) -- The mark, a space and the text.
     end
     if #map.categories > 1 then
         for i, name in ipairs(map.categories) do
@@ -167,6 +171,7 @@ local function legend(context, map)
         add(".", COLOURS.free, "free")
     end
     if map.seen.w then add("w", COLOURS.free, "free, accessible") end
+    -- The other statuses. ORDER[1] is "free".
     for i = 2, #ORDER do add(MARKS[ORDER[i]], COLOURS[ORDER[i]], ORDER[i]) end
     if next(map.own) or map.customer then add("@", COLOURS.own, "own") end
     return width.flow(parts, "  ", context.width, widths)
@@ -185,7 +190,7 @@ function M.areas(context, value, lines)
     end
 end
 
---- Groups consecutive rows by section.
+--- Groups consecutive rows by section. A row without a section name joins the group before it.
 local function sections_of(rows)
     local list = {}
     for _, row in ipairs(rows) do
@@ -205,9 +210,10 @@ function M.draw(context, value, changed)
     local numbers, names = categories_of(value.rows)
     local map = { numbers = numbers, categories = names, own = set_of(value.own), customer = value.own ~= nil,
         changed = changed or {}, seen = {}, name_width = 1 }
-    local widest = context.piped and math.huge or math.max(1, math.min(12, context.width // 3))
+    -- In a terminal, row names get at most 12 columns, and at most a third of the width.
+    local name_width_max = context.piped and math.huge or math.max(1, math.min(12, context.width // 3))
     for _, row in ipairs(value.rows) do
-        map.name_width = math.min(widest, math.max(map.name_width, width.of(row.row)))
+        map.name_width = math.min(name_width_max, math.max(map.name_width, width.of(row.row)))
     end
     map.gap = 1
     map.available = math.max(2, context.width - map.name_width - map.gap)

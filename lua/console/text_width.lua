@@ -16,17 +16,18 @@ local RANGES = {
 
 --- Returns the width of a Unicode code point in terminal columns.
 local function columns(code)
-    if code < 0x300 then return 1 end
+    if code < 0x300 then return 1 end -- The first entry of RANGES starts here.
     local low, high = 1, #RANGES
     while low <= high do
         local mid = (low + high) // 2
         local range = RANGES[mid]
-        if code < range[1] then
+        local first, last, width = range[1], range[2], range[3]
+        if code < first then
             high = mid - 1
-        elseif code > range[2] then
+        elseif code > last then
             low = mid + 1
         else
-            return range[3]
+            return width
         end
     end
     return 1
@@ -62,9 +63,10 @@ end
 ---@param tail? integer the number of final characters to keep, because similar names often differ there
 function M.short(text, width, tail)
     if M.of(text) <= width then return text end
-    local from = tail and tail > 0 and utf8.len(text) and utf8.offset(text, -tail)
-    local rest = from and width > 2 * tail and text:sub(from) or ""
-    return M.cut(text, math.max(0, width - 1 - M.of(rest))) .. "\u{2026}" .. rest
+    local tail_start = tail and tail > 0 and utf8.len(text) and utf8.offset(text, -tail)
+    -- Keep the tail only if it takes less than half of the width.
+    local kept_tail = tail_start and width > 2 * tail and text:sub(tail_start) or ""
+    return M.cut(text, math.max(0, width - 1 - M.of(kept_tail))) .. "\u{2026}" .. kept_tail
 end
 
 --- Wraps text at spaces into lines of at most `width` columns. A longer word is split.
@@ -93,13 +95,13 @@ end
 function M.flow(parts, gap, width, widths)
     local lines, line, used = {}, "", 0
     for i, part in ipairs(parts) do
-        local w = widths and widths[i] or M.of(part)
-        if used > 0 and used + #gap + w > width then
+        local part_width = widths and widths[i] or M.of(part)
+        if used > 0 and used + #gap + part_width > width then
             lines[#lines + 1] = line
-            line, used = part, w
+            line, used = part, part_width
         else
             line = used > 0 and line .. gap .. part or part
-            used = used + (used > 0 and #gap or 0) + w
+            used = used + (used > 0 and #gap or 0) + part_width
         end
     end
     lines[#lines + 1] = line

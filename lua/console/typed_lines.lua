@@ -11,11 +11,12 @@ function M.pasted(text)
     if not text:find("^%s*local%s") then return nil end
     local ends = {}
     for at in text:gmatch("()\n") do ends[#ends + 1] = at end
+    -- Try the first `i` lines, starting with all of them. `tail` is line `i`, and `head` has the lines before it.
     for i = #ends, 2, -1 do
         local last = ends[i] - 1
         local head, tail = text:sub(1, ends[i - 1]), text:sub(ends[i - 1] + 1, last)
-        local shown = head .. "return " .. tail:gsub("^%s*=", "")
-        if load(shown, "=paste", "t") then return shown, tostring(last) end
+        local with_return = head .. "return " .. tail:gsub("^%s*=", "") -- The console accepts `= EXPRESSION` too.
+        if load(with_return, "=paste", "t") then return with_return, tostring(last) end
         if load(head .. tail, "=paste", "t") then return head .. tail, tostring(last) end
     end
 end
@@ -24,7 +25,7 @@ end
 ---@param line string
 function M.forgotten(line)
     local name, value = line:match "^%s*local%s+([%a_][%w_]*)%s*=(.+)$"
-    if name and load("return " .. value, "=line", "t") then
+    if name and load("return " .. value, "=line", "t") then -- This compiles only if no other statement follows.
         return ("`%s` is local to that line; omit `local` to keep it"):format(name)
     end
 end
@@ -35,11 +36,12 @@ local IDS = { customer = true, event = true, order = true, seat = true, node = t
 
 --- Finds the next word that names a file, such as `@hall.csv`.
 ---@param line string
----@param from integer
----@param word_at fun(line: string, at: integer): string, integer, boolean
+---@param from integer the byte position at which the search starts
+---@param word_at fun(line: string, at: integer): string, integer, boolean returns the word at a position, the position
+--- after it, and whether its quotes are closed
 ---@param argument_at fun(i: integer): table? returns the definition of the argument for word i
 ---@return string? argument including its @
----@return string? position its start, the position after it, and "id" if it may be literal or "text" if not
+---@return string? position "START END KIND", where KIND is "id" if the word may be a literal ID, and else "text"
 function M.file(line, from, word_at, argument_at)
     local i = 0
     local at = 1 ---@type integer?

@@ -30,10 +30,10 @@ local MESSAGE_BYTES_MAX = 1 << 20
 
 --- Reads one request. Returns nil at the end of the input, and raises an error if the input is malformed.
 local function read_request()
-    if not io.stdin:read(0) then return nil end
+    if not io.stdin:read(0) then return nil end -- Reading 0 bytes tests for the end of the input.
     local length
     for line in io.stdin:lines() do
-        if line == "\r" then break end
+        if line == "\r" then break end -- An empty line ends the header.
         length = math.tointeger(line:match "^Content%-Length: (%d+)\r$" or "") or length
     end
     local body
@@ -157,12 +157,12 @@ local function set_breakpoint(adapter, file, wanted)
         return result
     end
     local condition = wanted.condition ~= "" and wanted.condition or nil
-    local ok, added = pcall(session.add_breakpoint, session, file, line, condition)
+    local ok, breakpoint_or_error = pcall(session.add_breakpoint, session, file, line, condition)
     if not ok then
-        result.message = text.error(added)
+        result.message = text.error(breakpoint_or_error)
         return result
     end
-    result.id = added.id
+    result.id = breakpoint_or_error.id
     result.verified = session:count_hits(file, line) > 0
     if not result.verified then result.message = "The request never runs this line." end
     return result
@@ -274,6 +274,7 @@ end
 function handlers.evaluate(adapter, arguments)
     local query = { frame = arguments.frameId or 1, expression = arguments.expression, text = true }
     local value = adapter.session:query(query)
+    -- Reuse the query to list the value's members. The reference 0 tells the editor that there are none.
     query.text, query.path = nil, {}
     return { result = value.expandable and value.summary or value.text, type = value.type,
         variablesReference = value.expandable and reference_to(adapter, query) or 0 }
@@ -307,7 +308,7 @@ local function serve(adapter)
                 respond(adapter, request, true)
                 serve(adapter)
             end)
-            respond(adapter, request, false, problem)
+            respond(adapter, request, false, problem) -- `open` exits the process on success, so it has failed.
         else
             respond(adapter, request, pcall(handle, adapter, request))
             if request.command == "disconnect" then return end

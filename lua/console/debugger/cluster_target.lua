@@ -34,14 +34,14 @@ end
 
 --- Returns the reasons why a replay might differ from a recorded request, the most specific first.
 local function mismatch_reasons(request, is_known_user, node_version)
-    local doubts = {}
-    if not is_known_user then doubts[1] = "The user no longer exists, and is replayed with `client` access." end
-    if request.user == "guest" then doubts[#doubts + 1] = "The customer ID of a guest is not recorded." end
-    if request.code == "INTERNAL" then doubts[#doubts + 1] = "A replay has no limit on CPU time." end
-    doubts[#doubts + 1] = "The policy keeps data in Lua variables between requests, or the user's roles have changed."
-    doubts[#doubts + 1] = ("The leader ran other built-in code than this program: the profile sets `lua`, or the "
+    local reasons = {}
+    if not is_known_user then reasons[1] = "The user no longer exists, and is replayed with `client` access." end
+    if request.user == "guest" then reasons[#reasons + 1] = "The customer ID of a guest is not recorded." end
+    if request.code == "INTERNAL" then reasons[#reasons + 1] = "A replay has no limit on CPU time." end
+    reasons[#reasons + 1] = "The policy keeps data in Lua variables between requests, or the user's roles have changed."
+    reasons[#reasons + 1] = ("The leader ran other built-in code than this program: the profile sets `lua`, or the "
         .. "versions differ (the node runs %s)."):format(node_version)
-    return doubts
+    return reasons
 end
 
 --- Rebuilds the state that a recorded request originally saw, and returns a debug target that replays the request.
@@ -64,6 +64,7 @@ local function recorded_target(downloaded, wanted)
             text.time(wanted.time), wanted.user ~= "" and ", sent by " .. wanted.user or ""),
     }
     function target.run()
+        -- The first result is whether the decision equals the recorded one. The other results describe the decision.
         local results = { replay:run(user) }
         local outcome = session.outcome(table.unpack(results, 2))
         outcome.reproduced = results[1]
@@ -72,8 +73,8 @@ local function recorded_target(downloaded, wanted)
     return with_policy(target)
 end
 
---- Returns a debug target for the recorded request with an ID such as "812.3" or "812.r1", or for the only request of a
---- log entry such as "812".
+--- Returns a debug target for a recorded request. `id` is "812.3" (a request in log entry 812), "812.r1" (a rejected
+--- request, which is not in the log), or just "812" if that entry has only one request.
 ---@param id string
 ---@return DebugTarget
 function M.request(id)
@@ -83,16 +84,19 @@ function M.request(id)
         text.fail("NOTFOUND", ("entry %d is older than this node's replay window, which starts at entry %d")
             :format(index, downloaded.start + 1), "try another node with --at, or raise replay_window and replay_bytes")
     end
-    local all, logged = {}, {}
+    -- For a bare entry number, collect the entry's requests. `logged` leaves out the rejected ones, whose IDs have "r".
+    local candidates, logged = {}, {}
     for request in downloaded:requests() do
         if request.id == id then return recorded_target(downloaded, request) end
         if request.index == index and not id:find(".", 1, true) then
-            all[#all + 1] = request
+            candidates[#candidates + 1] = request
             if not request.id:find "r" then logged[#logged + 1] = request end
         end
     end
-    if #logged == 1 or #all == 1 then return recorded_target(downloaded, logged[1] or all[1]) end
-    if all[1] then text.fail("BADARG", ("entry %d has several requests"):format(index), "choose " .. list_of(all)) end
+    if #logged == 1 or #candidates == 1 then return recorded_target(downloaded, logged[1] or candidates[1]) end
+    if candidates[1] then
+        text.fail("BADARG", ("entry %d has several requests"):format(index), "choose " .. list_of(candidates))
+    end
     return text.fail("NOTFOUND", ("there is no request %s"):format(id), downloaded:warning() or LIST_HINT)
 end
 
@@ -129,9 +133,9 @@ end
 ---@param name? string The user who sends it. The default is the user who is logged in.
 ---@return DebugTarget
 function M.command(words, name)
-    local downloaded = window.download(math.maxinteger)
+    local downloaded = window.download(math.maxinteger) -- Only the entries after the newest snapshot.
     local replay = downloaded:replay_from(downloaded.start + 1)
-    repeat until not replay:next()
+    repeat until not replay:next() -- Apply them all, to reach the current state.
     local user, is_known = window.users(replay)(name or window.call("usher:whoami").name or "")
     if not is_known then text.fail("NOTFOUND", ("there is no user %s"):format(name)) end
     return with_policy {

@@ -92,6 +92,8 @@ local function open(options, debug_session)
         local ok, problem = pcall(function() debug_session(session.new(target, options.builtins)) end)
         exit(ok and 0 or report(problem))
     end
+    -- A single argument names a spec, a request or an order. With several arguments or --command, `word` is false and
+    -- the arguments are a command to debug.
     local word = not options[2] and not options.command and options[1]
     local is_spec = word and is_spec_path(word)
     if not is_spec and (options.filter or options.number) then
@@ -115,10 +117,10 @@ end
 --- Returns `options`.
 local function split_command(options)
     if not options[2] and options[1]:find "%s" and not is_spec_path(options[1]) then
-        local ok, list = pcall(words.split, options[1])
-        if not ok then text.fail("BADARG", tostring(list)) end
-        if not list[1] then text.fail("BADARG", "the command is empty") end
-        table.move(list, 1, #list, 1, options)
+        local ok, list_or_error = pcall(words.split, options[1])
+        if not ok then text.fail("BADARG", tostring(list_or_error)) end
+        if not list_or_error[1] then text.fail("BADARG", "the command is empty") end
+        table.move(list_or_error, 1, #list_or_error, 1, options)
     end
     return options
 end
@@ -142,7 +144,7 @@ local function run(verb, ...)
     end
     local options = parse(verb, { ... })
     if verb == "requests" then return request_list(options) end
-    if options.dap and ... == "--dap" and select("#", ...) == 1 then
+    if options.dap and ... == "--dap" and select("#", ...) == 1 then -- --dap must be the only argument.
         adapter(launch)
         return 0
     elseif options.dap or not options[1] then

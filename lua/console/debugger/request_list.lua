@@ -13,7 +13,8 @@ local DEFAULT_LAST = 50
 local function parse_time(option, value, now)
     local age = value:find "^%d+[smhd]$" and core.duration(value)
     if age then return now - age end
-    local ok, ms = pcall((dates.new {}), value)
+    local parse_date = dates.new {}
+    local ok, ms = pcall(parse_date, value)
     if ok then return ms end
     return text.fail("BADARG", ("--%s: '%s' is neither a time such as 2026-05-01T10:00 nor an age such as 15m")
         :format(option, value))
@@ -59,11 +60,12 @@ local function replay_rows(downloaded, first_index, rows)
         local request = assert(replay:next())
         local row = row_of[request.id]
         if row then left, row.reproduced = left - 1, false end
+        -- A request can be replayed only if the state that it saw could be rebuilt.
         if row and request.rebuilt then
             local trace = native.trace(replay)
-            local reproduced, accepted, _, _, _, fields = replay:run((user_named(request.user)))
+            local reproduced, accepted, _, _, _, error_fields = replay:run((user_named(request.user)))
             row.reproduced, row.steps = reproduced, math.tointeger(trace:finish():match '"executed":(%d+)')
-            row.rule = not accepted and json.decode("{" .. fields .. "}").rule or nil
+            row.rule = not accepted and json.decode("{" .. error_fields .. "}").rule or nil
         end
     end
 end

@@ -45,12 +45,12 @@ local M = {}
 ---@field line integer
 ---@field condition? string
 
---- Converts the results of running a command (`store:run`) to a table. On success, the parameter `code` holds the
---- response instead of an error code. On failure, `fields` has the error's extra JSON members without braces.
+--- Converts the results of running a command (`store:run`) to a table. On failure, `fields` has the error's extra JSON
+--- members without braces.
 ---@return DebugOutcome
-function M.outcome(ok, code, message, hint, fields)
-    if ok then return { response = code } end
-    return { code = code, message = message, hint = hint, rule = json.decode("{" .. fields .. "}").rule }
+function M.outcome(ok, response_or_code, message, hint, fields)
+    if ok then return { response = response_or_code } end
+    return { code = response_or_code, message = message, hint = hint, rule = json.decode("{" .. fields .. "}").rule }
 end
 
 --- Returns the files of a policy bundle and of the enabled plugins, by their names in a trace.
@@ -169,6 +169,7 @@ end
 --- Returns the text that the request prints between two steps.
 function Session:printed(from, to)
     local steps, printed = self.trace.steps, self.trace.printed
+    -- Element 5 of a step is the number of bytes that were printed before it.
     local function bytes_before(position) return steps[position] and steps[position][5] or #printed end
     return printed:sub(bytes_before(from) + 1, bytes_before(to))
 end
@@ -192,7 +193,8 @@ end
 function Session:count_hits(file, line)
     local hits = 0
     for _, step in ipairs(self.trace.steps) do
-        if step[2] == line and self.trace.files[step[1]] == file then hits = hits + 1 end
+        local step_file, step_line = step[1], step[2]
+        if step_line == line and self.trace.files[step_file] == file then hits = hits + 1 end
     end
     return hits
 end
@@ -258,14 +260,16 @@ local MOTIONS = {
 ---@return "step"|"breakpoint"|"decision"|"entry"|"end", Breakpoint?, string?
 function Session:move(motion, also_at)
     local steps = self.trace.steps
-    local direction, ends = table.unpack(MOTIONS[motion])
+    local direction, is_target = table.unpack(MOTIONS[motion])
+    -- Past the end of the trace there is no current step. Use one with no file, no line and an infinite stack depth.
     local from = steps[self.position] or { 0, 0, math.huge }
-    for position = self.position + direction, direction > 0 and #steps or 1, direction do
+    local last = direction > 0 and #steps or 1
+    for position = self.position + direction, last, direction do
         self.position = position
         local breakpoint, problem = breakpoint_at(self, position)
         if breakpoint then return "breakpoint", breakpoint, problem end
         if position == also_at then return "decision" end
-        if ends(steps[position], from) then return "step" end
+        if is_target(steps[position], from) then return "step" end
     end
     self.position = direction > 0 and #steps + 1 or 1
     return direction > 0 and "end" or "entry"

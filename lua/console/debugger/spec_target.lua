@@ -21,7 +21,8 @@ local run_command = store_methods.run
 local function run_traced(store, vm, ...)
     local trace <close> = native.trace(vm, false)
     local results = table.pack(run_command(store, vm, ...))
-    return not trace:finish():find '^{"steps":%[%]', results
+    local has_no_steps = trace:finish():find '^{"steps":%[%]'
+    return not has_no_steps, results
 end
 
 --- Runs the specs without their usual output. `subscribe` is called with the busted module before the first test.
@@ -60,7 +61,7 @@ local function find_failure(options)
             busted.subscribe({ "error" }, on_failure)
             busted.subscribe({ "test", "end" }, function()
                 requests = json.list()
-                return nil, true
+                return nil, true -- Lets busted call its other subscribers too.
             end)
         end)
         native.reply "null"
@@ -84,6 +85,7 @@ end
 --- Returns the lines that introduce a failure and the chosen request.
 local function describe(failure, chosen)
     local lines = { "Failing test: " .. failure.test, failure.message, "Its requests (choose one with --number N):" }
+    -- List up to LISTED_MAX requests around the chosen one.
     local last = math.min(#failure.requests, math.max(chosen + LISTED_MAX // 2, LISTED_MAX))
     for position = math.max(1, last - LISTED_MAX + 1), last do
         lines[#lines + 1] = ("%s %3d  %s"):format(position == chosen and "=>" or "  ", position,
@@ -106,6 +108,8 @@ function M.run(options, debug_target)
     elseif not wanted then
         text.fail("BADARG", ("the failing test has only %d requests"):format(#failure.requests))
     end
+    -- Run the specs again with two wrappers. One remembers the policy files of each VM. The other counts the commands,
+    -- and starts the debugger at the wanted one.
     local bundles, vm_methods, count = {}, getmetatable(core.vm()), 0
     local load_policy = vm_methods.load
     function vm_methods.load(vm, bundle, ...)

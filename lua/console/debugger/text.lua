@@ -17,7 +17,8 @@ function M.error(problem)
     return ("%s %s%s"):format(problem.code, problem.message, (problem.hint or "") ~= "" and "; " .. problem.hint or "")
 end
 
---- Replaces control characters other than tabs and newlines, so that a customer's text cannot control the terminal.
+--- Replaces control characters other than tabs and newlines, so that a customer's text cannot control the terminal. The
+--- second pattern matches the C1 control characters in UTF-8.
 ---@param text string
 ---@return string
 function M.printable(text) return (text:gsub("[\0-\8\11-\31\127]", "?"):gsub("\194[\128-\159]", "?")) end
@@ -31,7 +32,7 @@ function M.command(words)
         if (utf8.len(word) or math.huge) > WORD_CHARACTERS_MAX then
             word = ("<%d bytes>"):format(#word)
         elseif word == "" or word:find "[%s'\"]" then
-            word = "'" .. word:gsub("%c", " "):gsub("'", [['\'']]) .. "'"
+            word = "'" .. word:gsub("%c", " "):gsub("'", [['\'']]) .. "'" -- Quote it as for a shell.
         end
         parts[i] = M.printable(word)
     end

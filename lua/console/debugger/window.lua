@@ -41,7 +41,8 @@ function M.download(first, last)
     local collected, rejections = M.call("policy", "download", "rejections")
     local window = M.call("policy", "download", "window", (first or 1) - 1)
     last = math.min(last or window.commit, window.commit)
-    window.log = select(2, M.call("policy", "download", "log", window.start, last))
+    local _, log_bytes = M.call("policy", "download", "log", window.start, last)
+    window.log = log_bytes
     window.rejections, window.nodes_missing = rejections, collected.nodes_missing
     return setmetatable(window, Window)
 end
@@ -102,7 +103,7 @@ function M.users(replay)
             return { name = name, access = "client", guest = "" }, true
         elseif name:find "^plugin:" then
             return { name = name, access = "operator", roles = { "plugin" } }, true
-        elseif name == "" or name == "default" then
+        elseif name == "" or name == "default" then -- An anonymous client is an admin if the profile has no users.
             return { name = name, access = has_users and "public" or "admin" }, true
         end
         return { name = name, access = INTERNAL_USERS[name] and "admin" or "client" }, INTERNAL_USERS[name] == true
