@@ -100,10 +100,10 @@ local confirmed = rule {
 ---@param ctx PluginContext
 ---@param job RunningJob
 local function send(ctx, job)
-    local sent = ctx:get(job.data.key)
-    if not sent or sent.expires_at <= now() then return end
-    local ok, _, code = mail { to = sent.email, id = job.id, subject = ctx.settings.subject,
-        text = (ctx.settings.text:gsub("{code}", sent.code)) }
+    local record = ctx:get(job.data.key)
+    if not record or record.expires_at <= now() then return end
+    local ok, _, code = mail { to = record.email, id = job.id, subject = ctx.settings.subject,
+        text = (ctx.settings.text:gsub("{code}", record.code)) }
     -- The relay's reply may contain the address, so it is not stored with the job. A rejected address is not retried.
     if not ok and code ~= "DENIED" and code ~= "BADARG" then return nil, ("the mail was not sent: %s"):format(code) end
 end
@@ -111,13 +111,15 @@ end
 ---Examines some of the stored values, and deletes those that have expired.
 ---@param tx Tx
 local function delete_expired(tx)
-    local cursor = tx:get "after" -- The cursor's key sorts before all other keys, so the scan skips it.
+    -- The key "after" stores where the previous call stopped. It sorts before all other keys, so the scan skips it.
+    local cursor = tx:get "after"
     local keys = tx:keys("", cursor or "after", KEYS_PER_TICK)
     for _, key in ipairs(keys) do
         if not current(tx, key) then tx:set(key, nil) end
     end
     -- The cursor contains a customer ID or an address, so it is deleted as soon as a scan is complete.
-    if keys[KEYS_PER_TICK] ~= cursor then tx:set("after", keys[KEYS_PER_TICK]) end
+    local next_cursor = keys[KEYS_PER_TICK] -- nil after the last page
+    if next_cursor ~= cursor then tx:set("after", next_cursor) end
 end
 
 ---Deletes what is stored about a customer, and returns whether there was anything.
@@ -129,6 +131,7 @@ local function forget(tx, customer)
     for _, key in ipairs { "code/" .. customer, "guest/" .. customer } do
         local value = tx:get(key)
         local mailbox = value and tx:get(mailbox_key(value.email))
+        -- Keep the mailbox's record if another guest has confirmed that mailbox.
         if mailbox and (mailbox.customer or customer) == customer then tx:set(mailbox_key(value.email), nil) end
         if value then tx:set(key, nil) end
         found = found or value ~= nil

@@ -12,7 +12,7 @@ end
 local function fold(line)
     local parts = {}
     while #line > LINE_BYTES_MAX do
-        local cut = utf8.offset(line, 0, LINE_BYTES_MAX + 1)
+        local cut = utf8.offset(line, 0, LINE_BYTES_MAX + 1) -- The start of the first character that does not fit.
         parts[#parts + 1], line = line:sub(1, cut - 1), " " .. line:sub(cut)
     end
     parts[#parts + 1] = line

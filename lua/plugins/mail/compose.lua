@@ -10,8 +10,8 @@ local time = require "usher.time"
 local url = require "usher.url"
 
 local WORDS = { en = require "words.en", de = require "words.de", es = require "words.es", fr = require "words.fr" }
--- The most QR code images in one mail. Further tickets show only their code as text, because mail relays limit a
--- message's size.
+-- The maximum number of QR code images in one mail, because mail relays limit a message's size. Further tickets show
+-- their code only as text.
 local IMAGES_MAX = 100
 
 --- Returns the venue's own texts by language. Raises an error that names the first invalid entry.
@@ -21,6 +21,7 @@ local function own_texts(settings)
     for language, words in pairs(texts) do
         if type(words) ~= "table" then error(("the setting `texts`: %s must be an object"):format(language), 0) end
         for key, text in pairs(words) do
+            -- A key must be one of the built-in texts, or "type_NAME" for the name of a ticket type.
             if type(text) ~= "string" or not (WORDS.en[key] or tostring(key):find "^type_") then
                 error(("the setting `texts`: %s.%s is unknown, or is not a string"):format(language, key), 0)
             end
@@ -55,6 +56,7 @@ end
 
 --- Formats an amount of money with the decimal mark of the buyer's language.
 local function format_amount(translate, amount, currency)
+    -- With a table as the replacement, gsub does not interpret a "%" in the venue's own text.
     return (money.format(amount, currency):gsub("%.", { ["."] = translate "decimal_mark" }))
 end
 
@@ -87,7 +89,7 @@ local function event_section(translate, event, site, attachments)
     lines[#lines + 1] = event.seats and seats_line(translate, event.seats)
     for i, ticket in ipairs(event.tickets or {}) do
         local parts = { seat_name(translate, ticket.seat) }
-        local id = #attachments < IMAGES_MAX and "ticket-" .. #attachments + 1
+        local id = #attachments < IMAGES_MAX and "ticket-" .. (#attachments + 1) -- false if it gets no image
         parts[#parts + 1] = ticket.type and (translate("type_" .. ticket.type) or ticket.type)
         section.tickets[i] = { label = table.concat(parts, " · "), code = ticket.code, image = id and "cid:" .. id,
             alt = translate("qr_code", { seat = parts[1] }) }
@@ -140,12 +142,13 @@ end
 local function build_view(facts, ctx)
     local job, site = facts.job, ctx.site and ctx.site:gsub("/$", "")
     local language, translate = translator(facts.contact.language, ctx.settings)
-    local first = (job.gone and job.gone[1]) or facts.events[1]
+    -- For a cancellation, `job.gone` lists the cancelled seats by event. They come first in the mail.
+    local first_event = (job.gone and job.gone[1]) or facts.events[1]
     local name = (facts.contact.name or ""):gsub("%c+", " ")
     local values = { name = name, order = job.order, venue = ctx.settings.venue or "",
-        title = first and title_of(translate, first) or job.order,
+        title = first_event and title_of(translate, first_event) or job.order,
         amount = job.amount and format_amount(translate, job.amount, job.currency),
-        deadline = facts.expires_at and first and format_time(translate, facts.expires_at, first) }
+        deadline = facts.expires_at and first_event and format_time(translate, facts.expires_at, first_event) }
     local view = { language = language, subject = translate(job.kind .. "_subject", values), sections = {},
         opening = { translate(name ~= "" and "greeting" or "greeting_without_name", values),
             translate(job.kind .. "_text", values) },
@@ -172,6 +175,7 @@ end
 --- Returns the plain-text body of a mail, from the same data as its HTML body.
 local function render_text(view)
     local paragraphs = { table.unpack(view.opening) }
+    -- Adds the lines as one paragraph, unless the first of them is missing.
     local function add(lines)
         if lines[1] then paragraphs[#paragraphs + 1] = table.concat(lines, "\n") end
     end

@@ -64,7 +64,8 @@ function M.start_index(tx, event_id) return (tx:get(M.start_change_key(event_id)
 local function attribute_text(value)
     if type(value) ~= "string" and type(value) ~= "number" then return nil end
     value = tostring(value)
-    return value:sub(1, (utf8.offset(value, TEXT_CHARACTERS_MAX + 1) or 0) - 1)
+    local cut = utf8.offset(value, TEXT_CHARACTERS_MAX + 1) -- nil if the text is shorter
+    return cut and value:sub(1, cut - 1) or value
 end
 
 --- Returns the details of an event that a mail shows: its title, place, start, time zone and duration.
@@ -83,11 +84,11 @@ end
 local function describe_place(place)
     if place.seat then return tickets.describe(place.seat) end
     if place.area then return ("%d × %s"):format(place.count, place.label) end
-    return place.label
+    return place.label -- The seat no longer exists, so only its label is known.
 end
 
---- Groups seats and standing places by event, and lists their names for each event. A very long list is truncated with
---- "…".
+--- Groups seats and standing places by event, and lists their names for each event. Only the first GONE_EVENTS_MAX
+--- events and GONE_SEATS_MAX places are listed. An event's list ends in "…" if some of its places are left out.
 ---@param places Place[]
 ---@return MailEvent[]
 function M.describe_places(places)
@@ -172,6 +173,7 @@ function M.read(tx, req)
         events = describe_tickets(tx, order, job.event)
     end
     if job.event and #events == 0 then return { job = job } end
+    -- `revision` versions the calendar entry. It rises when the order changes or an event is rescheduled.
     local revision = order.index
     for _, event in ipairs(events) do revision = math.max(revision, M.start_index(tx, event.id)) end
     return { job = job, contact = order.contact, events = events, key = link_key(tx, order), price = order.price,

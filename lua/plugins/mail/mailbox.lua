@@ -6,7 +6,7 @@ local html = require "usher.html"
 local M = {}
 
 local PREFIX, MAILS_MAX = "mailbox:", 50
--- The size limits of a stored mail. They ensure that the mail fits in one stored value.
+-- The size limits of a mail's bodies, so that the whole mail fits in one value of the key-value store.
 local HTML_BYTES_MAX, TEXT_BYTES_MAX = 40000, 16000
 local TIME_MAX = 9999999999999
 
@@ -51,7 +51,7 @@ local function body_of(message)
     local page = tostring(message.html)
     local body = (page:match "<body[^>]*>(.*)</body>" or page):gsub('"cid:([%w-]+)"', images)
     if #body <= HTML_BYTES_MAX then return body end
-    local text = message.text:sub(1, TEXT_BYTES_MAX):match "^.*\n"
+    local text = message.text:sub(1, TEXT_BYTES_MAX):match "^.*\n" -- Keep only whole lines.
     return html.template "<pre>{{text}}</pre>" { text = text }
 end
 
@@ -59,6 +59,7 @@ end
 ---@param ctx PluginContext
 ---@param message MailMessage
 function M.keep(ctx, message)
+    -- The key counts time backwards, so that the newest mail sorts first.
     ctx:set(("%s%013d:%s"):format(PREFIX, TIME_MAX - now(), message.id),
         { to = message.to.address, subject = message.subject, body = body_of(message) })
     local keys = ctx:keys(PREFIX)
@@ -72,7 +73,7 @@ function M.route(ctx)
     if not M.is_enabled(ctx) then return { status = 404, body = "Only the demo has a mailbox." } end
     local mails, template = {}, html.template(MAIL)
     for i, key in ipairs(ctx:keys(PREFIX)) do
-        local stored = ctx:get(key)
+        local stored = ctx:get(key) -- nil if the mail has been deleted in the meantime
         mails[#mails + 1] = stored and ('<details name="mail"%s>%s</details>'):format(i == 1 and " open" or "",
             template { subject = stored.subject, to = stored.to, body = html.raw(stored.body) })
     end

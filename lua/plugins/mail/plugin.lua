@@ -19,7 +19,7 @@ local PERMANENT_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
 local function send(ctx, job)
     local facts = assert(usher.mail_content { json.encode(job.data) })
     if facts.later_ms then return job:repeat_after(facts.later_ms) end
-    if not facts.contact then return end
+    if not facts.contact then return end -- The mail no longer applies.
     local message = compose(facts, ctx)
     message.id = job.id
     if mailbox.is_enabled(ctx) then return mailbox.keep(ctx, message) end

@@ -46,6 +46,7 @@ function M.find_orders(ctx, job)
     local request = ctx:get(job.data.key)
     if not request then return end
     local rows, problem, code = usher.search { request.email, limit = 1000 }
+    -- Returning an error makes the job retry. That would not help if the address is not a valid search text.
     if not rows and code ~= "BADARG" then return nil, problem end
     local count = 0
     for _, row in ipairs(rows or {}) do
@@ -53,6 +54,7 @@ function M.find_orders(ctx, job)
         then
             local result, message, result_code = usher.mail_tickets { row.order, for_visitor = true }
             if not result and result_code ~= "CONFLICT" then return nil, message end
+            -- An order whose events are all in the past gets no mail, so it does not count toward the limit.
             if result and not result.past then count = count + 1 end
         end
     end
@@ -73,6 +75,7 @@ function M.wait_route(ctx, req)
     if type(body.event) ~= "string" or #body.event > 200 or not body.event:find "^[^%s%c]+$" then
         return bad_request "the ID of an event is required"
     end
+    -- Keep the language only if it looks like a tag such as "de" or "en-GB".
     local language = type(body.language) == "string" and #body.language <= 35 and body.language:match "^%a%a[%w-]*$"
     ctx:set(wait_key(req.guest, body.event),
         { email = body.email, language = language or nil, event = body.event, expires_at = now() + 366 * DAY_MS })
@@ -83,6 +86,7 @@ end
 ---@param tx Tx
 ---@param order Order
 function M.mail_offer(tx, order)
+    -- The waiting list marks its holds with the metadata field `waited_since`.
     if order.status ~= "held" or not (order.metadata or ""):find '^{"waited_since":' then return end
     local key = wait_key(order.customer, order.seats[1].event.id)
     local request = tx:get(key)
@@ -103,8 +107,8 @@ function M.forget(tx, customer)
     return #keys > 0
 end
 
---- Returns true if the stored value `request` has expired, or if its event has started or was cancelled or removed. A
---- value with neither an expiry time nor an event, such as a mail in the demo's mailbox, is never outdated.
+--- Returns true if a stored record has expired, or if its event has started, was cancelled or was removed. A record
+--- with neither an expiry time nor an event, such as a mail in the demo's mailbox, is never outdated.
 local function is_outdated(tx, request)
     if (request.expires_at or math.huge) <= tx.now then return true end
     if not request.event then return false end
@@ -115,12 +119,14 @@ end
 --- The hook `tick`. It examines some of the plugin's stored values, and deletes those that can no longer be used.
 ---@param tx Tx
 function M.delete_outdated(tx)
+    -- The key "cursor" stores where the previous call stopped. It sorts before all other keys, so the scan skips it.
     local cursor = tx:get "cursor"
     local keys = tx:keys("", cursor or "cursor", KEYS_PER_TICK)
     for _, key in ipairs(keys) do
         if is_outdated(tx, tx:get(key)) then tx:set(key, nil) end
     end
-    if keys[KEYS_PER_TICK] ~= cursor then tx:set("cursor", keys[KEYS_PER_TICK]) end
+    local next_cursor = keys[KEYS_PER_TICK] -- nil after the last page
+    if next_cursor ~= cursor then tx:set("cursor", next_cursor) end
 end
 
 return M

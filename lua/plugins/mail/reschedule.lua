@@ -7,7 +7,7 @@ local triggers = require "triggers"
 local M = {}
 
 local DELAY_MS = 2 * 60 * 1000 -- A manager has this long to correct a mistyped date before any mail is sent.
-local STEP_ORDERS = 200 -- The most orders per transaction, which bounds how long other requests wait.
+local STEP_ORDERS = 200 -- One transaction visits at most this many orders, so that other requests need not wait long.
 local STEP_PERCENT = 30 -- One batch of orders ends at this percentage of the transaction's budget.
 
 --- The latest change of an event's start. requests.delete_outdated deletes it when the event has started.
@@ -29,6 +29,8 @@ function M.record(tx, event, previous)
     local key = content.start_change_key(event.id)
     local earlier = tx:get(key)
     local change = { event = event.id, index = tx.index, changed_at = tx.now, known_before = tx.index }
+    -- `known_start` is the start time that the buyers know. It stays nil if the job for an earlier change is half done,
+    -- because only some buyers have been told.
     if not earlier or earlier.done then
         change.known_start = previous
     elseif not earlier.after then
@@ -43,6 +45,7 @@ end
 ---@param change StartChange
 local function needs_mail(order, event, change)
     if order.booked_at > change.changed_at then return false end
+    -- If the start was changed back, only orders that were written in between may have seen the other time.
     return event.starts_at ~= change.known_start or order.index >= change.known_before
 end
 

@@ -38,6 +38,7 @@ function M.schedule_reminders(tx, order)
         local event = place.event
         if event ~= previous and event.starts_at and event.starts_at - settings.remind_before > tx.now then
             local index = content.start_index(tx, event.id)
+            -- The key prevents duplicate reminders. After a reschedule, `index` differs, so a new one is added.
             tx:enqueue("remind",
                 { kind = "reminder", order = order.id, owner = owner, event = event.id, start_index = index },
                 { at = event.starts_at - settings.remind_before, key = ("%s/%s/%d"):format(owner, event.id, index) })
@@ -110,6 +111,7 @@ function M.resend(tx, req)
     end
     if req.for_visitor then
         if is_past(tx, order) then return { queued = false, past = true } end
+        -- Limit how often a visitor can trigger the mail. No second job with this key is added while the first waits.
         local _, is_first = tx:enqueue("cooldown", nil, { key = order.id, delay = tx.plugin.settings.resend_every })
         if not is_first then return { queued = false } end
     end

@@ -23,7 +23,8 @@ local function each(ctx, path, visit)
     local query = "limit=250"
     while query do
         local page = request(ctx, "GET", path .. "?" .. query)
-        for _, object in ipairs(page._embedded[path:match "%a+$"]) do
+        local list_name = path:match "%a+$" -- For example, "refunds" for /v2/payments/ID/refunds.
+        for _, object in ipairs(page._embedded[list_name]) do
             if visit(object) == false then return end
         end
         query = page._links.next and page._links.next.href:match "%?(.*)"
@@ -78,6 +79,7 @@ local function cancel(ctx, attempt) request(ctx, "DELETE", path_of(attempt.refer
 --- Calls `visit` for each completed Mollie payment that Usher has created since the time `from`.
 local function each_payment(ctx, from, visit)
     each(ctx, "/v2/payments", function(payment)
+        -- Mollie lists the newest payment first. Returning false stops the iteration, and true continues it.
         if time(payment.createdAt) // 1000 < from // 1000 then return false end
         local attempt = metadata_field(payment, "usher_payment")
         if payment.status ~= "paid" or not attempt then return true end

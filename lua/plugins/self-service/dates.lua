@@ -42,12 +42,13 @@ local function same_places(order, event)
     return places
 end
 
---- Returns adjacent seats at another event that include as many wheelchair spaces as the order has (`wheelchairs`), or
---- nil.
+--- Finds adjacent seats at `event` for an order that has `wheelchairs` wheelchair spaces. Returns one new place for
+--- each of the order's seats, or nil if no block has that many wheelchair spaces.
 local function accessible_places(tx, order, event, wheelchairs)
     local start = event:seat(order.seats[1].label)
     local block = start and tx:near(start, #order.seats, { wheelchairs = wheelchairs, far = true, most = 1 })[1]
     if not block then return nil end
+    -- Split the block into wheelchair spaces (true) and ordinary seats (false), so that each ticket keeps its kind.
     local by_access, places = { [true] = {}, [false] = {} }, {}
     for _, seat in ipairs(block) do table.insert(by_access[seat.accessible], seat) end
     for i, old in ipairs(order.seats) do
@@ -56,7 +57,8 @@ local function accessible_places(tx, order, event, wheelchairs)
     return places
 end
 
---- Returns the best adjacent seats of the order's category at another event, or nil.
+--- Returns the best adjacent seats of the order's category at another event, or nil if there are none. It also returns
+--- nil for an order with standing places or with seats of several categories.
 local function best_places(tx, order, event)
     local old, types, wheelchairs = order.seats, {}, 0
     for i, place in ipairs(old) do
@@ -76,15 +78,16 @@ end
 
 --- Returns the places that the order would get at an event and their price, or nil if the rules allow none.
 local function find_places(tx, order, event)
-    local function judged(places)
+    -- Returns `places` and their price if the rules let the order move there.
+    local function if_allowed(places)
         if not places then return nil end
         local allowed, price = tx:judge { verb = "reseat", order = order, customer = order.customer, seats = places,
             leaves = order.seats, price = true }
         return allowed and places, price
     end
-    local places, price = judged(same_places(order, event))
+    local places, price = if_allowed(same_places(order, event))
     if places then return places, price end
-    return judged(best_places(tx, order, event))
+    return if_allowed(best_places(tx, order, event))
 end
 
 --- Returns the choices for the form's field `date`, each with the new seats and their price.
@@ -101,8 +104,9 @@ function M.choices(tx, order, most)
             local places, price
             if is_other_date(tx, from, event) then places, price = find_places(tx, order, event) end
             if places and price then
+                local with_weekday = true
                 choices[#choices + 1] = { value = event.id, label = formats.join {
-                    formats.time(event.starts_at, event, true), formats.places(places),
+                    formats.time(event.starts_at, event, with_weekday), formats.places(places),
                     formats.amount(price, order.currency) } }
             end
         end
@@ -118,19 +122,19 @@ function M.change(tx, req)
     local _, count = terms.select(tx, order, "change", "all")
     local places = is_other_date(tx, event_of(order), req.date) and find_places(tx, order, req.date)
     if not places then words.reject(order, "DENIED", "no_date") end
-    local paid, refunded, answers = order.paid, order.refunded, order.ticket_answers
+    local paid_before, refunded_before, answers = order.paid, order.refunded, order.ticket_answers
     -- Add the change fee before the move. If the new seats are cheaper, the fee is then deducted from the refund.
     local fee = count * tx.plugin.settings.change_fee
     if fee > 0 then change_fees.charge(tx, order, fee) end
-    local fee_counts_as_paid = order.paid > paid
+    local fee_counts_as_paid = order.paid > paid_before
     tx:reseat(order, places)
     if answers then tx:set_answers(order, nil, answers) end
     -- If an order was paid outside Usher, the ledger assumes that the caller also settles any price difference outside
     -- Usher. A buyer cannot do that, so such a change is rejected.
-    if fee_counts_as_paid or order.paid > paid or order.refunded > refunded then
+    if fee_counts_as_paid or order.paid > paid_before or order.refunded > refunded_before then
         words.reject(order, "DENIED", "paid_elsewhere")
     end
-    local refund = paid - order.paid
+    local refund = paid_before - order.paid
     local key = "change_done"
     if order.balance > 0 then
         key = "change_balance"

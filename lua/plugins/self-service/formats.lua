@@ -40,6 +40,7 @@ local function word_at(list, position) return list:match(("[^ ]+ "):rep(position
 ---@return Label
 function M.amount(amount, currency)
     local sign, whole, fraction = money.decimal(amount, currency):match "^(%-?)(%d+)%.?(%d*)$"
+    -- Insert a space after every three digits, counting from the right. Each language replaces it with its separator.
     local grouped = whole:reverse():gsub("%d%d%d", "%0 "):reverse():gsub("^ ", "")
     return in_each_language(function(language)
         local number = grouped:gsub(" ", language.group) .. (fraction ~= "" and language.point .. fraction or "")
@@ -58,9 +59,10 @@ end
 function M.time(ms, event, with_weekday)
     local date = event.time_zone and time.date(ms, event.time_zone) or time.date(ms + (event.utc_offset_ms or 0))
     return in_each_language(function(language)
-        return ("%s%s, %s%s"):format(with_weekday and word_at(language.weekdays, date.weekday) .. " " or "",
-            language.date:format(date.day, word_at(language.months, date.month), date.year), date.time:sub(1, 5),
-            event.utc_offset_ms and "" or " UTC")
+        local weekday = with_weekday and word_at(language.weekdays, date.weekday) .. " " or ""
+        local day = language.date:format(date.day, word_at(language.months, date.month), date.year)
+        local hours_and_minutes = date.time:sub(1, 5)
+        return ("%s%s, %s%s"):format(weekday, day, hours_and_minutes, event.utc_offset_ms and "" or " UTC")
     end)
 end
 
@@ -70,14 +72,15 @@ local function group_places(places)
     local groups = {}
     for _, place in ipairs(places) do
         ---@type table?, table?
-        local last, name = groups[#groups], place.seat and tickets.describe(place.seat)
-        if not name then
+        local last, seat = groups[#groups], place.seat and tickets.describe(place.seat)
+        if not seat then
             groups[#groups + 1] = { text = ("%d × %s%s"):format(place.count, place.area.label,
                 place.type and " " .. place.type or "") }
-        elseif last and last.row == name.row and last.section == name.section and last.table == name.table then
-            table.insert(last.numbers, name.number)
+        elseif last and last.row == seat.row and last.section == seat.section and last.table == seat.table then
+            table.insert(last.numbers, seat.number)
         else
-            groups[#groups + 1], name.numbers = name, { name.number }
+            seat.numbers = { seat.number } -- This seat starts a new group.
+            groups[#groups + 1] = seat
         end
     end
     return groups

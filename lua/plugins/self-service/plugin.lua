@@ -15,10 +15,10 @@ local words = require "words"
 local function cancel(tx, req)
     local order = req.order
     local places, count, is_whole = terms.select(tx, order, "cancel", req.tickets)
-    local paid = order.paid
+    local paid_before = order.paid
     local fees = count * tx.plugin.settings.cancel_fee + (is_whole and change_fees.of(tx, order) or 0)
     tx:finish(order, "cancelled", not is_whole and places or nil, { keep = fees, owed = true })
-    local refund = paid - order.paid
+    local refund = paid_before - order.paid
     return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
         { amount = formats.amount(refund, order.currency) }) }
 end
@@ -35,10 +35,11 @@ end
 local function pass(tx, req)
     local order = req.order
     local places, _, is_whole = terms.select(tx, order, "pass", req.tickets)
-    if #req.email > 254 or not req.email:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;".]+%.[^%s%c@<>,;"]*[^%s%c@<>,;".]$'
-        or req.email:find("..", 1, true) or #req.name > 200 or req.name:find "%c" then
-        words.reject(order, "BADARG", "bad_recipient")
-    end
+    -- Exactly one address of the form NAME@HOST.DOMAIN.
+    local is_address = #req.email <= 254
+        and req.email:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;".]+%.[^%s%c@<>,;"]*[^%s%c@<>,;".]$'
+        and not req.email:find("..", 1, true)
+    if not is_address or #req.name > 200 or req.name:find "%c" then words.reject(order, "BADARG", "bad_recipient") end
     if is_whole and resale.has_offers(tx, order) then words.reject(order, "CONFLICT", "offer_open") end
     local language = (order.contact or {}).language
     local part = is_whole and order or tx:split(order, places)

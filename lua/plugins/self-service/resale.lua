@@ -73,6 +73,7 @@ end
 --- Cancels one ticket for resale without refunding it. Returns two amounts: what an ordinary cancellation would have
 --- refunded, and the ticket's price including non-refundable charges. Neither includes the fees for changing the date.
 local function cancel_and_keep(tx, order, ticket)
+    -- `seats` is nil for the order's last ticket, which cancels the whole order. Only then do the change fees count.
     local seats = (#order.seats > 1 or order.seats[1].count > 1) and { ticket } or nil
     local fees = seats and 0 or change_fees.of(tx, order)
     local paid, price, amount = order.paid, order.price - fees, 0
@@ -82,7 +83,8 @@ local function cancel_and_keep(tx, order, ticket)
         deny "undone"
     end)
     tx:finish(order, "cancelled", seats, { keep = amount + fees, owed = true })
-    return amount, math.max(amount, price - (seats and order.price or 0))
+    local remaining_price = seats and order.price or 0
+    return amount, math.max(amount, price - remaining_price)
 end
 
 --- Implements the command `offer-tickets`, which cancels the selected tickets and creates a resale offer for each.
@@ -106,6 +108,7 @@ function M.offer(tx, req)
             tx:enqueue("check-offer", { offer = key }, { at = math.min(ends_at, tx.now + CHECK_EVERY_MS) })
         end
     end
+    -- A balance means that the remaining tickets have lost a discount.
     if order.balance > 0 then words.reject(order, "DENIED", "only_together") end
     tx:set("number", number)
     count_offers(tx, order.id, count)
@@ -155,6 +158,7 @@ end
 ---@param tx Tx
 ---@param order Order
 function M.booked(tx, order)
+    -- Skip this if nothing is on offer, or if this booking returns an unsold ticket to its seller.
     if not tx:keys("offer/", nil, 1)[1] or tx:get "returning" == order.id then return end
     each_offer(tx, order.seats, nil, function(key, offer)
         offer.buyer = order.id
@@ -192,7 +196,7 @@ local function return_ticket(tx, key, offer, event)
     tx:amend(order, { price = offer.price })
     tx:confirm(order, { rules = false, unpaid = true })
     tx:set("returning", nil)
-    tx:waive(seller, offer.price, order)
+    tx:waive(seller, offer.price, order) -- Move the money from the seller's old order to the new one.
 end
 
 --- Returns whether another customer holds the offered ticket or has booked it without paying, so that the sale may
@@ -213,6 +217,7 @@ function M.check(tx, req)
     local offer = key:find "^offer/" and tx:get(key)
     if not offer then return { open = false } end
     local event = tx:event(offer.event)
+    -- If the event was removed or cancelled, or has started, the seller is refunded at once.
     if event and event.attributes.cancelled ~= true and (event.starts_at or 0) > tx.now then
         local ends_at = math.min(offer.ends_at, terms.deadline(tx, event))
         if ends_at > tx.now then return { open = true, wait_ms = math.min(ends_at - tx.now, CHECK_EVERY_MS) } end

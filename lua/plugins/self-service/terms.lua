@@ -22,6 +22,7 @@ end
 local function order_obstacle(tx, order, action)
     if not tx.plugin.settings[action] then return "not_offered" end
     if order.status ~= "booked" then return "not_booked" end
+    -- An order that is not fully paid can only be cancelled or moved to another date.
     if action ~= "cancel" and action ~= "change" and order.balance > 0 then return "not_paid" end
 end
 
@@ -32,10 +33,12 @@ end
 local function list_places(tx, order)
     local used, position, list = tickets.used(tx, order), 0, {}
     for i, place in ipairs(order.seats) do
+        local type_suffix = place.area and place.type and "=" .. place.type or ""
         local entry = { place = place, obstacle = M.deadline(tx, place.event) <= tx.now and "too_late" or nil,
-            value = ("%s:%s%s"):format(place.event and place.event.id, place.label,
-                place.area and place.type and "=" .. place.type or "") }
-        for k = position + 1, position + place.count do entry.obstacle = used[k] and "used" or entry.obstacle end
+            value = ("%s:%s%s"):format(place.event and place.event.id, place.label, type_suffix) }
+        for ticket = position + 1, position + place.count do -- `used` is indexed by position in `order.tickets`.
+            if used[ticket] then entry.obstacle = "used" end
+        end
         list[i], position = entry, position + place.count
     end
     return list
@@ -64,7 +67,8 @@ function M.select(tx, order, action, choice)
     local places, count, total = {}, 0, 0
     for _, entry in ipairs(list_places(tx, order)) do
         total = total + entry.place.count
-        if choice == "all" or choice == entry.value and count == 0 then
+        local is_first_match = choice == entry.value and count == 0
+        if choice == "all" or is_first_match then
             if entry.obstacle then words.reject(order, "DENIED", entry.obstacle) end
             places[#places + 1] = M.part_of(entry.place, choice == "all" and entry.place.count or 1)
             count = count + places[#places].count
@@ -96,6 +100,7 @@ function M.choices(tx, order, action)
     if all_allowed and (#list > 1 or list[1].place.count > 1) then
         table.insert(choices, 1, { value = "all", label = words.label "all" })
     end
+    -- A change of date moves the whole order, so it is offered only if every ticket may move.
     return (all_allowed or action ~= "change") and choices or json.list {}
 end
 

@@ -5,7 +5,7 @@ local url = require "usher.url"
 -- Every request specifies this version of Stripe's API, so the Stripe account's default version does not matter.
 local API_VERSION = "2025-03-31.basil"
 local TOLERANCE_SECONDS = 300
-local SESSION_MS = 35 * 60000 -- Stripe requires at least 30 minutes.
+local SESSION_MS = 35 * 60000 -- How long a Stripe checkout page stays open. Stripe's minimum is 30 minutes.
 
 -- ---- Requests ----
 
@@ -42,21 +42,22 @@ end
 
 -- ---- Amounts ----
 
--- Stripe's unit differs from that of ISO 4217 for these currencies. To convert an amount for Stripe, multiply it by the
--- first number and divide it by the second.
-local SCALES = { ISK = { 100, 1 }, UGX = { 100, 1 }, MGA = { 1, 100 } }
+-- Stripe's unit differs from the minor unit of ISO 4217 for these currencies. `stripe` of Stripe's units are worth as
+-- much as `minor` minor units.
+local SCALES = { ISK = { stripe = 100, minor = 1 }, UGX = { stripe = 100, minor = 1 },
+    MGA = { stripe = 1, minor = 100 } }
 
 --- Converts an amount in minor units to Stripe's unit, which differs for a few currencies.
 local function to_stripe(amount, currency)
-    local scale = SCALES[currency] or { 1, 1 }
-    if amount * scale[1] % scale[2] ~= 0 then error("Stripe accepts only whole amounts of " .. currency, 0) end
-    return amount * scale[1] // scale[2]
+    local scale = SCALES[currency] or { stripe = 1, minor = 1 }
+    if amount * scale.stripe % scale.minor ~= 0 then error("Stripe accepts only whole amounts of " .. currency, 0) end
+    return amount * scale.stripe // scale.minor
 end
 
 --- Converts an amount in Stripe's unit to minor units.
 local function from_stripe(amount, currency)
-    local scale = SCALES[currency:upper()] or { 1, 1 }
-    return amount * scale[2] // scale[1]
+    local scale = SCALES[currency:upper()] or { stripe = 1, minor = 1 }
+    return amount * scale.minor // scale.stripe
 end
 
 -- ---- Payments ----

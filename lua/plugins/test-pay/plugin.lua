@@ -36,6 +36,7 @@ local function is_allowed(ctx) return crypto.equal(ctx.secrets.allow, "free tick
 --- Starts a pretend payment, and returns the URL of this plugin's own checkout page.
 local function start(ctx, attempt, checkout)
     if not is_allowed(ctx) then return nil, "test payments are not allowed here" end
+    -- The checkout page has the same URL as the return page, with /checkout/ in place of /return/.
     return { reference = attempt.payment, url = (checkout.return_url:gsub("/return/(%w+)$", "/checkout/%1")) }
 end
 

@@ -5,6 +5,7 @@ local money = require "usher.money"
 --- Returns a creditor reference (ISO 11649) for an attempt. Its check digits let banks catch a typing error.
 local function creditor_reference(attempt_id)
     local body, remainder = attempt_id:sub(-12), 0
+    -- Read the text as one decimal number, with A = 10 to Z = 35, and take it modulo 97.
     for char in (body .. "RF00"):gmatch "." do
         local value = tonumber(char, 36)
         remainder = (remainder * (value < 10 and 10 or 100) + value) % 97
