@@ -39,7 +39,10 @@ local function must(response, message, code, hint)
 end
 
 --- Returns the local date `offset` days from today, such as "2027-03-05".
-local function day(offset) return date(time(date(now(), zone).date) + offset * DAY_MS).date end
+local function day(offset)
+    local today = date(now(), zone).date
+    return date(time(today) + offset * DAY_MS).date -- Add the days in UTC, where all days are equally long.
+end
 
 --- Returns the rows of the chart: eleven in the stalls, of which C to F are premium, and four in the balcony.
 local function rows()
@@ -63,8 +66,9 @@ local function install_plugins()
     for _, plugin in ipairs(list) do installed[plugin.name] = true end
     -- The demo's cinema has no currency, so if a policy gives it prices, its buyers can only pay at the door.
     for _, plugin in ipairs { { "test-pay", "pay_at_door=true" }, { "mail", "venue=The Playhouse" } } do
-        if not installed[plugin[1]] then
-            must(usher.call("usher:install-plugin", { plugin[1], set = { plugin[2] }, yes = true, author = "demo" }))
+        local name, setting = plugin[1], plugin[2]
+        if not installed[name] then
+            must(usher.call("usher:install-plugin", { name, set = { setting }, yes = true, author = "demo" }))
         end
     end
 end
@@ -82,14 +86,15 @@ end
 --- Returns the event ID of tonight's performance, and adds that performance if necessary. A new performance starts at
 --- 19:30, or later if less than an hour would remain to buy tickets. After 22:30, tomorrow's performance is used.
 local function tonight(production)
+    -- Find the first start, at half past, that is at least an hour away. `hour` becomes 24 if there is none today.
     local hour = 19
     while hour <= 23 and time(("%s %d:30"):format(day(0), hour), zone) < now() + HOUR_MS do hour = hour + 1 end
-    for offset = 0, 1 do
-        for _, one in ipairs(must(usher.programme { production = production, day = day(offset) }).dates) do
+    for days_ahead = 0, 1 do
+        for _, one in ipairs(must(usher.programme { production = production, day = day(days_ahead) }).dates) do
             if one.starts_at > now() then return one.event end
         end
-        if offset == 1 or hour <= 23 then
-            local start = ("%s %d:30"):format(day(offset), offset == 0 and hour or 19)
+        if days_ahead == 1 or hour <= 23 then
+            local start = ("%s %d:30"):format(day(days_ahead), days_ahead == 0 and hour or 19)
             return must(usher.add_dates { production, start }).dates[1].event
         end
     end
@@ -102,6 +107,7 @@ local EXTRA_SOLD = { premium = 2, stalls = 0, balcony = -2 }
 --- random number generator with a fixed seed, so they are the same on every run.
 local function parties()
     local list, state = {}, 7
+    -- Returns a number from 0 to sides - 1, from a linear congruential generator.
     local function roll(sides)
         state = (state * 1103515245 + 12345) % 2147483648
         return state // 65536 % sides
@@ -128,11 +134,13 @@ end
 --- Sells half of an event's seats, unless an earlier run of this script has done so. Seats that are occupied or that
 --- the rules reject are skipped.
 local function sell_half(event)
-    if must(usher.orders { event = event, customer = "demo-" .. MAILED_ORDERS + 1 })[1] then return end
+    local first_named_customer = "demo-" .. (MAILED_ORDERS + 1)
+    if must(usher.orders { event = event, customer = first_named_customer })[1] then return end
     for i, seats in ipairs(parties()) do
         local name = BUYERS[(i - 1) % #BUYERS + 1]
         -- The orders that get a mail belong to guests, because only a guest's mail has a link to the order.
         local customer = i <= MAILED_ORDERS and "guest-" .. crypto.hex(crypto.random(16)) or "demo-" .. i
+        -- Every fourth buyer pays cash, and every ninth uses the promotion code.
         usher.sell { event, customer, seats, name = name, method = i % 4 == 0 and "cash" or "card",
             email = i <= MAILED_ORDERS and name:lower() .. "@example.com" or nil,
             code = i % 9 == 0 and { CODE } or nil }
