@@ -112,7 +112,8 @@ end
 ---@return string|nil bytes The bytes, or nil if the text is malformed.
 function M.from_base64url(text)
     if text:find "[+/]" then return nil end
-    return (native.unbase64(text:gsub("[-_]", { ["-"] = "+", ["_"] = "/" }) .. ("="):rep(-#text % 4)))
+    local padding = ("="):rep(-#text % 4) -- Up to a multiple of 4 characters.
+    return (native.unbase64(text:gsub("[-_]", { ["-"] = "+", ["_"] = "/" }) .. padding))
 end
 
 return M

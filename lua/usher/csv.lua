@@ -17,6 +17,7 @@ local BYTE_ORDER_MARK = "\u{FEFF}"
 function M.cell(value)
     if type(value) == "table" then error("csv: a cell cannot hold a table", 2) end
     local text = value == nil and "" or tostring(value)
+    -- A negative number starts with "-", but is not a formula.
     local is_number = type(value) == "number" or text:find "^%-%d+$" or text:find "^%-%d+[.,]%d+$"
     if not is_number and text:find "^['%s]*[=+@-]" then text = "'" .. text end
     return text:find '[",;\t\r\n]' and syntax.quote(text) or text
@@ -36,6 +37,7 @@ function M.encode(rows, options)
     options = options or {}
     local columns, separator, lines = options.columns, options.separator or ",", {}
     if not separator:find "^[,;\t]$" then error("csv.encode: the separator must be `,`, `;` or a tab", 2) end
+    -- Takes the cells from the fields `names` of `row`, or without `names` from its list elements.
     local function add_line(row, names)
         local cells = {}
         for i = 1, #(names or row) do cells[i] = M.cell(row[names and names[i] or i]) end
@@ -51,6 +53,7 @@ end
 --- Returns the separator (comma, semicolon or tab) that occurs most often in the first line. Returns nil if two
 --- separators are tied.
 local function detect_separator(text)
+    -- Ignore quoted text, because separators in it do not count.
     local first_line = text:sub(1, 65536):gsub('"[^"]*"', ""):match "[^\r\n]+" or ""
     local best, most, tied = ",", 0, false
     for _, separator in ipairs { ",", ";", "\t" } do
@@ -68,6 +71,7 @@ end
 local function read_cell(text, at, separator)
     if text:sub(at, at) ~= '"' then return text:match("^([^\r\n" .. separator .. "]*)()", at) end
     local cell, after = syntax.read_quoted(text, at)
+    -- The closing quote must be followed by a separator, a line break or the end of the text.
     if after <= #text and not text:find("^[\r\n" .. separator .. "]", after) then return nil end
     return cell, after
 end
@@ -87,6 +91,7 @@ end
 --- Reads the row at position `at`. Returns its cells and the position of the next row. If a cell's quotes are
 --- malformed, returns nil and that cell's column number.
 local function read_row(text, at, separator)
+    -- If the row ends before any quote or apostrophe appears, it can simply be split.
     local line, stop, next_row = text:match("^([^\r\n\"']*)()\r?\n?()", at)
     if next_row > stop or stop > #text then return split_plain(line, separator), next_row end
     local cells = {}
@@ -105,8 +110,8 @@ local function reject(row, message, ...) return nil, ("row %d: " .. message):for
 local function column_names(cells)
     local names, seen = {}, {}
     for i, cell in ipairs(cells) do
-        local name = cell:match "%S.*" or ""
-        name = name:match "^.*%S" or ""
+        local name = cell:match "%S.*" or "" -- Remove leading spaces.
+        name = name:match "^.*%S" or "" -- Remove trailing spaces.
         if name ~= "" and seen[name] then return nil, name end
         names[i], seen[name] = name, true
     end
@@ -137,13 +142,14 @@ function M.decode(text, options)
     at = at or 1
     while at <= #text do
         local blank = text:find("^[\r\n]", at)
-        local cells, after = read_row(text, at, separator)
-        number, at = number + 1, after
+        local cells, next_row_or_bad_column = read_row(text, at, separator)
+        number, at = number + 1, next_row_or_bad_column
         if not cells then
-            return reject(number, 'cell %d must end with a quote; write "" for a quote inside it', after)
+            return reject(number, 'cell %d must end with a quote; write "" for a quote inside it',
+                next_row_or_bad_column)
         elseif not options.header then
             rows[#rows + 1] = not blank and cells or nil
-        elseif table.concat(cells):find "%S" and names then
+        elseif table.concat(cells):find "%S" and names then -- A data row.
             local row = {}
             for i = 1, math.max(#names, #cells) do
                 if (names[i] or "") ~= "" then
@@ -153,7 +159,7 @@ function M.decode(text, options)
                 end
             end
             rows[#rows + 1] = row
-        elseif table.concat(cells):find "%S" then
+        elseif table.concat(cells):find "%S" then -- The first row that is not blank is the header.
             local repeated
             names, repeated = column_names(cells)
             if not names then return reject(number, "two columns are named `%s`; rename one of them", repeated) end

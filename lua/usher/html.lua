@@ -42,69 +42,71 @@ local URL_ATTRIBUTES = set_of "href src action formaction poster cite background
 local CODE_ATTRIBUTES = set_of "style srcdoc data"
 local SAFE_SCHEMES = set_of "http https mailto tel cid"
 
--- The states of a simplified HTML tokenizer. Each function consumes some of `text` from position `at`, updates
--- `position`, and returns where to continue, or nil at the end of the text.
+-- A simplified HTML tokenizer, with one function for each state. Each function consumes some of `text` from offset `at`
+-- and updates the table `parser`. It returns the offset at which to continue, or nil at the end of the text.
 local states = {}
 
---- Scans HTML text from offset `at` to the next tag or comment, updating the parser state `position`. Returns the next
---- offset, or nil.
-function states.text(position, text, at)
+--- Scans plain text from offset `at` to the next tag or comment. Returns the next offset, or nil.
+function states.text(parser, text, at)
     local start, name, after = text:match("()<(/?[%w!:-]*)()", at)
     if name and name:find "^!%-%-" then
-        position.state = "comment"
-        return start + 2
-    elseif name and (name ~= "" or after > #text) then
-        position.state, position.element = "tag", name:lower()
+        parser.state = "comment"
+        return start + #"<!"
+    elseif name and (name ~= "" or after > #text) then -- A lone `<` starts a tag only if a `{{...}}` may follow it.
+        parser.state, parser.element = "tag", name:lower()
     end
     return after
 end
 
---- Scans to the end of an HTML comment, updating the parser state `position`. Returns the next offset, or nil.
-function states.comment(position, text, at)
+--- Scans to the end of an HTML comment. Returns the next offset, or nil.
+function states.comment(parser, text, at)
     local after = text:match("%-%->()", at)
-    if after then position.state = "text" end
+    if after then parser.state = "text" end
     return after
 end
 
---- Scans the next attribute or the end of a tag, updating the parser state `position`. Returns the next offset, or nil.
-function states.tag(position, text, at)
-    local name, quote, after = text:match("^[%s/]*([^%s/>=]+)%s*=%s*([\"'])()", at)
+--- Scans the next attribute or the end of a tag. Returns the next offset, or nil.
+function states.tag(parser, text, at)
+    local name, quote, after = text:match("^[%s/]*([^%s/>=]+)%s*=%s*([\"'])()", at) -- name=" or name='
     if name then
-        position.state, position.attribute, position.quote, position.prefix = "attribute", name:lower(), quote, ""
+        parser.state, parser.attribute, parser.quote, parser.prefix = "attribute", name:lower(), quote, ""
         return after
     end
-    after = text:match("^[%s/]*>()", at)
-    if not after then return text:match("^[%s/]*[^%s>]+()", at) end
-    position.state = (position.element == "script" or position.element == "style") and "code" or "text"
+    after = text:match("^[%s/]*>()", at) -- the end of the tag
+    if not after then return text:match("^[%s/]*[^%s>]+()", at) end -- Skip an attribute without a quoted value.
+    parser.state = (parser.element == "script" or parser.element == "style") and "code" or "text"
     return after
 end
 
 --- Scans to the end of a quoted attribute value and returns the next offset. If the value does not end within `text`,
---- the function appends the rest of the text to position.prefix and returns nil.
-function states.attribute(position, text, at)
-    local after = text:match(position.quote .. "()", at)
-    if after then position.state = "tag" else position.prefix = position.prefix .. text:sub(at) end
+--- the function appends the rest of the text to parser.prefix and returns nil.
+function states.attribute(parser, text, at)
+    local after = text:match(parser.quote .. "()", at)
+    if after then parser.state = "tag" else parser.prefix = parser.prefix .. text:sub(at) end
     return after
 end
 
 --- Scans to the closing tag of a script or style element. Returns the next offset, or nil.
-function states.code(position, text, at)
-    local after = text:lower():match("</" .. position.element .. "()", at)
-    if after then position.state, position.element = "tag", "/" end
+function states.code(parser, text, at)
+    local after = text:lower():match("</" .. parser.element .. "()", at)
+    -- Replace the element's name with "/", so that the `>` of the closing tag does not start another script or style.
+    if after then parser.state, parser.element = "tag", "/" end
     return after
 end
 
---- Returns where in the HTML a `{{name}}` tag stands, given the parser state `position`: "text", "attribute", or "url"
---- if the value could set a URL's scheme. Returns nil if escaping cannot make a value safe there.
-local function value_context(position)
-    if position.state == "text" then return "text" end
-    local name = position.attribute
-    if position.state ~= "attribute" or name:find "^on" or CODE_ATTRIBUTES[name] or position.element == "script" then
+--- Returns the context of a `{{name}}` tag at the parser's position: "text", "attribute", or "url" if the value could
+--- set a URL's scheme. Returns nil if escaping cannot make a value safe there.
+local function value_context(parser)
+    if parser.state == "text" then return "text" end
+    local name = parser.attribute
+    -- Within a tag, only quoted attribute values are safe, and only if they hold no code (as `onclick` and `style` do).
+    if parser.state ~= "attribute" or name:find "^on" or CODE_ATTRIBUTES[name] or parser.element == "script" then
         return nil
     end
     if not URL_ATTRIBUTES[name] then return "attribute" end
-    local scheme, delimiter = position.prefix:match "^([^:/?#]*)(.?)"
-    local safe = SAFE_SCHEMES[scheme:lower()] or position.prefix:find "^data:image/"
+    -- `prefix` is the part of the URL before the value. The scheme is still open until one of :/?# appears.
+    local scheme, delimiter = parser.prefix:match "^([^:/?#]*)(.?)"
+    local safe = SAFE_SCHEMES[scheme:lower()] or parser.prefix:find "^data:image/"
     if delimiter == ":" and not safe then return nil end
     return delimiter == "" and "url" or "attribute"
 end
@@ -113,31 +115,34 @@ end
 
 --- Parses a template into a list of nodes. A node is a string of HTML, a value, or a section with nodes of its own.
 local function compile(source)
-    local sections, position, line, at = { { line = 1 } }, { state = "text" }, 1, 1
+    -- `sections` is the stack of open sections. Its first element stands for the whole template.
+    local sections, parser, line, at = { { line = 1 } }, { state = "text" }, 1, 1
     local function fail(message, ...) error(("html.template: line %d: " .. message):format(line, ...), 4) end
     while true do
         local start = source:find("{{", at, true)
         local literal, nodes = source:sub(at, (start or 0) - 1), sections[#sections]
-        nodes[#nodes + 1], line = literal, line + select(2, literal:gsub("\n", ""))
+        local _, newlines = literal:gsub("\n", "")
+        nodes[#nodes + 1], line = literal, line + newlines
         local offset = 1
-        while offset do offset = states[position.state](position, literal, offset) end
+        while offset do offset = states[parser.state](parser, literal, offset) end
         if not start then break end
         local stop = source:find("}}", start, true) or fail "`{{` is not closed"
         local tag = source:sub(start + 2, stop - 1)
+        -- `kind` is "" for a value, "#" or "^" for the start of a section, "/" for its end, and otherwise nil.
         local kind, name, optional = tag:match "^%s*([#^/]?) ?([%w_.]+)(%??)%s*$"
-        local place = position.state .. (position.state == "attribute" and position.attribute or "")
+        local place = parser.state .. (parser.state == "attribute" and parser.attribute or "")
         at, line = stop + 2, line + select(2, tag:gsub("\n", ""))
         if kind == "" then
-            local context = value_context(position)
+            local context = value_context(parser)
                 or fail("{{%s}} cannot be escaped here; put it between tags or in an ordinary quoted attribute", name)
             nodes[#nodes + 1] = { name = name, line = line, context = context, optional = optional == "?" }
         elseif kind == "/" then
             if nodes.name ~= name then fail("{{/%s}} does not close an open section", name) end
             if nodes.place ~= place then fail("the section %s must end in the part of a tag where it starts", name) end
-            sections[#sections], position.prefix = nil, nodes.prefix or position.prefix
+            sections[#sections], parser.prefix = nil, nodes.prefix or parser.prefix
         elseif kind then
             sections[#sections + 1] = { name = name, line = line, inverted = kind == "^", place = place,
-                prefix = position.prefix }
+                prefix = parser.prefix }
             nodes[#nodes + 1] = sections[#sections]
         elseif not tag:find "^!" then
             fail("{{%s}} is not a valid tag; to insert HTML, pass html.raw(text) to {{name}}", tag)
@@ -176,14 +181,17 @@ local function render_value(node, value)
     end
     local text = tostring(value)
     local scheme = node.context == "url" and text:match "^([^:/?#]*):"
-    return scheme and not SAFE_SCHEMES[scheme:lower()] and "#" or M.escape(text)
+    if scheme and not SAFE_SCHEMES[scheme:lower()] then return "#" end -- For example, a "javascript:" URL.
+    return M.escape(text)
 end
 
 --- Returns the items over which a `{{#name}}` section repeats. A list is returned unchanged. nil, false and "" render
 --- nothing, and any other value renders once.
 local function section_items(value)
-    if type(value) == "table" and (value[1] ~= nil or next(value) == nil) then return value end
-    return { value ~= "" and value or nil }
+    local is_list = type(value) == "table" and (value[1] ~= nil or next(value) == nil)
+    if is_list then return value end
+    if not value or value == "" then return {} end
+    return { value }
 end
 
 --- Appends the HTML of the nodes to the list `out`.
@@ -191,11 +199,11 @@ local function render(nodes, scopes, out)
     for _, node in ipairs(nodes) do
         if type(node) == "string" then
             out[#out + 1] = node
-        elseif node.context then
+        elseif node.context then -- {{name}}
             out[#out + 1] = render_value(node, look_up(scopes, node.name))
-        elseif node.inverted then
+        elseif node.inverted then -- {{^name}} is rendered if the value has no items.
             if section_items(look_up(scopes, node.name))[1] == nil then render(node, scopes, out) end
-        else
+        else -- {{#name}} is rendered once for each item.
             for _, item in ipairs(section_items(look_up(scopes, node.name))) do
                 scopes[#scopes + 1] = item
                 render(node, scopes, out)

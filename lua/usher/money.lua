@@ -24,6 +24,7 @@ function M.decimal(amount, currency)
     local places = M.exponent(currency)
     local sign, digits = ("%d"):format(amount):match "^(%-?)(%d+)$"
     if places == 0 then return sign .. digits end
+    -- Pad with zeros, so that at least one digit comes before the decimal point.
     digits = ("0"):rep(places + 1 - #digits) .. digits
     return ("%s%s.%s"):format(sign, digits:sub(1, -places - 1), digits:sub(-places))
 end
@@ -47,7 +48,8 @@ function M.parse(text, currency)
     local places = M.exponent(currency)
     local number = #text <= 64 and text:match "^%s*(%S+)%s*$" or ""
     local sign, whole, fraction = number:match "^(%-?)(%d+)[.,](%d+)$"
-    if not sign then sign, whole, fraction = number:match "^(%-?)(%d+)(%d*)$" end
+    if not sign then sign, whole, fraction = number:match "^(%-?)(%d+)(%d*)$" end -- No separator: `fraction` is "".
+    -- Allow at most 15 digits. A comma before exactly three digits may be a thousands separator.
     if not sign or #fraction > places or #whole + places > 15 or number:find ",%d%d%d$" then
         return nil, ("`%s` is not an amount; write it like %s, without a symbol or thousands separators")
             :format(text:sub(1, 64), M.decimal(123456, currency)), "BADARG"
@@ -71,6 +73,7 @@ function M.divide(amount, weights)
     if math.type(amount) ~= "integer" or total <= 0 or size > math.maxinteger // total then
         error("money.divide needs an integer amount and a positive total weight whose product fits in 64 bits", 2)
     end
+    -- Round each part down. `left` is then the number of minor units that remain to be handed out.
     local parts, by_remainder, left = {}, {}, size
     for i, weight in ipairs(weights) do
         parts[i], by_remainder[i] = size * weight // total, i

@@ -145,6 +145,7 @@ function M.definition(provider)
         jobs = { poll = sync.job(provider), refund = provider.refund and refunds.job(provider),
             outage = provider.ping and function(ctx) provider.ping(ctx) end },
         timers = { poll = { every = "10m", run = sync.poll_all_open } },
+        -- `or false` keeps a nil from ending the list of arguments.
         routes = with_priority(concatenated(checkout.routes(provider), provider.routes or false)),
         commands = concatenated({ refunds.command(provider), provider.each_payment and reconcile.command(provider) },
             provider.commands or false),

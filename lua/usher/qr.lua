@@ -20,7 +20,7 @@ end
 ---@return string image The SVG document.
 function M.svg(text)
     check_text(text)
-    return codecs.qr(text, 0)
+    return codecs.qr(text, 0) -- A scale of 0 selects SVG.
 end
 
 --- Returns a QR code as a PNG image.

@@ -46,17 +46,17 @@ end
 local function current_minute(tx, event, spec)
     local minute = tx:get(quota_key(event))
     if not (minute and minute.since) then return { since = tx.now, left = spec.rate } end
-    local over = tx.now - minute.since
-    if over < MINUTE_MS then return minute end
-    return { since = tx.now - over % MINUTE_MS, left = spec.rate }
+    local elapsed = tx.now - minute.since
+    if elapsed < MINUTE_MS then return minute end
+    return { since = tx.now - elapsed % MINUTE_MS, left = spec.rate }
 end
 
 -- Admits customers from the front of the queue, at most `spec.rate` per minute. An admitted customer may buy tickets
 -- for `spec.window` milliseconds.
 local function advance(tx, event, spec)
     if tx.now < spec.opens(event) then return end
-    local now = current_minute(tx, event, spec)
-    local keys = tx:keys(line_prefix(event), nil, math.min(now.left, STEP))
+    local quota = current_minute(tx, event, spec)
+    local keys = tx:keys(line_prefix(event), nil, math.min(quota.left, STEP))
     for _, key in ipairs(keys) do
         local customer = tx:get(key)
         tx:set(key, nil)
@@ -64,8 +64,8 @@ local function advance(tx, event, spec)
         tx:emit("admitted", { event = event.id, customer = customer })
     end
     if #keys > 0 then
-        now.left = now.left - #keys
-        tx:set(quota_key(event), now)
+        quota.left = quota.left - #keys
+        tx:set(quota_key(event), quota)
     end
 end
 
@@ -89,12 +89,13 @@ local function status_response(tx, event, customer, spec)
     return out
 end
 
---- Adds a customer to an event's queue unless they are already in it, and returns their status. Customers who join
---- before the queue opens get a random position.
+--- Adds a customer to an event's queue, and returns their status. Nothing changes for a customer who is already waiting
+--- or may still buy. Customers who join before the queue opens get a random position.
 local function join(tx, req, spec)
     advance(tx, req.event, spec)
     local entry = tx:get(customer_key(req.event, req.customer))
-    if not entry or (entry.until_ms and entry.until_ms <= tx.now) then
+    local has_missed_turn = entry and entry.until_ms and entry.until_ms <= tx.now
+    if not entry or has_missed_turn then
         local early = tx.now < spec.opens(req.event)
         local key
         -- Keys sort in queue order. Customers who joined before the opening come first, in random order. The others
@@ -140,21 +141,21 @@ end
 function M.new(spec)
     local given = common.read("queue", spec, { opens = "moment", rate = "count", window = "duration" })
     if not (given.opens and given.rate) then common.misuse(2, "queue: opens and rate are required") end
-    given.window = given.window or 900000
+    given.window = given.window or 15 * 60 * 1000
     return {
         rule = policy.rule {
             name = "queue", exempt = given.exempt, on = { "take", "reseat", "wait" },
             check = function(tx, ask)
                 local entry = tx:get(customer_key(ask.event, ask.customer))
+                -- An admitted customer may buy until `until_ms`.
                 if entry and entry.until_ms and entry.until_ms > (ask.waiting or tx.now) then return true end
                 if not entry then
                     return nil, { message = "buyers queue for this event",
                         hint = ("join %s %s"):format(ask.event.id, ask.customer) }
                 end
-                return nil, entry.until_ms
-                    and { message = "the time for buying is over", hint = "join again" }
-                    or { message = "it is not your turn yet",
-                        hint = ("place %s %s"):format(ask.event.id, ask.customer) }
+                if entry.until_ms then return nil, { message = "the time for buying is over", hint = "join again" } end
+                return nil, { message = "it is not your turn yet",
+                    hint = ("place %s %s"):format(ask.event.id, ask.customer) }
             end,
         },
         commands = {

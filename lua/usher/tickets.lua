@@ -20,12 +20,12 @@ end
 
 --- Removes the name of a section or a row from the start of a label, unless that would split a number.
 local function without_prefix(label, name)
-    local prefix = name:gsub("[%s:*=/,]", "_")
+    local prefix = name:gsub("[%s:*=/,]", "_") -- Labels have "_" in place of these characters.
     local rest = label:sub(#prefix + 1)
     if rest == "" or label:sub(1, #prefix) ~= prefix then return label end
     local splits_number = prefix:find "%d$" and rest:find "^%d"
     if splits_number then return label end
-    return rest:match "^[-_ ]+(.+)" or rest
+    return rest:match "^[-_ ]+(.+)" or rest -- Also remove the separator.
 end
 
 --- Returns the parts of a seat's name. For the label `Stalls-A13`, they are "Stalls", "A" and "13".

@@ -17,7 +17,7 @@ local ms_of, date_of = dates.new { time = "time.ms", date = "time.date", depth =
 ---@param zone? string A time zone, such as `"Europe/Helsinki"`. The default is UTC.
 ---@return integer ms Milliseconds since 1970.
 function M.ms(date, zone)
-    local ms = ms_of(date, zone)
+    local ms = ms_of(date, zone) -- Not a tail call, so that an error points at the caller's line.
     return ms
 end
 
@@ -26,7 +26,7 @@ end
 ---@param zone? string A time zone, such as `"Europe/Helsinki"`. The default is UTC.
 ---@return Date date The date and time in that zone.
 function M.date(ms, zone)
-    local date = date_of(ms, zone)
+    local date = date_of(ms, zone) -- Not a tail call, so that an error points at the caller's line.
     return date
 end
 

@@ -20,7 +20,8 @@ function M.decode(text) return (string.gsub(text, "%%(%x%x)", unescape_byte)) en
 
 local NESTING_MAX = 16
 
---- Appends `name=value` to `pairs_out`. A table adds one pair for each of its values, with the key in brackets.
+--- Appends `name=value` to `pairs_out`. A table adds one pair for each of its values, with the key in brackets. List
+--- items are numbered from 0. `depth` counts the recursive calls, so that an error points at the caller of url.query.
 local function add_pairs(pairs_out, name, value, depth)
     local kind = type(value)
     if kind == "string" or kind == "number" or kind == "boolean" then
@@ -31,6 +32,7 @@ local function add_pairs(pairs_out, name, value, depth)
         error(("url.query: `%s` must be a string, a number, a boolean or a table of those"):format(name), depth + 2)
     end
     for i, item in ipairs(value) do add_pairs(pairs_out, ("%s[%d]"):format(name, i - 1), item, depth + 1) end
+    -- Add the remaining keys, which are not list indexes, in sorted order.
     local keys = {}
     for key in pairs(value) do
         if math.type(key) ~= "integer" or key < 1 or key > #value then keys[#keys + 1] = key end
@@ -86,7 +88,7 @@ local DEFAULT_PORTS = { http = 80, https = 443 }
 ---@return string? code `BADARG`.
 function M.parse(text)
     local scheme, authority, rest = text:match "^(%a+)://([^/?#]*)(.*)$"
-    local host, after_host = (authority or ""):match "^(%[[%x:.]+%])(.*)$"
+    local host, after_host = (authority or ""):match "^(%[[%x:.]+%])(.*)$" -- An IPv6 address in brackets.
     if not host then host, after_host = (authority or ""):match "^([%w._-]+)(.*)$" end
     local default_port = host and DEFAULT_PORTS[scheme:lower()]
     local port

@@ -6,7 +6,8 @@ local url = require "usher.url"
 local M = {}
 
 local ORDERS_MAX = 50
--- The most payment attempts for one order. Each prolongs the hold, so this limits how long a guest can block seats.
+-- The maximum number of payment attempts for one order. Each attempt extends the hold, so this limits how long a guest
+-- can block seats.
 local GUEST_ATTEMPTS_MAX = 6
 local OUTAGE_ATTEMPTS = 1000 -- The most retries of the job `outage`. Together they last about a week.
 local HTTP_STATUSES = { BADARG = 400, DENIED = 403, NOTFOUND = 404, CONFLICT = 409, LIMIT = 409, TAKEN = 409,
@@ -103,7 +104,7 @@ local function checkout_details(ctx, req, attempt, orders)
         for _, seat in ipairs(order.seats) do
             ---@type any
             local starts_at = not seen[seat.event] and assert(ctx.usher.event { seat.event }).starts_at
-            seen[seat.event] = true
+            seen[seat.event] = true -- Each event is looked up once.
             if math.type(starts_at) then details.starts_at = math.min(details.starts_at or starts_at, starts_at) end
         end
     end
@@ -114,11 +115,13 @@ end
 --- that fails, the attempt is closed, so that the buyer can try again at once. If the provider was unreachable, the
 --- attempt is also discarded, so that it does not count toward any limit.
 local function create_checkout(provider, ctx, attempt, details)
-    local reached, started, refusal = pcall(provider.start, ctx, attempt, details)
-    if not (reached and started) then
+    -- `start` raises an error if the provider is unreachable, and returns nil and a message to reject the payment.
+    local reached, checkout_or_error, refusal = pcall(provider.start, ctx, attempt, details)
+    if not (reached and checkout_or_error) then
         assert(ctx.usher.expire_payment { attempt.payment, failed = true, discard = not reached })
-        return reached and problem("DENIED", refusal) or provider_unavailable(provider, ctx, started)
+        return reached and problem("DENIED", refusal) or provider_unavailable(provider, ctx, checkout_or_error)
     end
+    local started = checkout_or_error
     sync.start_polling(ctx, attempt.payment)
     attempt = assert(ctx.usher.set_payment { attempt.payment, reference = started.reference,
         data = { url = started.url, instructions = started.instructions } })
@@ -198,12 +201,13 @@ function M.routes(provider)
         return { method, path, access = access, rate = rate,
             run = function(ctx, req) return run(provider, ctx, req) end }
     end
+    local webhook_rate = 60000 -- requests per minute
     return {
         route("POST", "/pay", "guest", pay),
         route("GET", "/status/:payment", "guest", show_status),
         route("POST", "/cancel/:payment", "guest", cancel),
         route("GET", "/return/:payment", "public", buyer_returns),
-        provider.webhook and route("POST", "/webhook", "public", webhook, 60000),
+        provider.webhook and route("POST", "/webhook", "public", webhook, webhook_rate),
     }
 end
 

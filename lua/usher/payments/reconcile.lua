@@ -30,8 +30,8 @@ end
 --- Returns the amount of a payment that the provider has paid back.
 local function returned_at_provider(provider, ctx, payment)
     local returned = 0
-    for _, one in ipairs(payment.has_returns and refunds.returns_of(provider, ctx, payment.reference) or {}) do
-        if one.status == "made" then returned = returned + one.amount end
+    for _, refund in ipairs(payment.has_returns and refunds.returns_of(provider, ctx, payment.reference) or {}) do
+        if refund.status == "made" then returned = returned + refund.amount end
     end
     return returned
 end
@@ -59,6 +59,7 @@ end
 --- `from` and `to`.
 local function differences(provider, ctx, from, to)
     local rows, totals, compared = json.list(), ledger_totals(ctx, from), 0
+    -- Adds a difference to the result, unless its payment attempt started outside the period.
     local function add(attempt, row)
         if attempt and (attempt.started_at < from or attempt.started_at >= to) then return end
         row.provider, row.payment, row.order = ctx.name, attempt and attempt.payment, attempt and attempt.parts[1].order
@@ -72,6 +73,7 @@ local function differences(provider, ctx, from, to)
         add(find_attempt(ctx, { payment.attempt }), { reference = payment.reference, difference = kind,
             at_provider = theirs, in_ledger = ours, currency = payment.currency })
     end)
+    -- The payments that remain in `totals` are in the ledger, but the provider did not list them.
     for reference, recorded in pairs(totals) do
         local attempt = find_attempt(ctx, { reference, provider = ctx.name })
         if attempt or recorded.at < to then
@@ -93,6 +95,7 @@ function M.command(provider)
             { "to", "time", help = "the end of the period" } },
         options = { { "record", "bool", help = "first record what the ledger lacks" } },
         run = function(ctx, req)
+            -- With --record, first try to resolve each difference by fetching that payment's state from the provider.
             for _, row in ipairs(req.record and differences(provider, ctx, req.from, req.to) or {}) do
                 local attempt = row.payment and sync.attempt(provider, ctx, assert(ctx.usher.payment { row.payment }))
                 if attempt and attempt.received then refunds.record_external(provider, ctx, attempt) end

@@ -27,9 +27,9 @@ local function holders_of(tx, method, payment_reference, orders)
         local by_entry = {}
         for _, entry in ipairs(not seen[order] and tx:ledger(order) or {}) do
             local reference = entry.kind == "payment" and entry.reference or entry.payment_reference
-            if M.provider_reference(reference) == payment_reference and (entry.kind ~= "payment"
-                or entry.method == method) then
-                local number = entry.payment or entry.entry
+            local is_other_provider = entry.kind == "payment" and entry.method ~= method
+            if M.provider_reference(reference) == payment_reference and not is_other_provider then
+                local number = entry.payment or entry.entry -- The entry that brought the money into this order.
                 if not by_entry[number] then
                     by_entry[number] = { order = order, entry = number, left = 0, returned = {}, reference = reference }
                     holders[#holders + 1] = by_entry[number]
@@ -52,6 +52,7 @@ local function record_return(tx, holders, req)
     local missing = req.amount
     for _, holder in ipairs(holders) do missing = missing - (holder.returned[req.reference] or 0) end
     for _, holder in ipairs(holders) do
+        -- An order records each reference only once, and no more than it has left of the payment.
         local amount = holder.returned[req.reference] and 0 or math.min(missing, holder.left)
         if amount > 0 then
             local _, entry = tx:refund(holder.order, { amount = amount, payment = holder.entry,
@@ -110,15 +111,16 @@ function M.returns_of(provider, ctx, reference)
     return returns
 end
 
---- Records a refund or chargeback (`one`) in the ledger. If its status is "failed", its reversal is recorded instead.
+--- Records a refund or chargeback in the ledger. If its status is "failed", its reversal is recorded instead.
 --- `payment` is the provider's ID of the original payment, and `orders` lists the orders that it paid for.
----@param one ProviderReturn
-local function record(ctx, orders, payment, one)
-    local arguments = { payment = payment, reference = one.reference, amount = one.amount,
-        reversed = one.status == "failed", table.unpack(orders) }
+---@param refund ProviderReturn
+local function record(ctx, orders, payment, refund)
+    local arguments = { payment = payment, reference = refund.reference, amount = refund.amount,
+        reversed = refund.status == "failed", table.unpack(orders) }
     local unrecorded = assert(ctx.usher.call(ctx.name .. "-return", arguments)).unrecorded
+    -- `unrecorded` is the part of the amount that exceeds what the orders have left of this payment.
     if unrecorded > 0 then
-        ctx.log.warn(("%s returns %d more than %s paid"):format(one.reference, unrecorded, payment))
+        ctx.log.warn(("%s returns %d more than %s paid"):format(refund.reference, unrecorded, payment))
     end
 end
 
@@ -134,12 +136,12 @@ end
 function M.record_external(provider, ctx, attempt, returns)
     local payment, orders, returned = attempt.received.reference, {}, 0
     for i, part in ipairs(attempt.parts) do orders[i] = part.order end
-    for _, one in ipairs(returns or M.returns_of(provider, ctx, payment)) do
+    for _, refund in ipairs(returns or M.returns_of(provider, ctx, payment)) do
         if attempt.status == "unmatched" then
-            returned = returned + (one.status == "made" and one.amount or 0)
+            returned = returned + (refund.status == "made" and refund.amount or 0)
         -- A successful refund with a `key` is skipped, because Usher's refund job started it and records it.
-        elseif one.status == "failed" or one.status == "made" and not one.key then
-            record(ctx, orders, payment, one)
+        elseif refund.status == "failed" or refund.status == "made" and not refund.key then
+            record(ctx, orders, payment, refund)
         end
     end
     if returned >= attempt.received.amount then assert(ctx.usher.set_payment { attempt.payment, resolved = true }) end
@@ -174,12 +176,14 @@ end
 --- Returns how much is left of each refund that became due from one payment, by the number of the refund's ledger
 --- entry. `entries` are the order's ledger entries, and `payment` is the number of that payment's entry.
 ---
---- A withdrawal reduces the newest refunds first. No refund exceeds the least that the payment has owed since it became
---- due, so a job whose refund was withdrawn or paid out in another way never pays a later refund.
+--- A withdrawal reduces the newest refunds first. After each entry, every refund is also capped at what the payment
+--- still owes. A refund that was withdrawn or paid in another way thus stays at 0, even if a new refund becomes due.
 local function refunds_left(entries, payment)
+    -- `due` lists the entry numbers of the refunds, oldest first. `owed` is what this payment currently owes.
     local left, due, owed, owed_before = {}, {}, 0, 0
     for _, entry in ipairs(entries) do
         if entry.payment == payment then
+            -- `refund_owed` is the order's total after an entry, so its change is what this entry added or removed.
             owed = owed + entry.refund_owed - owed_before
             if entry.kind == "refund_owed" then due[#due + 1], left[entry.entry] = entry.entry, entry.amount end
             local withdrawn = entry.kind == "refund_withdrawn" and entry.amount or 0
@@ -201,7 +205,7 @@ local function still_owed(provider, ctx, owed, returns)
         assert(attempt or code == "NOTFOUND", message) -- NOTFOUND is normal for a payment that staff recorded manually.
         if attempt and attempt.received then M.record_external(provider, ctx, attempt, returns) end
     end
-    local entry = tonumber(owed.key:match "%d+$")
+    local entry = tonumber(owed.key:match "%d+$") -- The key ends with the number of the refund's ledger entry.
     return refunds_left(assert(ctx.usher.ledger { owed.order }), owed.payment)[entry] or 0
 end
 
@@ -213,6 +217,7 @@ local function find_or_start_refund(provider, ctx, job)
     local returns = provider.refunds(ctx, owed.reference)
     for _, refund in ipairs(returns) do
         if refund.key == owed.key then return refund end
+        -- Only refunds that Usher started have a `key`.
         if refund.status == (refund.key and "failed" or "pending") then obstacle = refund end
     end
     for _, chargeback in ipairs(provider.chargebacks and provider.chargebacks(ctx, owed.reference) or {}) do

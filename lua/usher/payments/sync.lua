@@ -11,14 +11,14 @@ local EXTENSION_MS_MIN = 60000
 -- The longest duration of an attempt, which is below the 30 days that `set-payment` allows.
 local ATTEMPT_MS_MAX = 29 * 86400000
 
---- Extends an open payment attempt to `expires_at`, the time at which the provider's checkout ends, if that time is
---- later than the attempt's own expiry.
+--- Extends an open payment attempt to `expires_at`, the time at which the provider's checkout ends. An attempt never
+--- lasts longer than ATTEMPT_MS_MAX in total, and extensions of up to EXTENSION_MS_MIN are skipped.
 ---@param attempt table A response of `payment`.
 ---@param expires_at? integer
 function M.follow_expiry(ctx, attempt, expires_at)
     expires_at = math.min(expires_at or 0, attempt.started_at + ATTEMPT_MS_MAX)
     if attempt.status == "open" and expires_at > math.max(attempt.expires_at, ctx.now()) + EXTENSION_MS_MIN then
-        assert(ctx.usher.set_payment { attempt.payment, ttl = expires_at - ctx.now() .. "ms" })
+        assert(ctx.usher.set_payment { attempt.payment, ttl = (expires_at - ctx.now()) .. "ms" })
     end
 end
 

@@ -53,10 +53,11 @@ KINDS.roles = { "a list of roles", KINDS.texts[2] }
 
 -- Returns `value` parsed as a parameter of the given kind. Raises an error at stack level `level` if it is invalid.
 local function parse_parameter(level, rule, name, kind, value)
-    local out, fault = KINDS[kind][2](value)
+    local description, parse = KINDS[kind][1], KINDS[kind][2]
+    local out, fault = parse(value)
     if out ~= nil then return out end
     if fault then misuse(level + 1, "%s: %s%s", rule, name, fault) end
-    misuse(level + 1, "%s: %s must be %s", rule, name, KINDS[kind][1])
+    misuse(level + 1, "%s: %s must be %s", rule, name, description)
 end
 
 --- Returns a table's keys, sorted and separated by commas.
@@ -94,7 +95,8 @@ end
 ---@return any
 function M.need(rule, name, kind, value)
     -- Not a tail call, so that an error points at the right line.
-    local read = parse_parameter(3, rule, name, kind, value)
+    local error_level = 3
+    local read = parse_parameter(error_level, rule, name, kind, value)
     return read
 end
 
@@ -170,7 +172,7 @@ end
 
 --- Returns the seats' labels as a JSON list.
 function M.labels(seats)
-    local out = json and json.list {} or {}
+    local out = json and json.list {} or {} -- The global `json` is missing outside Usher's VMs.
     for i, seat in ipairs(seats) do out[i] = type(seat) == "string" and seat or seat.label end
     return out
 end
@@ -225,6 +227,7 @@ end
 --- Returns the time that is `days` calendar days after the event's start, at the same local time of day.
 local function days_from_start(event, days)
     local start, zone = M.start_of(event), event.time_zone
+    -- The event has no usable time zone. Find out why.
     if not zone then
         local named = event.attributes.zone
         if type(named) ~= "string" then named = time_zone.venue() or "UTC" end
@@ -248,6 +251,7 @@ function M.moment(value)
     local ms = sign and policy.duration(text)
     if not ms then
         local _, message, code = time_zone.resolve(tostring(value))
+        -- The value is neither a time nor an offset. Pass on the error only if it is about the time zone.
         return nil, code ~= "BADARG" and message or nil
     end
     if sign == "-" then ms = -ms end

@@ -74,15 +74,16 @@ function M.rehold(spec)
             local held_since = ask.order and ask.order.first_held_at or tx.now
             local ended = ended_holds(tx, ask, math.max(held_since - cooldown - (lifetime or 0), 0))
             for _, place in ipairs(requested_places(ask)) do
-                local first = place.seat and series_start(ended[place.label], held_since, cooldown)
-                if first and not lifetime then
+                -- If the customer held this seat within the cooldown, `since` is when the first of those holds began.
+                local since = place.seat and series_start(ended[place.label], held_since, cooldown)
+                if since and not lifetime then
                     return nil, { seat = place.seat, message = "you recently held SEAT and cannot hold it again yet",
                         hint = "book it now, choose another seat, or try again later" }
-                elseif first and (ask.expires_at or tx.now) > first + lifetime then
+                elseif since and (ask.expires_at or tx.now) > since + lifetime then
                     return nil, { seat = place.seat, message = "SEAT cannot be held for that long",
-                        hint = tx.now < first + lifetime
+                        hint = tx.now < since + lifetime
                             and ("it can be held for at most %d s more: use --ttl")
-                                :format((first + lifetime - tx.now) // 1000)
+                                :format((since + lifetime - tx.now) // 1000)
                             or "book it now, choose another seat, or try again later" }
                 end
             end

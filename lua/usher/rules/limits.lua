@@ -27,6 +27,7 @@ function M.max_per_customer(n, spec)
         end
         return sum
     end
+    -- Without a category, a shortcut lets the engine accept a request within the limit without calling `check`.
     return shortcuts.allows(not category and { customer_max = n } or nil, rule {
         name = "max_per_customer", code = "LIMIT", exempt = given.exempt, on = common.GETS,
         check = function(tx, ask)
@@ -62,10 +63,12 @@ function M.party(spec)
     local min, max, step = given.min or 1, given.max, given.step or 1
     if max and max < min then common.misuse(2, "party: max is less than min") end
     if given.at and given.at ~= "confirm" then common.misuse(2, 'party: at must be "confirm"') end
+    -- Without a step, a shortcut lets the engine accept a request within the limits without calling `check`.
     return shortcuts.allows(step == 1 and { size_min = min, size_max = max } or nil, rule {
         name = "party", exempt = given.exempt,
         on = common.PARTY,
         check = function(_, ask)
+            -- With `at = "confirm"`, a request that leaves the order as a hold is not limited.
             if given.at and ask.verb ~= "confirm" and ask.after == "held" then return true end
             if common.keeps_size(ask) then return true end
             local n = ask.size
@@ -96,7 +99,7 @@ function M.occupancy(spec)
     return rule {
         name = "occupancy", code = "LIMIT", exempt = given.exempt,
         check = function(_, ask)
-            if ask.exchange then return true end
+            if ask.exchange then return true end -- Swapping seats between orders does not change the total.
             local event = ask.event
             local counts, total = event.counts, event.seats_total
             local taken = counts.held + counts.booked
@@ -105,9 +108,9 @@ function M.occupancy(spec)
                 taken = taken + area.held + area.booked
             end
             local limit = given.seats or math.floor(total * given.percent / 100)
-            local more = ask.size
-            if ask.order and ask.verb ~= "take" then more = more - heads(ask.order.seats, event) end
-            if more <= 0 or taken + more <= limit then return true end
+            local added = ask.size -- For a change to an existing order, only the increase counts.
+            if ask.order and ask.verb ~= "take" then added = added - heads(ask.order.seats, event) end
+            if added <= 0 or taken + added <= limit then return true end
             local left = math.max(limit - taken, 0)
             return nil, {
                 message = ("this event is limited to %d places, and %s taken"):format(limit, count_with_is(taken)),
@@ -151,6 +154,7 @@ function M.quota(types, spec)
         names[#names + 1], limit[kind] = kind, common.need("quota", kind, "count", n)
     end
     table.sort(names)
+    -- The shortcut lets the engine skip `check` for a request that has no ticket types.
     return shortcuts.allows({ untyped = true }, rule {
         name = "quota", code = "LIMIT", exempt = common.read("quota", spec, {}).exempt,
         check = function(tx, ask)
@@ -166,7 +170,7 @@ function M.quota(types, spec)
                 end
                 if more > 0 then
                     local held, booked = tx:tickets(ask.event, kind)
-                    local taken = held + booked - (ask.exchange and more or 0)
+                    local taken = held + booked - (ask.exchange and more or 0) -- A swap has already been counted.
                     if taken + more > limit[kind] then
                         local left = math.max(limit[kind] - taken, 0)
                         return nil, {
@@ -190,6 +194,7 @@ end
 function M.hold_cap(n, spec)
     n = common.need("hold_cap", "the cap", "count", n)
     local given = common.read("hold_cap", spec, {})
+    -- The shortcut lets the engine accept a request that is within the limit without calling `check`.
     return shortcuts.allows({ held_max = n }, rule {
         name = "hold_cap", code = "LIMIT", exempt = given.exempt, on = common.GETS,
         check = function(tx, ask)
@@ -234,12 +239,12 @@ local function areas_by_category(event)
 end
 
 -- Returns the net number of places that the request `ask` adds to each standing area, as a list of { area =, count = }.
--- `of` maps categories to areas. A numbered seat counts toward the area of its category, if `of` has one.
-local function added_per_area(ask, of)
+-- A numbered seat counts toward an area too, if `area_by_category` has one for the seat's category.
+local function added_per_area(ask, area_by_category)
     local list, by_area = {}, {}
     local function add(places, sign)
         for _, place in ipairs(places) do
-            local area = place.event == ask.event and (place.area or of[place.category])
+            local area = place.event == ask.event and (place.area or area_by_category[place.category])
             ---@type table|false|nil
             local sum = area and by_area[area.name]
             if area and not sum then
@@ -250,7 +255,7 @@ local function added_per_area(ask, of)
         end
     end
     add(ask.seats, 1)
-    if ask.order and ask.verb ~= "take" then add(ask.order.seats, -1) end
+    if ask.order and ask.verb ~= "take" then add(ask.order.seats, -1) end -- Subtract what the order already has.
     return list
 end
 
@@ -279,16 +284,16 @@ function M.overbook(areas, spec)
     check_percentages(areas)
     local given = common.read("overbook", spec, { seats = "boolean" })
     reject_exempt(given.exempt)
-    local made = rule {
+    local overbook_rule = rule {
         name = "overbook", code = "LIMIT",
         check = function(_, ask)
-            if ask.exchange then return true end
-            for _, sum in ipairs(added_per_area(ask, given.seats and areas_by_category(ask.event) or {})) do
-                local area = sum.area
+            if ask.exchange then return true end -- Swapping places between orders does not change the totals.
+            for _, added in ipairs(added_per_area(ask, given.seats and areas_by_category(ask.event) or {})) do
+                local area = added.area
                 local limit = math.floor(area.capacity * (areas[area.name] or areas.default or 100) / 100)
                 local taken = area.held + area.booked
-                if sum.count > 0 and given.seats then taken = taken + seats_taken(ask.event, area.category) end
-                if sum.count > 0 and taken + sum.count > limit then
+                if added.count > 0 and given.seats then taken = taken + seats_taken(ask.event, area.category) end
+                if added.count > 0 and taken + added.count > limit then
                     return nil, { seat = area,
                         message = ("%s is limited to %d places, and %s taken")
                             :format(area.name, limit, count_with_is(taken)),
@@ -299,8 +304,8 @@ function M.overbook(areas, spec)
             return true
         end,
     }
-    made.overbook = true
-    return made
+    overbook_rule.overbook = true -- Tells the engine that areas may exceed their capacity under this rule.
+    return overbook_rule
 end
 
 return M

@@ -13,7 +13,7 @@ local function adjacent_blocks(seats)
     for _, seat in ipairs(seats) do in_party[seat] = true end
     for _, seat in ipairs(seats) do
         local before = seat:next(-1)
-        if not (before and in_party[before]) then
+        if not (before and in_party[before]) then -- This seat is the first of a block.
             local block = {}
             local member = seat ---@type Seat?
             while member and in_party[member] do
@@ -73,6 +73,7 @@ function M.no_orphans(spec)
     end
     local singles = aisles and "ends" or "never"
 
+    -- Returns false only if `feasible` is set and every other block of this size would also leave a single seat.
     local function avoidable(tx, ask)
         if not feasible then return true end
         local seats = common.seats(ask.gains)
@@ -84,12 +85,12 @@ function M.no_orphans(spec)
     return rule {
         name = "no_orphans", exempt = given.exempt,
         check = function(tx, ask)
-            if ask.verb ~= "take" and ask.exchange then return true end
+            if ask.verb ~= "take" and ask.exchange then return true end -- A swap frees no seat and takes no free one.
             local orphan = tx:single(ask, aisles)
             if not orphan or not avoidable(tx, ask) then return true end
-            local word = vacates(ask, orphan) and "keep %s, or sit elsewhere" or "take %s too, or sit elsewhere"
+            local advice = vacates(ask, orphan) and "keep %s, or sit elsewhere" or "take %s too, or sit elsewhere"
             return nil, { message = "this would leave SEAT alone", seat = orphan, singles = singles,
-                otherwise = word:format(orphan.label) }
+                otherwise = advice:format(orphan.label) }
         end,
     }
 end

@@ -35,28 +35,30 @@ function M.accessible(spec)
     local release = common.read("accessible: release", given.release,
         { companion = "moment", accessible = "moment" })
     local kind = given.type or "wheelchair"
-    local function open(tx, ask, stage)
+    -- Returns whether the "accessible" or the "companion" seats are on sale to everyone by now.
+    local function is_released(tx, ask, stage)
         return release[stage] ~= nil and tx.now >= release[stage](ask.event)
     end
     return rule {
         name = "accessible", exempt = given.exempt, on = common.PARTY,
         check = function(tx, ask)
-            local users, companion_seats, last = 0, 0, nil
+            local wheelchair_users, companion_seats, last_companion = 0, 0, nil
             for _, place in ipairs(ask.seats) do
                 local seat = place.seat
                 if seat and seat.accessible then
                     if place.type == kind then
-                        users = users + 1
-                    elseif not open(tx, ask, "accessible") then
+                        wheelchair_users = wheelchair_users + 1
+                    elseif not is_released(tx, ask, "accessible") then
                         return nil, { seat = seat, message = "SEAT is reserved for wheelchair users",
                             hint = ("for a wheelchair user, request %s=%s"):format(seat.label, kind) }
                     end
                 elseif seat and seat.companion then
-                    companion_seats, last = companion_seats + 1, seat
+                    companion_seats, last_companion = companion_seats + 1, seat
                 end
             end
-            if companion_seats <= users * companions or open(tx, ask, "companion") then return true end
-            return nil, { seat = last, message = "SEAT is reserved for companions of wheelchair users",
+            local companion_seats_max = wheelchair_users * companions
+            if companion_seats <= companion_seats_max or is_released(tx, ask, "companion") then return true end
+            return nil, { seat = last_companion, message = "SEAT is reserved for companions of wheelchair users",
                 hint = companions == 0 and "choose another seat"
                     or ("each %s ticket in the order allows up to %d"):format(kind, companions) }
         end,
@@ -69,17 +71,18 @@ end
 local function covers_seat(seat, word)
     local from, to = word:match("^(.-)%.%.(.+)$")
     if not from then return seat.label == word end
-    local a, b = seat.event:seat(from), seat.event:seat(to)
-    if not a or not b or a.row ~= seat.row or b.row ~= seat.row then return false end
-    local low, high = math.min(a.position, b.position), math.max(a.position, b.position)
+    local first, last = seat.event:seat(from), seat.event:seat(to)
+    if not first or not last or first.row ~= seat.row or last.row ~= seat.row then return false end
+    local low, high = math.min(first.position, last.position), math.max(first.position, last.position)
     return seat.position >= low and seat.position <= high
 end
 
 --- Validates and returns one sales channel of the rule `channels`. `number` is its position, for error messages.
 local function parse_channel(number, spec)
     local what = ("channels: channel %d"):format(number)
+    local error_level = 4 -- The policy's call of rules.channels, as seen from common.read.
     local out = common.read(what, spec, { keys = "texts", seats = "texts", sections = "texts",
-        categories = "texts", roles = "texts", release = "moment" }, 4)
+        categories = "texts", roles = "texts", release = "moment" }, error_level)
     if not (out.keys or out.roles) then common.misuse(3, "%s: keys or roles are required", what) end
     if not (out.seats or out.sections or out.categories) then
         common.misuse(3, "%s: seats, sections or categories are required", what)
@@ -156,6 +159,7 @@ function M.channels(list)
         local is_in_channel = false
         for _, channel in ipairs(channels) do
             if has(channel, place) then
+                -- From its `release` time on, a channel's places are open to everyone.
                 if has_access(channel, ask) or (channel.release and tx.now >= channel.release(place.event)) then
                     return true
                 end
@@ -192,22 +196,22 @@ function M.whole_tables(spec)
     return rule {
         name = "whole_tables", exempt = given.exempt, on = common.PARTY,
         check = function(_, ask)
-            local seat_counts, order = {}, {}
+            local seat_counts, tables = {}, {}
             for _, place in ipairs(ask.seats) do
                 local seat = place.seat
                 local name = seat and seat.table
                 if name and not shared[name] then
-                    if not seat_counts[name] then seat_counts[name], order[#order + 1] = 0, name end
+                    if not seat_counts[name] then seat_counts[name], tables[#tables + 1] = 0, name end
                     seat_counts[name] = seat_counts[name] + 1
                 end
             end
-            for _, name in ipairs(order) do
-                local seats_at = ask.event:table(name)
-                if seat_counts[name] < #seats_at then
+            for _, name in ipairs(tables) do
+                local table_seats = ask.event:table(name)
+                if seat_counts[name] < #table_seats then
                     return nil, {
-                        message = ("table %s can only be booked whole, with all %d seats"):format(name, #seats_at),
+                        message = ("table %s can only be booked whole, with all %d seats"):format(name, #table_seats),
                         otherwise = common.party_hint(ask, "take all of them, or choose another table"),
-                        alternative = #order == 1 and seats_at or nil }
+                        alternative = #tables == 1 and table_seats or nil }
                 end
             end
             return true
@@ -245,6 +249,7 @@ function M.section_order(spec)
             open[name] = earlier_are_full
             if section and earlier_are_full then
                 local taken = section.held + section.booked
+                -- A section counts as full if it has reached the percentage, or has no block for this party.
                 earlier_are_full = taken * 100 >= given.at * (taken + section.free)
                     or #tx:near(section.first, size, { most = 1, section = true, far = true, any = true }) == 0
             end

@@ -44,7 +44,7 @@ function M.price_zones(zones)
         local price = zones[seat.category]
         if price == nil then price = zones.default end
         if type(price) == "table" then
-            local of_type = price[seat.type or 1]
+            local of_type = price[seat.type or 1] -- The first element is the price of a ticket without a type.
             if of_type == nil then
                 deny { message = ("there is no ticket type '%s' for SEAT"):format(seat.type or ""),
                     seat = seat, code = "BADARG", rule = "price_zones" }
@@ -57,6 +57,7 @@ function M.price_zones(zones)
         end
         return price
     end
+    -- Register the function, so that the engine can list its ticket types and warn about categories without a price.
     policy.ticket_types[price_of], price_warnings.zones[price_of] = types_in(zones), zones
     return price_of
 end

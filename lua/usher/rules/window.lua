@@ -9,14 +9,14 @@ local rule = policy.rule
 ---@class (partial) Rules
 local M = {}
 
--- Parses the parameter `codes` into a map. A list such as { "FAN", "CLUB" } maps each code to true. A table such as {
--- FAN = time } maps each code to a function, which returns the time from which the code is valid.
+-- Parses the parameter `codes` into a map. A list such as { "FAN", "CLUB" } maps each code to true. A table of start
+-- times maps each code to a function, which returns the time from which the code is valid for an event.
 local function parse_codes(codes)
     if codes == nil then return nil end
-    local out, any, list = {}, false, {}
+    local out, is_valid, list = {}, false, {}
     if type(codes) == "table" then
         for key, value in pairs(codes) do
-            any = true
+            is_valid = true
             if math.type(key) == "integer" and type(value) == "string" then
                 out[value], list[key] = true, value
             elseif type(key) == "string" then
@@ -24,20 +24,21 @@ local function parse_codes(codes)
                 out[key] = moment or common.misuse(3, "window: the time of code '%s' is not valid%s", key,
                     zone_error and ": " .. zone_error or "")
             else
-                any = false
+                is_valid = false
                 break
             end
         end
     end
     local fault = policy.list_fault(list)
     if fault then common.misuse(3, "window: codes%s", fault) end
-    if not any then common.misuse(3, "window: codes must be a list of strings, or a table of code = time") end
+    if not is_valid then common.misuse(3, "window: codes must be a list of strings, or a table of code = time") end
     return out
 end
 
 --- Returns whether the request `ask` has one of the parsed `codes` that is valid for the event at the time `now`.
 local function has_code(codes, ask, event, now)
     for code, from in pairs(codes) do
+        -- `from` is true for a code without its own start time, and otherwise a function that returns that time.
         if code_data.has(ask, code) and (from == true or now >= from(event)) then return true end
     end
     return false
@@ -49,6 +50,8 @@ end
 local function period_of(given, codes, event)
     local from, to = given.from and given.from(event), given.to and given.to(event)
     if not codes then return { opens_at = from, closes_at = to } end
+    -- With codes, `from` to `to` is the presale, and the general sale starts at `to`. The presale cannot start before
+    -- the first code is valid. `true` means that a code has no start time of its own.
     local first_code = math.maxinteger
     for _, valid_from in pairs(codes) do
         first_code = math.min(first_code, valid_from == true and 0 or valid_from(event))
@@ -61,8 +64,8 @@ end
 ---@class WindowSpec
 ---@field from? integer|string The time when the sale starts.
 ---@field to? integer|string The time when the sale ends. With `codes`, it is the time when the general sale starts.
----@field codes? string[]|table<string, integer|string> The presale codes. A table such as `{ GOLD = time, FAN = time
---- }` gives each code its own start time.
+---@field codes? string[]|table<string, integer|string> The presale codes. A table such as
+--- `{ GOLD = time, FAN = time }` gives each code its own start time.
 ---@field exempt? string[] Roles that the rule does not apply to.
 
 --- Limits when seats are sold. Without `codes`, seats are on sale from `from` until `to`. With `codes`, that period is
@@ -76,8 +79,8 @@ function M.window(spec)
     end
     local given = common.read("window", copy, { from = "moment", to = "moment" })
     if not (given.from or given.to or codes) then common.misuse(2, "window: from, to or codes is required") end
-    local a, b = common.time(copy.from), common.time(copy.to)
-    if a and b and b <= a then common.misuse(2, "window: it ends before it begins") end
+    local fixed_from, fixed_to = common.time(copy.from), common.time(copy.to)
+    if fixed_from and fixed_to and fixed_to <= fixed_from then common.misuse(2, "window: it ends before it begins") end
 
     local window = rule {
         name = "window", exempt = given.exempt,
@@ -91,6 +94,7 @@ function M.window(spec)
                 if to and tx.now >= to then return nil, { message = "the sale has ended" } end
                 return true
             end
+            -- With codes, `to` ends the presale, and everyone may buy after it.
             if (to and tx.now >= to) or has_code(codes, ask, ask.event, tx.now) then return true end
             return nil, { message = "this is a presale, which requires a code",
                 hint = "enter it with --code" }
@@ -113,6 +117,7 @@ function M.online(inner)
                 if sale_dates.is_box_office(ask.user) then return true end
                 return evaluate(tx, ask, ...)
             end
+            -- If the inner rule defines when the sale is open, the shop must find those times under the wrapper too.
             sale_dates.periods[online[member]] = sale_dates.periods[evaluate]
         end
     end

@@ -49,16 +49,17 @@ local function add_places(crowd, line, event)
             ("%s*%d"):format(place_argument(crowd, event.id, random:pick(event.areas).label), count))
         return
     end
-    local taken = {}
-    if random:chance(12) then
-        for _ = 1, count do taken[pick_seat(crowd, event)] = true end
+    local chosen = {}
+    if random:chance(12) then -- Scattered seats.
+        for _ = 1, count do chosen[pick_seat(crowd, event)] = true end
     else
         for _, seat in ipairs(neighbours(pick_seat(crowd, event), count)) do
-            if seat.status == "free" or random:chance(10) then taken[seat] = true end
+            -- Occasionally request a seat that is not free, so that rejections are tested too.
+            if seat.status == "free" or random:chance(10) then chosen[seat] = true end
         end
     end
     for _, seat in ipairs(event.seats) do
-        if taken[seat] then line[#line + 1] = with_type(crowd, place_argument(crowd, event.id, seat.label)) end
+        if chosen[seat] then line[#line + 1] = with_type(crowd, place_argument(crowd, event.id, seat.label)) end
     end
 end
 
@@ -80,13 +81,14 @@ end
 
 -- Picks an occupied seat that belongs to one of the simulated customers. Returns nil if a few tries find none.
 local function pick_occupied_seat(crowd, event)
-    for _ = 1, #event.seats > 0 and 8 or 0 do
+    local tries = #event.seats > 0 and 8 or 0
+    for _ = 1, tries do
         local seat = crowd.random:pick(event.seats)
         if seat.order and crowd.ref_of[seat.order] then return seat end
     end
 end
 
--- Returns whether an item of an order is in a standing area rather than a numbered seat.
+-- Returns whether one of an order's places is in a standing area. Only areas have a `capacity`.
 local function in_area(crowd, place)
     return crowd.house:event(place.event).by_label[place.seat].capacity ~= nil
 end
@@ -103,7 +105,7 @@ end
 -- order or the chosen one has no places.
 local function pick_order(crowd)
     local ref = crowd:order()
-    local order = ref and crowd.house:order(ref:sub(2))
+    local order = ref and crowd.house:order(ref:sub(2)) -- The order's name is the reference without "$".
     if not order or #order.seats == 0 then return nil end
     return ref, order.seats
 end
@@ -128,9 +130,10 @@ local function take(verb)
         local event = crowd.random:pick(crowd.events)
         local line = { verb, event.id, crowd:customer() }
         add_places(crowd, line, event)
-        local also = crowd.random:chance(15) and other_event(crowd, event)
-        if also then add_places(crowd, line, also) end
-        return #line > 3 and add_code(crowd, line) or nil
+        local second_event = crowd.random:chance(15) and other_event(crowd, event)
+        if second_event then add_places(crowd, line, second_event) end
+        local has_places = #line > 3
+        return has_places and add_code(crowd, line) or nil
     end
 end
 
@@ -149,8 +152,8 @@ local function best(crowd)
     local random = crowd.random
     local event = random:pick(crowd.events)
     if #event.seats == 0 then return nil end
-    local also = random:chance(30) and other_event(crowd, event)
-    local line = { "best", also and event.id .. "," .. also.id or event.id, crowd:customer(),
+    local second_event = random:chance(30) and other_event(crowd, event)
+    local line = { "best", second_event and event.id .. "," .. second_event.id or event.id, crowd:customer(),
         tostring(random:int(1, crowd.party)) }
     if random:chance(30) then line[#line + 1] = "--book" end
     add_category(crowd, line, event)
@@ -181,9 +184,9 @@ local function on_part(verb)
         local ref, places = pick_order(crowd)
         if not (ref and places) then return nil end
         local line, random = { verb, ref }, crowd.random
-        local first = random:int(1, #places)
+        local always_included = random:int(1, #places)
         for i, place in ipairs(places) do
-            if i == first or random:chance(30) then
+            if i == always_included or random:chance(30) then
                 line[#line + 1] = order_place_argument(crowd, place, random:int(1, place.count or 1), place.type)
             end
         end
@@ -215,6 +218,7 @@ local function move_far(crowd)
     if not ref then return nil end
     local event = crowd.random:pick(crowd.events)
     local to
+    -- Move to an area if the event has no seats or several people move, and otherwise in 60 percent of the cases.
     if #event.areas > 0 and (#event.seats == 0 or count > 1 or crowd.random:chance(60)) then
         to = ("%s*%d"):format(place_argument(crowd, event.id, crowd.random:pick(event.areas).label), count)
     elseif #event.seats > 0 then

@@ -21,6 +21,7 @@ end
 --- script's `arg`, and `require` loads modules from `folder`.
 ---@return ScriptRun
 local function run_text(owner, text, arguments, folder)
+    -- exit() raises the table `exited`, which distinguishes it from a real error.
     local host, vm, lines, exited = owner.host, owner.vm, {}, {}
     function host.emit(kind, line) lines[#lines + 1] = kind ~= "progress" and line or nil end
     function host.exit(status)
@@ -36,6 +37,7 @@ local function run_text(owner, text, arguments, folder)
     local ok, result, message, code = pcall(vm.require "node.client_script", context,
         function() return vm.chunks.compile(text, arguments[0], globals)() end)
     local run = { status = exited.status or 0, output = table.concat(lines) }
+    -- The script fails if it raises an error, or if it returns nil and a message.
     if not ok and result ~= exited then
         message, code = script_side.message(result), type(result) == "table" and result.code or nil
     elseif result ~= nil then
@@ -55,7 +57,8 @@ function House:run_script(script, ...)
     local path = read_file(beside_spec) and beside_spec or script
     local text = read_file(path)
     if not text then words.fail(("there is no script %s"):format(script)) end
-    return run_text(script_side.of(self):new_owner(self.user), text, { [0] = script, ... }, path:match "^.*/" or "")
+    local arguments, folder = { [0] = script, ... }, path:match "^.*/" or ""
+    return run_text(script_side.of(self):new_owner(self.user), text, arguments, folder)
 end
 
 return House

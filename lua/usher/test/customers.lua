@@ -60,8 +60,9 @@ end
 local function pick_action(self)
     local at = self.random:int(1, WEIGHT)
     for _, action in ipairs(actions.list) do
-        at = at - action[1]
-        if at <= 0 then return action[2](self) end
+        local weight, generate = action[1], action[2]
+        at = at - weight
+        if at <= 0 then return generate(self) end
     end
 end
 
@@ -71,6 +72,7 @@ end
 function Customers:step()
     local line
     repeat
+        -- In 15 percent of the steps, try one of the test's own command generators. It may return nil.
         if #self.more > 0 and self.random:chance(15) then
             line = self.random:pick(self.more)(self.house, self.random, self)
             if type(line) == "string" then line = words.split(line) end
@@ -107,7 +109,7 @@ function Customers:done(number, line, ok, order)
         local ref = "$" .. number
         self.ref_of[order] = ref
         self.orders[#self.orders + 1] = { ref = ref, id = order }
-        if #self.orders > 200 then table.remove(self.orders, 1) end
+        if #self.orders > 200 then table.remove(self.orders, 1) end -- Later steps use only recent orders.
     end
     if ok and (verb == "release" or verb == "cancel") then forget_if_ended(self, line[2]) end
 end

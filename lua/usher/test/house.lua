@@ -66,7 +66,8 @@ local function bundle_of(policy)
         if not exists(folder .. "/policy.lua") then return nil end
         policy = "policy.lua"
     end
-    if policy:find("\n") or policy:find("return", 1, true) then return core.bundle_of(policy) end
+    local is_source = policy:find("\n") or policy:find("return", 1, true)
+    if is_source then return core.bundle_of(policy) end
     local path = policy
     if policy:sub(1, 1) ~= "/" and exists(folder .. "/" .. policy) then path = folder .. "/" .. policy end
     local bundle, message, hint = core.bundle(path)
@@ -100,8 +101,9 @@ local function add_charts(self, options)
     if options.rows or options.areas then run_setup(self, self.vm, "add-chart", "house", text) end
     for _, id in ipairs(sorted(options.charts or {})) do
         local chart = options.charts[id]
-        local of_rows = type(chart) == "table" and type(chart[1]) == "string"
-        run_setup(self, self.vm, "add-chart", id, of_rows and plan.chart(chart, nil, json) or
+        -- A chart is given as a list of row strings, as the text for `add-chart`, or as a table to encode as JSON.
+        local is_rows = type(chart) == "table" and type(chart[1]) == "string"
+        run_setup(self, self.vm, "add-chart", id, is_rows and plan.chart(chart, nil, json) or
             type(chart) == "string" and chart or json.encode(chart))
     end
     return taken, blocked
@@ -141,7 +143,8 @@ local function add_events(self, options, taken, blocked)
     -- Initial orders use the default policy, so that the rules under test cannot reject them.
     local default_vm = load_vm(nil, 0)
     for _, one in ipairs(list) do
-        if add_event(self, one.id, one.event, options) == "house" then
+        local chart = add_event(self, one.id, one.event, options)
+        if chart == "house" then -- The chart from options.rows, which marks seats as booked or blocked.
             for _, run in ipairs(taken) do run_setup(self, default_vm, "book", one.id, "taken", table.unpack(run)) end
             if #blocked > 0 then run_setup(self, self.vm, "block", one.id, table.unpack(blocked)) end
         end
@@ -200,7 +203,8 @@ function M.fill(self)
     self.named, self.newest, self.lost = {}, {}, {}
     self.layouts, self.order_of_events, self.script_side = {}, {}, nil
     if self.bundle then
-        self.store:record(self.bundle, self.policy_version, self.now, "test", ("0"):rep(64))
+        local author, placeholder_sha = "test", ("0"):rep(64)
+        self.store:record(self.bundle, self.policy_version, self.now, author, placeholder_sha)
     end
     local taken, blocked = add_charts(self, options)
     add_events(self, options, taken, blocked)
@@ -210,7 +214,7 @@ function M.fill(self)
     for _, plugin in ipairs(options.plugins or {}) do
         local is_argument_list = type(plugin) == "table" and plugin[1]
         local arguments = is_argument_list and plugin or { plugin }
-        self:install(table.unpack(arguments, 1, 3))
+        self:install(table.unpack(arguments, 1, 3)) -- The plugin, its settings and its secrets.
     end
     return self
 end
@@ -286,15 +290,17 @@ end
 function House:raw(line, user, vm)
     local list = type(line) == "table" and line or words.split(line)
     for i, word in ipairs(list) do list[i] = expand_order_name(self, word) end
-    local ok, a, b, c, d, unknown = self.store:run(vm or self.vm, list, self.now, user or self.user)
-    if ok and b ~= "" then
-        self.last = b
-        local verb = list[1]
+    local ok, json_or_code, order_or_message, order_or_hint, members, unknown =
+        self.store:run(vm or self.vm, list, self.now, user or self.user)
+    if ok and order_or_message ~= "" then -- Remember the order, so that later lines can refer to it.
+        local order, verb, customer = order_or_message, list[1], list[3]
+        self.last = order
         if verb == "hold" or verb == "book" or verb == "best" or verb == "sell" or verb == "reserve" then
-            self.newest[list[3]] = b
+            self.newest[customer] = order
         end
     end
-    return ok, a, b, c, d, unknown -- `unknown` is true if the command does not exist.
+    -- `unknown` is true if the command does not exist.
+    return ok, json_or_code, order_or_message, order_or_hint, members, unknown
 end
 
 --- Returns the ID of the order that the command `verb` created, or nil. `one` and `two` are the order IDs in the
@@ -322,9 +328,10 @@ end
 ---@return table|nil rejection The rejection, with `code`, `message`, `hint`, `rule`, `seat` and other fields.
 function House:run(line, options)
     local list = type(line) == "table" and line or words.split(line --[[@as string]])
-    local ok, a, b, c, d = self:raw(list, user_of(options))
-    if ok then return (json.decode(a)) end
-    local rejection = decode_rejection(a, b, c, d)
+    local ok, json_or_code, message, hint, members = self:raw(list, user_of(options))
+    if ok then return (json.decode(json_or_code)) end
+    local rejection = decode_rejection(json_or_code, message, hint, members)
+    -- If an argument such as `$ann` names an order that House:play failed to create, the hint explains why.
     for _, word in ipairs(list) do
         local lost = self.lost[word:match("^%$(.+)$") or ""]
         if lost then rejection.hint = lost end
@@ -356,7 +363,7 @@ local function requested_labels(self, line)
     local asked, list = {}, type(line) == "table" and line or words.split(line)
     local event = self:event(list[2]) or self:event()
     for _, word in ipairs(list) do
-        local from, to = word:match("^([^%.=]+)%.%.([^%.=]+)$")
+        local from, to = word:match("^([^%.=]+)%.%.([^%.=]+)$") -- A range such as "A1..A4".
         if from and event and event.by_label[from] and event.by_label[to] then
             local a, b = event.by_label[from], event.by_label[to]
             if a.row == b.row then
@@ -365,7 +372,7 @@ local function requested_labels(self, line)
                 end
             end
         else
-            asked[(word:gsub("^[^:]*:", ""):gsub("=.*$", ""))] = true
+            asked[(word:gsub("^[^:]*:", ""):gsub("=.*$", ""))] = true -- Remove "EVENT:" and "=TYPE".
         end
     end
     return asked, event
@@ -444,7 +451,7 @@ local function first_mismatch(want, got)
     for _, key in ipairs(sorted(want)) do
         local value, actual = want[key], got[key]
         local ok
-        if key == "user" then
+        if key == "user" then -- This field selects the sender. It is not an expectation.
             ok = true
         elseif key == "seats" or key == "alternative" then
             ok = actual ~= nil and same_labels(value, actual)
@@ -555,11 +562,11 @@ function House:play(script)
             user = { name = "test", access = access, roles = words.split(roles) }
         elseif line ~= "" and line:sub(1, 2) ~= "--" then
             local asked = words.split(command or line)
-            local ok, code, order, other, _, unknown = self:raw({ table.unpack(asked) }, user)
-            if unknown then words.fail(line .. ": " .. order) end
-            if name then
-                self.named[name] = ok and M.made_by(asked[1], order, other) or nil
-                self.lost[name] = not ok and ("%s was rejected: %s %s"):format(line, code, order) or nil
+            local ok, code, order_or_message, other_order, _, is_unknown = self:raw({ table.unpack(asked) }, user)
+            if is_unknown then words.fail(line .. ": " .. order_or_message) end
+            if name then -- Remember the order's ID under this name, or else why there is no order.
+                self.named[name] = ok and M.made_by(asked[1], order_or_message, other_order) or nil
+                self.lost[name] = not ok and ("%s was rejected: %s %s"):format(line, code, order_or_message) or nil
             end
         end
     end
@@ -743,6 +750,7 @@ function House:picture(event) return plan.picture(event_of(self, event)) end
 function House:as(user)
     local wrong = user_error(user)
     if wrong then words.fail(wrong) end
+    -- `guest_share` is "ADDRESS MILLIONTHS SEATS", with the values of `web.guests` (see src/command/request.h).
     local who = { name = user.name or user.guest and "guest" or "test", roles = user.roles, guest = user.guest,
         access = STAFF_ACCESS[user.staff_role] or user.access or "client", staff_role = user.staff_role,
         guest_share = user.address and user.address .. " 250000 12" }
@@ -759,7 +767,8 @@ function House:deploy(policy)
     local vm, why = load_vm(bundle, version)
     if not vm then words.fail("the policy does not load: " .. why) end
     self.vm, self.bundle, self.policy_version = vm, bundle, version
-    assert(self.store:record(bundle, version, self.now, "test", ("0"):rep(64)))
+    local author, placeholder_sha = "test", ("0"):rep(64)
+    assert(self.store:record(bundle, version, self.now, author, placeholder_sha))
     return version
 end
 

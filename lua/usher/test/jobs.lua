@@ -24,7 +24,7 @@ local function add_jobs(self, list, queue, state)
         local after
         for _, row in ipairs(run(self, line)) do
             if row.more then
-                after = row.next:match "%S+$"
+                after = row.next:match "%S+$" -- The command for the next page ends with the value of --after.
             else
                 list[#list + 1] = run(self, { "usher:jobs", "show", row.id })
             end

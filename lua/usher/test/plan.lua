@@ -46,13 +46,13 @@ function M.chart(rows, areas, json)
     local taken, blocked, list = {}, {}, json.list {}
     for i, text in ipairs(rows or {}) do
         local row, marks = M.row(text)
-        json.list(row.seats)
+        json.list(row.seats) -- Marks the table as a JSON list.
         list[i] = row
         local run
         for k, mark in ipairs(marks) do
             local label = row.seats[k].label
             if mark == "#" then blocked[#blocked + 1] = label end
-            if mark ~= "x" then
+            if mark ~= "x" then -- "x" is a booked seat, and "#" a blocked one.
                 run = nil
             elseif run then
                 run[#run + 1] = label
@@ -98,21 +98,21 @@ function M.picture(event, asked)
     local form = "  %-" .. width .. "s %s"
     local marked
     for _, row in ipairs(event.rows) do
-        local signs, below = {}, {}
-        local any = false
+        local signs, carets = {}, {}
+        local row_has_marks = false
         for i, seat in ipairs(row) do
             local sign = SIGN[seat.status]
             if sign == "." and seat.accessible then sign = "w" end
             local gap = (seat.aisle_after and i < #row) and " | " or " "
             signs[#signs + 1] = sign .. gap
-            local hit = asked and asked[seat.label]
-            any = any or hit == true
-            below[#below + 1] = (hit and "^" or " ") .. (" "):rep(#gap)
+            local is_asked = asked and asked[seat.label]
+            row_has_marks = row_has_marks or is_asked == true
+            carets[#carets + 1] = (is_asked and "^" or " ") .. (" "):rep(#gap)
         end
         lines[#lines + 1] = form:format(row.name, table.concat(signs)):gsub("%s+$", "")
-        if any then
+        if row_has_marks then
             marked = true
-            lines[#lines + 1] = form:format("", table.concat(below)):gsub("%s+$", "")
+            lines[#lines + 1] = form:format("", table.concat(carets)):gsub("%s+$", "")
         end
     end
     for _, area in ipairs(event.areas) do

@@ -37,7 +37,8 @@ end
 local function source_of(plugin)
     local files = plugin
     if type(plugin) == "string" then
-        files = plugin:find "plugin%s*[{(]" and { ["plugin.lua"] = plugin } or read_folder(plugin)
+        local is_source = plugin:find "plugin%s*[{(]" -- Source text calls plugin{...} or plugin(...).
+        files = is_source and { ["plugin.lua"] = plugin } or read_folder(plugin)
         if not files then return plugin end
     end
     local out = {}

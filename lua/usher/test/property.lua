@@ -21,15 +21,16 @@ local KEYS = { holds = true, steps = true, customers = true, length = true, part
 local function check_property(holds, house, step)
     local function violation_of(ok, ...)
         if not ok then return tostring((...)) end
+        -- Returning nothing counts as success, but returning nil or false does not.
         if select("#", ...) == 0 then return nil end
-        local fine, why = ...
-        if fine then return nil end
+        local is_satisfied, why = ...
+        if is_satisfied then return nil end
         return why and tostring(why) or "holds() returned false"
     end
     return violation_of(pcall(holds, house, step))
 end
 
--- After these commands, the rules have not checked all seats that remain in the order.
+-- These commands change an order without making the rules check all of its seats again.
 local UNJUDGED = { release = true, cancel = true, ["cancel-seat"] = true, split = true, extend = true }
 
 -- Runs one step of a property test, and names the resulting order after the step's number. On success, it returns the
@@ -41,21 +42,23 @@ local function play_step(house, step)
         house:pass(step.line[2])
         return done
     end
-    local ok, answer, one, two, _, unknown = house:raw({ table.unpack(step.line) }, step.user)
-    if unknown then return nil, one end
-    if not ok then return nil, answer == "INTERNAL" and "the policy failed: " .. one or nil end
-    done.order = house_of.made_by(step.line[1], one, two)
+    local ok, json_or_code, order_or_message, other_order, _, is_unknown =
+        house:raw({ table.unpack(step.line) }, step.user)
+    if is_unknown then return nil, order_or_message end
+    if not ok then return nil, json_or_code == "INTERNAL" and "the policy failed: " .. order_or_message or nil end
+    done.order = house_of.made_by(step.line[1], order_or_message, other_order)
     house.named[tostring(step.number)] = done.order
-    local result = house_of.json.decode(answer)
+    local result = house_of.json.decode(json_or_code)
     if UNJUDGED[step.line[1]] or type(result) == "table" and result.already == true then return done end
-    for _, id in ipairs { one, two } do
+    for _, id in ipairs { order_or_message, other_order } do
         if id ~= "" then table.insert(done.judged, id) end
     end
     return done
 end
 
--- Resets the test fixture and runs the steps. Returns the reason if the property `holds` is violated. The optional
--- callback `seen` receives each step that has an order, and the order's ID.
+-- Resets the test fixture and runs the steps. Returns the reason if the test's function `holds` reports a violation, or
+-- if a step shows a bug in the policy. The optional callback `seen` receives each step that has an order, and the
+-- order's ID.
 local function replay(house, steps, holds, seen)
     house_of.fill(house)
     for _, step in ipairs(steps) do
@@ -76,19 +79,20 @@ end
 local function drop_steps(steps, breaks)
     local size = #steps // 2
     while size >= 1 do
-        local at, any = 1, false
+        local at, has_removed = 1, false
         while at <= #steps do
             local rest = {}
             for i, step in ipairs(steps) do
                 if i < at or i >= at + size then rest[#rest + 1] = step end
             end
             if #rest < #steps and breaks(rest) then
-                steps, any = rest, true
+                steps, has_removed = rest, true
             else
                 at = at + size
             end
         end
-        if not any or size > 1 then size = size // 2 end
+        -- Halve the chunk size. With single steps, repeat until nothing more can be removed.
+        if not has_removed or size > 1 then size = size // 2 end
     end
     return steps
 end
@@ -100,7 +104,7 @@ local function with_line(step, line) return { number = step.number, line = line,
 local function drop_arguments(steps, breaks)
     for i, step in ipairs(steps) do
         local k = #step.line
-        while k > 3 do
+        while k > 3 do -- Keep the first three words, such as "hold 1 ann".
             local line = { table.unpack(step.line) }
             local width = line[k - 1]:find("^%-%-") and 2 or 1 -- An option is removed with its value.
             for _ = 1, width do table.remove(line, k + 1 - width) end
@@ -115,9 +119,9 @@ local function drop_arguments(steps, breaks)
     return steps
 end
 
--- Helps to shrink a failing test by replacing `best` commands with explicit seats: `best 1 ann 2` becomes
--- `hold 1 ann A4 A5`. Otherwise `best` would choose different seats whenever an earlier step is removed, and the
--- failure would disappear.
+-- Helps to shrink a failing test by replacing `best` commands with explicit seats: `best 1 ann 2` becomes `hold 1 ann
+-- A4 A5`. Otherwise `best` would choose different seats whenever an earlier step is removed, and the failure would
+-- disappear. A replacement is kept only if `breaks(steps)` reports that the test still fails.
 local function replace_best(house, steps, holds, breaks)
     local lines = {}
     replay(house, steps, holds, function(step, order)
@@ -127,7 +131,8 @@ local function replace_best(house, steps, holds, breaks)
         for _, place in ipairs((house:order(order) or { seats = {} }).seats) do
             line[#line + 1] = place.count and ("%s*%d"):format(place.seat, place.count) or place.seat
         end
-        lines[step] = #line > 3 and line or nil
+        local has_seats = #line > 3
+        lines[step] = has_seats and line or nil
     end)
     for i, step in ipairs(steps) do
         if lines[step] then
@@ -139,8 +144,8 @@ local function replace_best(house, steps, holds, breaks)
     return steps
 end
 
---- Reduces a failing list of steps to a shorter one that still violates the property `holds`. `budget` is the maximum
---- number of replays.
+--- Reduces a failing list of steps to a shorter one that still fails. `holds` is the test's function that checks the
+--- property, and `budget` is the maximum number of replays.
 local function shrink(house, steps, holds, budget)
     local function breaks(candidate)
         if budget == 0 then return false end
@@ -178,7 +183,7 @@ local function script_of(steps)
         local line = {}
         for i, word in ipairs(step.line) do line[i] = names[word] and "$" .. names[word] or word end
         local text = table.concat(line, " ")
-        if used[ref] then
+        if used[ref] then -- A later step refers to this step's order, so the order needs a name.
             n = n + 1
             names[ref] = name_of(n)
             text = names[ref] .. " = " .. text
@@ -192,7 +197,7 @@ local function script_of(steps)
 end
 
 --- Returns the failure message of a property test, with the shrunk steps and the seat maps. `played` is the original
---- number of steps.
+--- number of steps, `why` is the violation, and `what` is inserted after "the property" to name it.
 local function report(house, what, steps, why, played)
     local text = { ("the property%s does not hold after %d random steps (seed %d); shrunk to %d:"):format(
         what, played, house.options.seed or 1, #steps),
@@ -263,8 +268,10 @@ local NUMBERS = { "steps", "customers", "length", "party", "seed" }
 -- Returns an error message if one of the named options is not of the Lua type `kind`, and nil otherwise.
 local function type_error(options, names, kind, what)
     for _, name in ipairs(names) do
-        local is = type(options[name])
-        if is ~= kind and is ~= "nil" then return ("test.property: %s is a %s, not a %s"):format(name, is, what) end
+        local actual = type(options[name])
+        if actual ~= kind and actual ~= "nil" then
+            return ("test.property: %s is a %s, not a %s"):format(name, actual, what)
+        end
     end
 end
 
@@ -334,12 +341,14 @@ function M.run(options)
     local run = setmetatable({ length = options.length or 150 }, { __index = options })
     local random = Random.new(options.seed or 1)
     local total = { steps = 0, customers = 0, granted = 0, refused = 0, houses = 0 }
+    -- The limit on steps. If the test gives only a number of customers, that number ends the test instead.
     local most = options.steps or (options.customers and math.huge or 20000)
     while total.steps < most and total.customers < (options.customers or math.huge) do
         total.houses = total.houses + 1
         local why, steps = run_once(house, run, random, total, most)
         if why then
-            local shrunk = shrink(house, steps, options.holds, 2000)
+            local replays_max = 2000
+            local shrunk = shrink(house, steps, options.holds, replays_max)
             local shrunk_reason = replay(house, shrunk, options.holds) or why
             words.fail(report(house, options.name and " '" .. options.name .. "'" or "", shrunk, shrunk_reason,
                 total.steps))

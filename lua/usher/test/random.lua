@@ -16,6 +16,7 @@ end
 
 --- Returns a random integer from `low` to `high`, inclusive.
 function Random:int(low, high)
+    -- The shift clears the sign bit.
     return low + math.tointeger((self:bits() >> 1) % (high - low + 1))
 end
 

@@ -34,7 +34,7 @@ local function take_number(name)
             local n = math.tointeger(tonumber(value))
             if not n or n < 1 then fail(("--%s must be a whole number, 1 or more"):format(name)) end
             table.remove(arg, i)
-            if word == "--" .. name then table.remove(arg, i) end
+            if word == "--" .. name then table.remove(arg, i) end -- The value was a separate argument.
             require("usher.test.property").run_with[name] = n
             return
         elseif word == "--" .. name then

@@ -70,11 +70,11 @@ function Side:run(user, words)
     local earlier, line = self.responses[request], table.concat(words, "\0")
     if earlier and earlier.line == line then return earlier.text end
     if earlier then return nil, "the request ID was already used for another request", "CONFLICT" end
-    local ok, text, message, hint, _, unknown = house.store:run(house.vm, words, house.now, user)
+    local ok, json_or_code, message, hint, _, unknown = house.store:run(house.vm, words, house.now, user)
     if unknown then hint = "if it is a node command, supply it with house:fake_command" end
-    if not ok then return nil, message, text, hint ~= "" and hint or nil end
-    if request then self.responses[request] = { line = line, text = text } end
-    return text
+    if not ok then return nil, message, json_or_code, hint ~= "" and hint or nil end
+    if request then self.responses[request] = { line = line, text = json_or_code } end
+    return json_or_code
 end
 
 --- Decodes a JSON response. If `text` is nil, it returns nil and the other arguments, which describe the error.
@@ -86,6 +86,7 @@ end
 --- Wraps the script global `usher`, so that a command that the test has replaced with House:fake_command calls the
 --- replacement. All other commands run normally. `side` is the fixture's simulated script host.
 local function with_fakes(side, usher)
+    -- Returns the replacement for a command name, which may be written as "usher:set-event" or as `set_event`.
     local function fake(name) return side.fake_commands[tostring(name):gsub("^usher:", ""):gsub("_", "-")] end
     return setmetatable({
         call = function(name, ...)
@@ -153,7 +154,7 @@ function Side:http(method, address, _, body, ...)
 end
 
 --- Implements host.mail for tests: records the mail unless the fake relay rejects it. `fields` is the table that the
---- script passed to `mail`.
+--- script passed to `mail`. The two ignored parameters are the relay's user and password, and `...` are the recipients.
 function Side:deliver(fields, message, _, _, sender, ...)
     local mail = { from = sender, recipients = { ... }, to = ..., subject = fields.subject, text = fields.text,
         html = fields.html, attachments = fields.attachments or {}, id = fields.id, message = message }
@@ -172,9 +173,10 @@ end
 local function schedule(period, at, zone)
     if not at then return function(ms) return ms + period end end
     return function(ms)
-        local day = ms // DAY_MS - 1
+        local day = ms // DAY_MS - 1 -- Start a day early, because the local date may be behind UTC.
         while true do
             local seconds = (day * DAY_MS + at) // 1000
+            -- If daylight saving time skips this local time, use the time one hour later.
             local due = time_zone.utc(zone, seconds) or time_zone.utc(zone, seconds + 3600)
             if due * 1000 > ms then return due * 1000 end
             day = day + 1
@@ -193,9 +195,9 @@ local function new_registrar(side, owner)
         table.insert(owner.hooks[name], f)
     end
     function host.every(period, f, options, at, zone)
-        local after = schedule(period, at, zone)
-        owner.timers[#owner.timers + 1] = { label = options and options.label or "every", run = f, after = after,
-            due = after(side.house.now) }
+        local next_time_after = schedule(period, at, zone)
+        owner.timers[#owner.timers + 1] = { label = options and options.label or "every", run = f,
+            after = next_time_after, due = next_time_after(side.house.now) }
     end
     return host
 end
@@ -224,6 +226,7 @@ function Side:new_owner(user)
     local runtime = owner.vm.runtime
     local send = runtime.mail
     runtime.usher = with_fakes(self, runtime.usher)
+    -- host.mail receives only the formatted message, so keep the script's original table for it.
     function runtime.mail(fields)
         mail_fields = fields
         return send(fields)
@@ -233,7 +236,8 @@ end
 
 --- Registers one command definition, or a list of them, by name in owner.commands.
 local function add_commands(owner, commands)
-    for _, command in ipairs(commands.name and { commands } or commands) do owner.commands[command.name] = command end
+    local is_single = commands.name
+    for _, command in ipairs(is_single and { commands } or commands) do owner.commands[command.name] = command end
 end
 
 --- Loads a plugin into a new script VM as a node does, and returns that VM with the plugin's handlers. `record` is the
@@ -260,7 +264,10 @@ function Side:refresh()
     for i, record in ipairs(store:plugins()) do
         if record.enabled then
             local owner, stored = self.plugins[record.name], store:value("\1plugin/" .. record.name)
-            if not owner or owner.stored ~= stored then owner = self:load_plugin(store:plugins(true)[i]) end
+            if not owner or owner.stored ~= stored then -- The plugin is new, or its stored record has changed.
+                local with_files = true
+                owner = self:load_plugin(store:plugins(with_files)[i])
+            end
             owner.stored, current[record.name] = stored, owner
         end
     end

@@ -31,6 +31,7 @@ local function new_chunks(globals)
             local chunk, problem = load(text, "@" .. name, "t", env)
             return chunk or error(problem, 0)
         end,
+        -- Wraps `f`, which returns `true, result` or `false, error`, so that it raises the error instead.
         raising = function(f)
             return function(...)
                 local ok, result, located = f(...)
@@ -64,7 +65,8 @@ function M.new(host)
         if loaded[module] == nil then loaded[module] = compile(module)() end
         return loaded[module]
     end
-    return { globals = globals, chunks = chunks, require = env.require, runtime = compile "node.script_runtime"(host) }
+    local new_runtime = compile "node.script_runtime"
+    return { globals = globals, chunks = chunks, require = env.require, runtime = new_runtime(host) }
 end
 
 return M

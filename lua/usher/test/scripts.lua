@@ -50,9 +50,9 @@ end
 --- Returns the HTTP status with which a node would reject a request before it calls the plugin's route, or nil if the
 --- request is allowed.
 local function rejection_status(route, user, body)
-    local needed = LEVELS[route.access]
-    if needed > 0 and (not user or user.guest) then return 401 end
-    if needed > 0 and not staff.may_use(user, route) then return 403 end
+    local needs_login = LEVELS[route.access] > 0
+    if needs_login and (not user or user.guest) then return 401 end
+    if needs_login and not staff.may_use(user, route) then return 403 end
     return #body > route.max_body and 413 or nil
 end
 
@@ -82,17 +82,16 @@ function House:request(line, options)
     for key in pairs(options) do
         if not REQUEST_OPTIONS[key] then words.fail(("house:request: unknown option '%s'"):format(tostring(key))) end
     end
-    local method, name, path, query = line:gsub("%$([%w_]+)", function(who)
-        return self.named[who] or self.newest[who]
-    end):match "^(%u+) /x/([^/]+)(/[^?]*)%??(.*)$"
+    local expanded = line:gsub("%$([%w_]+)", function(who) return self.named[who] or self.newest[who] end)
+    local method, name, path, query = expanded:match "^(%u+) /x/([^/]+)(/[^?]*)%??(.*)$" -- METHOD /x/NAME/PATH?QUERY
     if not method then words.fail(('house:request expects a line such as "GET /x/NAME/PATH", not %q'):format(line)) end
     local side = script_side.of(self)
     side:refresh()
-    local instance, position, allowed = side.plugins[name] and side.plugins[name].instance, nil, ""
-    if instance then position, allowed = instance.match(method, path) end
-    if not position then
-        if allowed == "" then return { status = 404, body = "", headers = {} } end
-        return { status = method == "OPTIONS" and 204 or 405, body = "", headers = { allow = allowed } }
+    local instance, route_index, allowed_methods = side.plugins[name] and side.plugins[name].instance, nil, ""
+    if instance then route_index, allowed_methods = instance.match(method, path) end
+    if not route_index then
+        if allowed_methods == "" then return { status = 404, body = "", headers = {} } end
+        return { status = method == "OPTIONS" and 204 or 405, body = "", headers = { allow = allowed_methods } }
     end
     local user -- The request is anonymous by default.
     if options.user then
@@ -100,7 +99,7 @@ function House:request(line, options)
     elseif not rawget(self, "store") then -- An object from house:as has no `store` field of its own.
         user = self.user
     end
-    local route, body, headers = instance.routes[position], encode_request(options)
+    local route, body, headers = instance.routes[route_index], encode_request(options)
     local status = rejection_status(route, user, body)
     if status then return { status = status, headers = {}, body = "" } end
     local request = { method = method, path = path, body = body, raw_query = query, raw_headers = headers,
@@ -111,7 +110,7 @@ function House:request(line, options)
         request.user = { name = user.name, access = user.access, staff_role = user.staff_role,
             roles = json.list(user.roles or {}) }
     end
-    return serve(instance, position, request)
+    return serve(instance, route_index, request)
 end
 
 -- ---- Timers ----
@@ -212,13 +211,15 @@ function House:node_command(name, req)
         if command then
             local user = { name = self.user.name or "", access = self.user.access or "admin",
                 staff_role = self.user.staff_role, roles = json.list(self.user.roles or {}) }
-            if not staff.may_use(user, { access = command.access or "client",
-                staff_role = command.staff_role or command.access == "operator" and "none" or nil }) then
+            -- An operator's command is closed to all staff roles, unless it names one.
+            local staff_role = command.staff_role or command.access == "operator" and "none" or nil
+            if not staff.may_use(user, { access = command.access or "client", staff_role = staff_role }) then
                 return nil, { code = "NOPERM", message = ("`%s` needs a higher access level"):format(name) }
             end
-            local ok, result = pcall(owner.vm.runtime.node_command, command.run, { user = user }, req or {})
-            if ok then return (json.decode(result)) end
-            return nil, type(result) == "table" and result or { code = "INTERNAL", message = tostring(result) }
+            local ok, json_or_error = pcall(owner.vm.runtime.node_command, command.run, { user = user }, req or {})
+            if ok then return (json.decode(json_or_error)) end
+            if type(json_or_error) == "table" then return nil, json_or_error end
+            return nil, { code = "INTERNAL", message = tostring(json_or_error) }
         end
     end
     words.fail(("no plugin or script has the node command '%s'"):format(name))
@@ -253,8 +254,8 @@ end
 --- URL.
 ---@param prefix string The start of the URLs, such as `"https://crm.example"`. The longest prefix wins.
 ---@param response? table|function A table with `status`, `headers` and `body`, or a function that receives a
---- [SentRequest](#sentrequest) and returns one. It returns `nil, message` if the host cannot be reached. The default
---- is status 200, and a `body` that is a table is sent as JSON.
+--- [SentRequest](#sentrequest) and returns such a table. The function returns `nil, message` to simulate an unreachable
+--- host. The default status is 200, and a `body` that is a table is sent as JSON.
 function House:fake_http(prefix, response) script_side.of(self).hosts[prefix] = response or {} end
 
 --- Fakes the mail relay, which otherwise accepts every mail.

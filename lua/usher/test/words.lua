@@ -14,7 +14,7 @@ function M.split(line)
         local word, stop
         if first == "{" or first == "[" then
             word, stop = line:match(first == "{" and "^(%b{})()" or "^(%b[])()", at)
-        elseif first == "'" or first == '"' then
+        elseif first == "'" or first == '"' then -- Take the text up to the next quote of the same kind.
             word, stop = line:match("^" .. first .. "([^" .. first .. "]*)" .. first .. "()", at)
         else
             word, stop = line:match("^(%S+)()", at)
@@ -34,6 +34,7 @@ function M.caller()
         local info = debug.getinfo(level, "S")
         if not info then return 1, nil end
         local ours = info.what == "C" or info.source:find("usher/test", 1, true)
+        -- The caller uses the level after this function has returned, when the stack is one frame shorter.
         if not ours then return level - 1, info.source:match("^@(.+)$") end
         level = level + 1
     end

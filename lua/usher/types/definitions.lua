@@ -94,7 +94,7 @@
 ---@field same_base? boolean Whether `percent` applies to the same amount as the preceding percentage, so that two
 --- added taxes do not compound.
 ---@field skip_free? boolean Whether `price` ignores tickets that cost nothing. A charge per order then applies only if
---- the order has another ticket.
+--- the order has a ticket that is not free.
 ---@field refundable? boolean False if the venue keeps the amount when the booking is cancelled.
 
 --- The argument of `rule`. A rule needs a `seat` function, a `check` function or both.

@@ -166,8 +166,8 @@ function Tx:codes(order) end
 ---@param code string The code, as it was typed.
 function Tx:code_applied(code) end
 
---- Makes the rules see the given voucher or access codes instead of the current request's codes. The rules also no
---- longer see the current user. Use this method to carry out a customer's earlier request during another client's
+--- Makes the rules see the given voucher or access codes instead of the current request's codes. The method also hides
+--- the current user from the rules. Use this method to carry out a customer's earlier request during another client's
 --- command, as the waiting list does.
 ---@param codes string[]|nil The codes. Nil restores the request's real codes and user.
 ---@param since? integer The time of the earlier request. Rules see it as `ask.waiting`.
@@ -217,8 +217,8 @@ function Tx:finish(order, how, seats, options) end
 
 --- Records a payment. Any amount beyond the balance is owed back as a refund. It needs feature level 3.
 ---@param order Order The order, which may have any status.
----@param payment { method: string, amount?: integer, reference?: string } The amount defaults to the balance. A
---- repeated method and reference record nothing.
+---@param payment { method: string, amount?: integer, reference?: string } The amount defaults to the balance. If a
+--- payment with the same method and reference already exists, nothing is recorded.
 ---@return Order order The order after the payment.
 ---@return LedgerEntry entry The payment.
 function Tx:pay(order, payment) end

@@ -30,8 +30,8 @@
 ---@field overbook? boolean Whether an area may exceed its capacity.
 ---@field late? Order An expired hold to confirm. Its seats must be free, their events must be open, and the rules must
 --- allow the request.
----@field method? string How the booking was paid, such as `"cash"`. Without it and `unpaid`, a guest's booking is
---- unpaid, and any other counts as paid elsewhere.
+---@field method? string How the booking was paid, such as `"cash"`. If neither `method` nor `unpaid` is given, a
+--- guest's booking is unpaid, and any other booking counts as paid elsewhere.
 ---@field reference? string The provider's ID of the payment, or a receipt number. It needs `method`.
 ---@field unpaid? boolean Whether the booking has an open balance.
 ---@field price? integer For an import, the total price. It replaces the policy's prices and charges, and is divided
@@ -71,8 +71,8 @@
 ---@field order? Order The order that moves. The default is the order that has the seats in `leaves`.
 ---@field avoid? SeatLike[] A list of seats that the search does not choose, although they are free.
 ---@field score? Score The ranking of blocks.
----@field orphans? boolean False never leaves a single free seat, and true ignores the question. By default, blocks
---- that leave no single seat are preferred.
+---@field orphans? boolean Whether a block may leave a single free seat next to it. If false, such blocks are never
+--- chosen. If true, they count like any other. By default, they are avoided if possible.
 ---@field split? boolean Whether the party may be split into groups of at least two if no block is large enough.
 ---@field tries? integer The maximum number of blocks to evaluate. The default is 1,000. The rules' `seat` functions are
 --- called for at most 32 times as many seats.
