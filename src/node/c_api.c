@@ -122,6 +122,7 @@ int usher_on(struct usher_node *u, const char *hook, usher_hook callback, void *
     if (u == NULL || *name == NULL || u->lifecycle != NODE_NEW) {
         return -1;
     }
+    /* Append the listener, so that listeners are called in the order of their registration. */
     struct hook_listener *l = mem_must_alloc(sizeof *l), **at = &u->listeners;
     while (*at != NULL) {
         at = &(*at)->next;
@@ -140,7 +141,8 @@ static void queued_call_free(struct queued_call *call)
     mem_free(call);
 }
 
-/* Passes a call's JSON result or error text to its callback, and frees the call. */
+/* Passes a call's JSON result or error text to its callback, and frees the call. The callback's
+ * second argument is 1 for a result and 0 for an error. */
 static void complete_call(struct queued_call *call, const struct answer *a)
 {
     char line[USHER_ERROR_BYTES];
@@ -247,17 +249,19 @@ int usher_call(struct usher_node *u, size_t count, const char *const *words, ush
 
 /* ---- Readiness ------------------------------------------------------------------------------- */
 
+/* The states of one readiness check. */
+enum { CHECK_PENDING, CHECK_READY, CHECK_NOT_READY };
+
 struct ready_wait {
-    _Atomic int state; /* 0: no response yet; 1: ready; 2: not ready. */
+    _Atomic int state;
 };
 
-/* Stores the outcome of a readiness check for the waiting thread: 1 if the node is ready, and 2 if
- * it is not. */
+/* Stores the outcome of a readiness check for the waiting thread. */
 static void on_ready_response(void *arg, int ok, const char *text, size_t size)
 {
     struct ready_wait *w = arg;
     (void)text, (void)size;
-    atomic_store(&w->state, ok ? 1 : 2);
+    atomic_store(&w->state, ok ? CHECK_READY : CHECK_NOT_READY);
 }
 
 /* Waits up to READY_PAUSE_MS. If the host program drives the event loop (USHER_CALLER mode), this
@@ -265,18 +269,20 @@ static void on_ready_response(void *arg, int ok, const char *text, size_t size)
 static void wait_briefly(struct usher_node *u)
 {
     struct pollfd fd = { .fd = usher_fd(u), .events = POLLIN };
+    /* Without a descriptor, poll() just sleeps. */
     (void)poll(&fd, fd.fd >= 0 ? 1 : 0, READY_PAUSE_MS);
     (void)usher_turn(u);
 }
 
-/* Blocks until a linearizable read succeeds on this node, or until `timeout_ms` has passed. */
+/* Blocks until a linearizable read succeeds on this node, or until `timeout_ms` has passed. Returns
+ * 0 if the read succeeded, and otherwise -1. */
 int usher_ready(struct usher_node *u, int timeout_ms)
 {
     static const char *const words[] = { "events", "--linearizable" };
     uint64_t deadline = uv_hrtime() / 1000000 + (uint64_t)(timeout_ms > 0 ? timeout_ms : 0);
     struct ready_wait w;
     do {
-        atomic_init(&w.state, 0);
+        atomic_init(&w.state, CHECK_PENDING);
         struct queued_call *call = u != NULL ? call_new(u, 2, words) : NULL;
         if (call == NULL) {
             return -1;
@@ -287,11 +293,11 @@ int usher_ready(struct usher_node *u, int timeout_ms)
         }
         /* The callback always runs and writes to `w`, so wait for the callback even after the
          * deadline. */
-        while (atomic_load(&w.state) == 0) {
+        while (atomic_load(&w.state) == CHECK_PENDING) {
             wait_briefly(u);
         }
-    } while (atomic_load(&w.state) != 1 && uv_hrtime() / 1000000 < deadline);
-    return atomic_load(&w.state) == 1 ? 0 : -1;
+    } while (atomic_load(&w.state) != CHECK_READY && uv_hrtime() / 1000000 < deadline);
+    return atomic_load(&w.state) == CHECK_READY ? 0 : -1;
 }
 
 /* ---- Lifecycle ------------------------------------------------------------------------------- */
@@ -436,6 +442,7 @@ int usher_start(struct usher_node *u, char *error, size_t error_size)
     u->lifecycle = NODE_RUNNING;
     if (u->mode == USHER_THREAD && start_thread(u) != 0) {
         (void)error_set(&e, ERR_INTERNAL, "cannot create the node's thread");
+        /* There is no thread to join, so let usher_stop() run the shutdown on this thread. */
         u->mode = USHER_CALLER;
         usher_stop(u);
         copy_error(&e, error, error_size);
@@ -501,6 +508,7 @@ void usher_stop(struct usher_node *u)
     if (started && u->mode == USHER_THREAD) {
         (void)pthread_join(u->thread, NULL);
     }
+    /* Without a node thread, run the event loop here until the shutdown has ended. */
     while (u->mode == USHER_CALLER && u->node != NULL) {
         (void)uv_run(node_loop(u->node), UV_RUN_ONCE);
         if (node_ended(u->node)) {

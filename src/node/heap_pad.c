@@ -46,15 +46,17 @@ static void prefault_pages(char *from, const char *to)
  * is the heap's initial end. */
 static void *watch_heap(void *first_end)
 {
-    char *known = first_end;
-    for (unsigned quick = 0;; quick -= quick > 0) {
-        (void)usleep(quick > 0 ? QUICK_US : SLOW_US);
+    char *previous_end = first_end;
+    for (unsigned quick_polls_left = 0;; quick_polls_left -= quick_polls_left > 0) {
+        (void)usleep(quick_polls_left > 0 ? QUICK_US : SLOW_US);
         char *end = sbrk(0);
-        if (end > known) {
-            prefault_pages(end - known > HEAP_PAD_BYTES ? end - HEAP_PAD_BYTES : known, end);
-            quick = QUICK_POLLS;
+        if (end > previous_end) {
+            /* Prefault the new part of the heap, but at most its last HEAP_PAD_BYTES. */
+            prefault_pages(
+                end - previous_end > HEAP_PAD_BYTES ? end - HEAP_PAD_BYTES : previous_end, end);
+            quick_polls_left = QUICK_POLLS;
         }
-        known = end;
+        previous_end = end;
     }
     return NULL;
 }
@@ -64,6 +66,7 @@ static void *watch_heap(void *first_end)
 void heap_pad_start(void)
 {
     (void)mallopt(M_TOP_PAD, HEAP_PAD_BYTES);
+    /* Serve even large blocks from the prefaulted heap instead of from separate mappings. */
     (void)mallopt(M_MMAP_THRESHOLD, HEAP_PAD_BYTES / 2);
     pthread_t thread;
     sigset_t all, before; /* Only the event loop's thread may receive signals. */

@@ -41,6 +41,7 @@ void machine_vitals(const struct machine *m, struct cluster_vitals *v)
     int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
     char tzdata[TIME_ZONE_VERSION_BYTES];
     time_zone_version(tzdata);
+    /* Pack the version text, such as "2026a", into an integer, with one byte per character. */
     for (size_t i = 0; tzdata[i] != 0; i++) {
         v->tzdata |= (uint64_t)(uint8_t)tzdata[i] << (i * 8);
     }
@@ -48,7 +49,9 @@ void machine_vitals(const struct machine *m, struct cluster_vitals *v)
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
         v->files_max = limit.rlim_cur;
     }
-    v->files = fd >= 0 ? (uint64_t)fd : v->files_max; /* If open() failed, no descriptor is free. */
+    /* open() returns the lowest free descriptor, which estimates how many are in use. If it failed,
+     * no descriptor is free. */
+    v->files = fd >= 0 ? (uint64_t)fd : v->files_max;
     if (fd >= 0) {
         (void)close(fd);
     }

@@ -95,7 +95,8 @@ static void cluster_stopped(void *arg)
     env_uv_when_idle(n->env, jobs_ended, n);
 }
 
-/* Continues the shutdown once the scripts have halted: stops outgoing requests and the cluster. */
+/* Continues the shutdown once the scripts have halted: stops the purge, the webhooks and the
+ * cluster. */
 static void scripts_halted(void *arg)
 {
     struct node *n = arg;
@@ -155,6 +156,8 @@ static void on_leadership_transferred(void *arg, int status)
     finish_stop_step(arg);
 }
 
+/* Returns true if this node is the leader, another voter exists, and the shutdown was not caused by
+ * a fatal error. */
 static bool should_transfer_leadership(struct node *n)
 {
     struct cluster_status s;
@@ -176,8 +179,9 @@ static void begin_stop(struct node *n)
     n->stopping = true;
     (void)uv_timer_start(&n->deadline, on_deadline, STOP_MS, 0);
     listener_stop_accepting(n->listener);
-    n->stop_waits = 2;
+    n->stop_waits = 2; /* Wait for the leadership transfer and for the scripts' `stop` hooks. */
     if (should_transfer_leadership(n)) {
+        /* The empty address selects the most up-to-date voter. */
         cluster_transfer(n->cluster, "", on_leadership_transferred, n);
     } else {
         n->stop_waits--;
@@ -189,6 +193,7 @@ static void begin_stop(struct node *n)
  * unless the signal was sent because the node's terminal was closed. */
 static bool is_reload_signal(const struct node *n, int number)
 {
+    /* The terminal was closed if standard input was a terminal at startup and no longer is. */
     return number == SIGHUP && !(n->had_terminal && isatty(STDIN_FILENO) != 1);
 }
 
@@ -224,7 +229,8 @@ static void on_signal(uv_signal_t *handle, int number)
     begin_stop(n);
 }
 
-/* Starts the shutdown after a fatal error, which the cluster has already logged. */
+/* Starts the shutdown after the first fatal error that requires the process to exit
+ * (`stop_process`). The cluster has already logged the error. */
 static void on_fatal(void *arg, const struct error *e, bool stop_process)
 {
     struct node *n = arg;
@@ -306,6 +312,7 @@ static int apply_profile(void *arg, const struct config *next, size_t *closed, s
     }
     int code = profile_check_secrets(next, e);
     code = code != 0 ? code : profile_access(next, n->access, &users, e);
+    /* A profile has up to two secrets, with the indices 0 and 1. */
     code = code != 0
                ? code
                : cluster_set_secrets(n->cluster, config_secret(next, 0), config_secret(next, 1), e);
@@ -313,6 +320,7 @@ static int apply_profile(void *arg, const struct config *next, size_t *closed, s
         access_free(users);
         return code;
     }
+    /* If the first secret differs from the running profile's, so does the CA derived from it. */
     if (n->tls != NULL &&
         !span_is(config_secret(next, 0), config_secret(scripts_profile(n->scripts), 0).data)) {
         tls_set_secret(n->tls, next->secrets[0]);
@@ -339,16 +347,17 @@ static void raise_file_limit(void)
  * the node is embedded. */
 static int start_loop(struct node *n, struct error *e)
 {
-    static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
+    static const int signal_numbers[] = { SIGINT, SIGTERM, SIGHUP };
     if (uv_loop_init(&n->loop) != 0) {
         return error_set(e, ERR_INTERNAL, "cannot create the event loop");
     }
     n->loop_ready = true;
     n->had_terminal = isatty(STDIN_FILENO) == 1;
-    for (size_t i = 0; i < 3 && !n->o->embedded; i++) {
+    size_t signal_count = sizeof signal_numbers / sizeof signal_numbers[0];
+    for (size_t i = 0; i < signal_count && !n->o->embedded; i++) {
         (void)uv_signal_init(&n->loop, &n->signals[i]);
         n->signals[i].data = n;
-        (void)uv_signal_start(&n->signals[i], on_signal, numbers[i]);
+        (void)uv_signal_start(&n->signals[i], on_signal, signal_numbers[i]);
     }
     (void)uv_timer_init(&n->loop, &n->deadline);
     n->deadline.data = n;
@@ -447,7 +456,7 @@ static int start_listener(struct node *n, struct error *e)
 }
 
 /* Appends the metrics of webhooks, jobs, rules and the certificate. */
-static void write_delivery_metrics(void *arg, struct buf *out)
+static void write_extra_metrics(void *arg, struct buf *out)
 {
     const struct node *n = arg;
     outgoing_metrics(n->outgoing, out);
@@ -477,7 +486,7 @@ static int start_outgoing(struct node *n, struct error *e)
     };
     int code = outgoing_new(&oo, &n->outgoing, e);
     if (code == 0 && n->metrics != NULL) {
-        metrics_add(n->metrics, write_delivery_metrics, n);
+        metrics_add(n->metrics, write_extra_metrics, n);
     }
     return code;
 }
@@ -571,6 +580,7 @@ static int start_cluster(struct node *n, struct error *e)
     scripts_begin(n->scripts);
     scripts_update_plugins(n->scripts);
     listener_set_cluster(n->listener, n->cluster);
+    /* These errors go to n->failed, which node_run() returns after the shutdown. */
     if (outgoing_attach(n->outgoing, n->cluster, &n->failed) != 0 ||
         start_purge(n, &n->failed) != 0) {
         log_error("%s", n->failed.message);
@@ -622,8 +632,8 @@ static void finish_jobs(struct node *n)
     }
 }
 
-/* Frees the node, even if it only partly started. `clean` is true if no background work is
- * outstanding. */
+/* Frees the node, even if it only partly started. If `clean` is false, background work is still
+ * outstanding, and nothing is freed. */
 static void node_free(struct node *n, bool clean)
 {
     if (!clean) {
@@ -666,15 +676,15 @@ static void node_free(struct node *n, bool clean)
  * neither. */
 static void log_local_only(const struct config *config)
 {
-    bool users = config->users_count > 0;
+    bool has_users = config->users_count > 0;
     const char *missing = "users and secret";
-    if (users) {
+    if (has_users) {
         missing = "secret";
     } else if (config->secrets[0] != NULL) {
         missing = "users";
     }
     log_info("the profile has no %s, so only clients on this machine are accepted%s", missing,
-             users ? "" : ", and they all have admin access");
+             has_users ? "" : ", and they all have admin access");
 }
 
 static void log_tls_mode(const struct config *config)

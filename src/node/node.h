@@ -15,8 +15,8 @@ struct node_options {
     const char *address;         /* One of config->nodes. */
     const char *dir;             /* The data directory. */
     const char *version;
-    bool found;
-    bool embedded;                /* If true, signals and resource limits are left alone. */
+    bool found;    /* Create a new cluster once a majority of the nodes is up (--found). */
+    bool embedded; /* If true, signals and resource limits are left alone. */
     const struct script_tap *tap; /* Receives the hook events. May be NULL. */
 };
 

@@ -43,7 +43,8 @@ int profile_access(const struct config *config, const struct access *running, st
     return 0;
 }
 
-/* Returns a copy of the address's host, which the caller frees, and sets *port. */
+/* Returns a copy of the address's host, which the caller frees, and sets *port. For a malformed
+ * address, the copy is empty and *port is 0. */
 static char *host_of(const char *address, unsigned *port)
 {
     char host[ADDRESS_BYTES_MAX + 1], digits[ADDRESS_PORT_BYTES];
@@ -82,13 +83,13 @@ static void put_address(char out[ADDRESS_BYTES_MAX + 8], const char *host, unsig
 static char **peer_http_addresses(const struct config *config, const char *address,
                                   unsigned first_port)
 {
-    unsigned ignored;
+    unsigned unused_port;
     size_t count = 0;
     char text[ADDRESS_BYTES_MAX + 8];
     char **all = mem_zalloc((config->nodes_count + 1) * sizeof *all);
     for (char **node = config->nodes; all != NULL && *node != NULL; node++) {
         if (strcmp(*node, address) != 0) {
-            char *host = host_of(*node, &ignored);
+            char *host = host_of(*node, &unused_port);
             put_address(text, host, first_port + earlier_nodes_on_host(config, *node));
             all[count++] = mem_must_strndup(text, strlen(text));
             mem_free(host);
@@ -102,17 +103,18 @@ static char **peer_http_addresses(const struct config *config, const char *addre
 int profile_web(const struct config *config, const char *address, struct profile_web *out,
                 struct error *e)
 {
-    unsigned port, ignored;
-    size_t given = 0, count = 0;
+    unsigned port, unused_port;
+    size_t web_names_count = 0, count = 0;
     memset(out, 0, sizeof *out);
     if (config->web.listen == NULL) {
         return 0;
     }
-    while (config->web.names[given] != NULL) {
-        given++;
+    while (config->web.names[web_names_count] != NULL) {
+        web_names_count++;
     }
     char *host = host_of(config->web.listen, &port);
-    out->names = mem_zalloc((given + config->nodes_count + 2) * sizeof *out->names);
+    /* The 2 extra elements are for the host of `web.listen` and the terminating NULL. */
+    out->names = mem_zalloc((web_names_count + config->nodes_count + 2) * sizeof *out->names);
     if (out->names == NULL) {
         mem_free(host);
         return error_set(e, ERR_NOMEM, "out of memory");
@@ -122,9 +124,9 @@ int profile_web(const struct config *config, const char *address, struct profile
     put_address(out->address, host, port);
     out->names[count++] = host;
     for (char **node = config->nodes; *node != NULL; node++) {
-        out->names[count++] = host_of(*node, &ignored);
+        out->names[count++] = host_of(*node, &unused_port);
     }
-    for (size_t i = 0; i < given; i++) {
+    for (size_t i = 0; i < web_names_count; i++) {
         out->names[count++] = mem_must_strndup(config->web.names[i], strlen(config->web.names[i]));
     }
     return port <= 65535 ? 0
@@ -152,23 +154,24 @@ void profile_web_free(struct profile_web *web)
  * runs out. */
 static char **tls_names(const struct config *config)
 {
-    unsigned ignored;
-    size_t given = 0, count = 0;
-    while (config->web.names[given] != NULL) {
-        given++;
+    unsigned unused_port;
+    size_t web_names_count = 0, count = 0;
+    while (config->web.names[web_names_count] != NULL) {
+        web_names_count++;
     }
-    char **names = mem_zalloc((config->nodes_count + given + 2) * sizeof *names);
+    /* The 2 extra elements are for the host of `web.listen` and the terminating NULL. */
+    char **names = mem_zalloc((config->nodes_count + web_names_count + 2) * sizeof *names);
     if (names == NULL) {
         return NULL;
     }
     for (size_t i = 0; i < config->nodes_count; i++) {
-        names[count++] = host_of(config->nodes[i], &ignored);
+        names[count++] = host_of(config->nodes[i], &unused_port);
     }
-    for (size_t i = 0; i < given; i++) {
+    for (size_t i = 0; i < web_names_count; i++) {
         names[count++] = mem_must_strndup(config->web.names[i], strlen(config->web.names[i]));
     }
     if (config->web.listen != NULL) {
-        names[count++] = host_of(config->web.listen, &ignored);
+        names[count++] = host_of(config->web.listen, &unused_port);
     }
     return names;
 }
@@ -225,6 +228,8 @@ int profile_tls(const struct config *config, struct env *env, struct tls **out, 
 /* Checks that the profile's policy loads, using a temporary VM. */
 static int check_policy(const struct config *config, struct error *e)
 {
+    /* The random seed here and the policy version below are arbitrary, because this VM handles no
+     * requests. */
     struct policy_options o = { .seed = { 1, 2 }, .lua_dir = config->lua };
     struct buf bundle = BUF_INIT;
     struct registry *r = NULL;
@@ -285,6 +290,7 @@ int profile_check(const struct config *config, struct error *e)
         code = check_policy(config, e);
     }
     for (size_t i = 0; code == 0 && config->scripts[i] != NULL; i++) {
+        /* A script that ships with Usher needs no file of its own. */
         if (access(config->scripts[i], R_OK) != 0 && !script_is_shipped(config->scripts[i])) {
             code = error_set(e, ERR_BADARG, "%s: %s.scripts[%zu]: cannot read %s: %s", config->file,
                              config->profile, i + 1, config->scripts[i], strerror(errno));

@@ -72,9 +72,11 @@ static void visit_folder(struct purge *p, const char *parent, const char *name, 
     (void)snprintf(folder, sizeof folder, "%s/%s", parent, name);
     p->folder = folder;
     int code = p->code == 0 ? env->ops->list_dir(env, folder, visit, p, &p->error) : p->code;
+    /* `visit` stores its own errors in p->code. After deleting files, sync the folder. */
     if (code == 0 && p->code == 0 && visit == remove_from_folder) {
         code = env->ops->sync_dir(env, folder, &p->error);
     }
+    /* Keep the first error. */
     p->code = p->code != 0 || code == ERR_NOTFOUND ? p->code : code;
     p->folder = NULL;
 }
@@ -104,7 +106,7 @@ static void run_finish(struct env_job *job)
     struct purge *p = job->arg;
     p->code = 0;
     p->found = 0;
-    /* No webhooks are configured, but an earlier profile may have left webhook files behind. */
+    /* If no webhooks are configured, delete any webhook files that an earlier profile left. */
     if (p->o.config->outgoing.webhooks_count == 0) {
         visit_folder(p, p->o.dir, "webhooks", remove_from_folder);
     }
@@ -163,6 +165,7 @@ static void on_timer(void *arg)
         p->o.env->ops->timer_start(p->timer, IDLE_MS);
     } else if (cluster_purge(p->o.cluster, index) && service_purge(p->o.service, index) &&
                outgoing_purge(p->o.outgoing, index)) {
+        /* Each of these calls does one step, and returns true once its own files are purged. */
         p->index = index;
         p->job = (struct env_job){ .run = run_finish, .done = on_finished, .arg = p };
         p->o.env->ops->job(p->o.env, &p->job);
