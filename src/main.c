@@ -52,12 +52,13 @@ static char **find_addresses(const struct program_options *o, struct error *e)
     if (config_load(o->file, o->profile, &config, e) != 0) {
         return NULL;
     }
+    /* `true`: if the profile enables TLS, addresses without a scheme use it too. */
     if (client_tls_profile(&config, true, e) != 0) {
         config_free(&config);
         return NULL;
     }
     char **list = config.nodes;
-    config.nodes = NULL;
+    config.nodes = NULL; /* The caller now owns the list. */
     config_free(&config);
     return list;
 }
@@ -93,19 +94,20 @@ static int run_script(const struct console_options *co, int argc, char **argv)
     bool dry_run = argc > 0 && strcmp(argv[0], "--dry-run") == 0;
     argc -= dry_run;
     argv += dry_run;
-    int at = 0;
-    while (at < argc && strcmp(argv[at], "--") != 0) {
-        at++;
+    int dashes_at = 0;
+    while (dashes_at < argc && strcmp(argv[dashes_at], "--") != 0) {
+        dashes_at++;
     }
-    if (at < argc) {
+    if (dashes_at < argc) {
         /* The terminating NULL is moved too. */
-        memmove(argv + at, argv + at + 1, (size_t)(argc - at) * sizeof *argv);
+        memmove(argv + dashes_at, argv + dashes_at + 1, (size_t)(argc - dashes_at) * sizeof *argv);
         argc--;
     }
     if (argc == 0) {
         return usage_error("run", "run needs a script", "");
     }
-    if (at > 0 && argv[0][0] == '-' && argv[0][1] != 0) {
+    /* A script name may start with a dash only if it follows `--`, or is just "-". */
+    if (dashes_at > 0 && argv[0][0] == '-' && argv[0][1] != 0) {
         return usage_error("run", "run has no option ", argv[0]);
     }
     return run_main(co, dry_run, argc, argv);
@@ -114,6 +116,7 @@ static int run_script(const struct console_options *co, int argc, char **argv)
 /* Runs a command that needs no cluster, such as `plugin new`. `argv` starts with its name. */
 static int run_local(int argc, char **argv)
 {
+    /* folder_main() handles commands such as `script new`. The others are `plugin` subcommands. */
     return folder_is_command(argv[0], argv[1]) ? folder_main(argv[0], argc - 1, argv + 1)
                                                : plugin_main(NULL, argc - 1, argv + 1);
 }
@@ -144,7 +147,7 @@ static int client_program(struct program_options *o, client_main run, int argc, 
     error_clear(&e);
     char **addresses = find_addresses(o, &e);
     if (addresses == NULL || e.code != 0) {
-        /* `usher help` must work even if the configuration is invalid. */
+        /* `usher help [TOPIC]` must work even if the configuration is invalid. */
         bool help = run == oneshot_main && argc <= 2 && strcmp(argv[0], "help") == 0;
         return help && offline_help(argc == 2 ? argv[1] : NULL, &e) == 0 ? EXIT_DONE
                                                                          : program_fail(&e);
@@ -271,6 +274,7 @@ static bool is_address(const char *text) { return strchr(text, ':') != NULL; }
  * the remaining arguments. Returns the exit status. */
 static int command_program(struct program_options *o, client_main run, const char *word)
 {
+    /* The 2 extra elements are for `word` and the terminating NULL. */
     char **words = mem_must_alloc(((size_t)o->argc + 2) * sizeof *words);
     words[0] = (char *)(uintptr_t)word;
     memcpy(words + 1, o->argv, ((size_t)o->argc + 1) * sizeof *words);
@@ -328,21 +332,24 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     }
     /* `usher:NAME` and `policy` always run the built-in command. For any other name, a command that
      * the cluster defines takes precedence over the built-in one. */
-    size_t qualifier = strlen(COMMAND_QUALIFIER);
-    const char *name = strncmp(word, COMMAND_QUALIFIER, qualifier) == 0 ? word + qualifier : word;
-    bool names_cluster = explicit_addresses(o) != NULL || o->profile != NULL || o->file != NULL;
+    size_t qualifier_len = strlen(COMMAND_QUALIFIER);
+    const char *name =
+        strncmp(word, COMMAND_QUALIFIER, qualifier_len) == 0 ? word + qualifier_len : word;
+    bool is_qualified = name != word;
+    bool cluster_given = explicit_addresses(o) != NULL || o->profile != NULL || o->file != NULL;
     if (folder_is_command(name, o->argv[0])) {
-        return name != word || strcmp(name, "policy") == 0 || !(names_cluster || profile_loads(o))
+        /* There is no cluster to ask if none was given and the default profile does not load. */
+        return is_qualified || strcmp(name, "policy") == 0 || !(cluster_given || profile_loads(o))
                    ? folder_main(name, o->argc, o->argv)
                    : command_program(o, run_in_cluster_or_locally, word);
     }
     if (strcmp(name, "plugin") == 0 && plugin_is_local(o->argc, o->argv)) {
-        return name == word && names_cluster ? command_program(o, run_in_cluster_or_locally, word)
-                                             : plugin_main(NULL, o->argc, o->argv);
+        return !is_qualified && cluster_given ? command_program(o, run_in_cluster_or_locally, word)
+                                              : plugin_main(NULL, o->argc, o->argv);
     }
     if (strcmp(name, "verify-draw") == 0 && draw_is_local(o->argc, o->argv)) {
-        return name == word && names_cluster ? command_program(o, run_draw, word)
-                                             : draw_main(o->format, o->argc, o->argv);
+        return !is_qualified && cluster_given ? command_program(o, run_draw, word)
+                                              : draw_main(o->format, o->argc, o->argv);
     }
     if (strcmp(word, "policy") == 0 && policy_is_local(o->argc, o->argv)) {
         return policy_main(NULL, o->argc, o->argv);
@@ -358,9 +365,11 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
                                                : client_program(o, run_plan, o->argc, o->argv);
     }
     if (strcmp(word, "console") == 0) {
-        bool given = o->at == NULL && o->argc > 0 && is_address(o->argv[0]);
-        o->at = given ? o->argv[0] : o->at;
-        return client_program(o, run_console, o->argc - given, o->argv + given);
+        /* `usher console ADDR` is short for `usher console --at ADDR`. */
+        bool first_is_address = o->at == NULL && o->argc > 0 && is_address(o->argv[0]);
+        o->at = first_is_address ? o->argv[0] : o->at;
+        return client_program(o, run_console, o->argc - first_is_address,
+                              o->argv + first_is_address);
     }
     if (strcmp(word, "bench") == 0) {
         return client_program(o, bench_main, o->argc, o->argv);
@@ -391,8 +400,8 @@ static int choose_program(int argc, char **argv)
         if (argc > 2) {
             return usage_error("version", "version takes no arguments", "");
         }
-        bool has_commit =
-            USHER_COMMIT[0] != 0; /* A build from a source archive has no commit hash. */
+        /* A build from a source archive has no commit hash. */
+        bool has_commit = USHER_COMMIT[0] != 0;
         (void)printf("usher %s%s%s%s\n", USHER_VERSION, has_commit ? " (commit " : "", USHER_COMMIT,
                      has_commit ? ")" : "");
         return EXIT_DONE;
@@ -412,9 +421,11 @@ static int choose_program(int argc, char **argv)
         output_optional();
         return demo_main(argc - 2, argv + 2);
     }
-    int before = options_move_after_command(argc, argv);
+    /* Options may precede the command name. After this call, the name is in argv[1]. The result is
+     * negative if there is no command. */
+    int moved_count = options_move_after_command(argc, argv);
     word = argv[1];
-    if (before < 0) {
+    if (moved_count < 0) {
         return usage_error("", "expected a command after ", word);
     }
     if (word[0] == '-') {
