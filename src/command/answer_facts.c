@@ -10,6 +10,7 @@
  * Records nothing if the index is the response's only member. */
 void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index)
 {
+    /* Start with the length for a one-digit index, and add one for each further digit. */
     size_t bytes = sizeof ",\"index\":0}" - 1;
     for (; index >= 10; index /= 10) {
         bytes++;

@@ -125,7 +125,7 @@ void command_def_free(struct command_def *def)
     if (def == NULL) {
         return;
     }
-    if (def->refs > 0) {
+    if (def->refs > 0) { /* `refs` does not count the first reference. */
         def->refs--;
         return;
     }

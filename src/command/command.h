@@ -51,7 +51,7 @@ enum command_kind { COMMAND_TRANSACTION, COMMAND_NODE };
 enum command_read { READ_NONE /* The command writes. */, READ_LOCAL, READ_LINEARIZABLE };
 
 struct arg_def {
-    char *name, *help, *dflt; /* `help` and `dflt` may be NULL. */
+    char *name, *help, *dflt; /* `help` and `dflt` (the default value) may be NULL. */
     /* The value's placeholder in the usage line, or NULL for the default. */
     char *meta;
     /* For an option of a built-in command: the name of the command that runs instead if the option
@@ -247,9 +247,9 @@ struct seat_word {
     struct span event; /* The seat's event, or empty for the event that the command names. */
     struct span label;
     struct span to;   /* The end of a range, or empty. */
-    uint32_t count;   /* 0 if no count was given. */
+    uint32_t count;   /* The number of standing places, or 0 if no count was given. */
     struct span type; /* The ticket type, or empty. */
-    struct span data; /* JSON text, or empty. */
+    struct span data; /* The JSON text of the seat's "data" member, or empty. */
 };
 int seat_word_parse(struct span text, struct buf *scratch, struct seat_word *out, struct error *e);
 

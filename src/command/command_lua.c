@@ -367,6 +367,7 @@ static void check_label(lua_State *L, const char *name)
 {
     int label = lua_gettop(L);
     bool valid = lua_isnil(L, label) || lua_type(L, label) == LUA_TSTRING;
+    /* An empty table stays invalid. */
     if (lua_istable(L, label)) {
         for (lua_pushnil(L); lua_next(L, label); lua_pop(L, 1)) {
             valid = lua_type(L, -2) == LUA_TSTRING && lua_type(L, -1) == LUA_TSTRING;
@@ -404,8 +405,9 @@ static void check_form_texts(lua_State *L, int form, const struct guest_def *gue
     lua_pop(L, 1);
 }
 
-/* Validates the `form` table of a command's `guest` declaration, which is at stack index `guest`.
- * The form is not copied, because lua/engine/guests.lua reads it from the Lua table. */
+/* Validates `guest.form`, which describes a command's form in the shop. `guest` is the stack index
+ * of the command's `guest` table. The form is not copied, because lua/engine/guests.lua reads it
+ * from the Lua table. */
 static void check_guest_form(lua_State *L, int guest, const struct command_def *def)
 {
     static const char *const keys[] = { "title",  "text", "button",  "done",
@@ -475,7 +477,7 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
         return; /* Not reached. */
     }
     if (lua_getfield(L, t, "args") == LUA_TNIL) {
-        lua_newtable(L);
+        lua_newtable(L); /* guest->args is never NULL, so use an empty list. */
     }
     text_list(L, lua_gettop(L), &guest->args, "guest.args");
     lua_settop(L, t);
@@ -620,7 +622,8 @@ static void shrink_args(struct command_def *def)
     }
 }
 
-/* Reads a whole definition. Runs in a pcall, with the table and a struct reading * as arguments. */
+/* Reads a whole command definition. It runs in a pcall. Lua argument 1 is the command's table, and
+ * argument 2 points to a struct reading. */
 static int read_protected(lua_State *L)
 {
     const struct reading *r = lua_touserdata(L, 2);

@@ -79,6 +79,7 @@ static int build(lua_State *L)
     lua_register(L, "require", require_module);
     (void)lua_json_open(L, NULL);
     lua_setglobal(L, "json");
+    /* The module returns a function. Call it with the decoded input, and encode its result. */
     luaL_requiref(L, "node.api.openapi", run_module, 0);
     lua_json_decode(L, *input);
     lua_call(L, 1, 1);

@@ -154,6 +154,7 @@ static const char *nearest_option(struct parse *p, struct span name)
                                           "local",   "linearizable", NULL };
     const char *best = text_nearest(name, common);
     for (const struct arg_def *a = p->def->args; a != p->end; a++) {
+        /* With a list of one name, text_nearest() tells whether that name is close enough. */
         const char *const one[] = { a->name, NULL };
         const char *near = a->option ? text_nearest(name, one) : NULL;
         if (near != NULL &&
@@ -165,6 +166,7 @@ static const char *nearest_option(struct parse *p, struct span name)
     return best;
 }
 
+/* Reports an unknown option, and suggests a similar one if there is any. Returns ERR_BADARG. */
 static int unknown_option(struct parse *p, struct span name)
 {
     const char *near = nearest_option(p, name);
@@ -281,6 +283,7 @@ static int parse_common_option(struct parse *p, struct span name, struct span in
     return reject_inline_value(p, name, inlined);
 }
 
+/* Returns the definition of the command's own option with this name, or NULL. */
 static const struct arg_def *find_option(const struct parse *p, struct span name)
 {
     for (const struct arg_def *a = p->def->args; a != p->end; a++) {
@@ -351,6 +354,7 @@ static int missing_argument(struct parse *p)
     return add_usage(p, ERR_BADARG);
 }
 
+/* Returns whether the call already has a value for the argument `def`. */
 static bool was_given(const struct call *c, const struct arg_def *def)
 {
     for (size_t i = 0; i < c->values_count; i++) {
@@ -459,6 +463,7 @@ static int check_size(size_t argc, const struct span *argv, size_t *bytes, struc
     return 0;
 }
 
+/* Reports an unknown command, and suggests a similar one if there is any. Returns ERR_NOTFOUND. */
 static int unknown_command(const struct registry *r, struct span name, struct error *e)
 {
     const char *near = registry_nearest(r, name);
@@ -525,6 +530,7 @@ static const struct command_def *find_delegate(const struct registry *r,
 static void call_clear(struct call *c)
 {
     struct buf arena = c->arena, argv = c->argv;
+    /* Drop the call's reference to its definition. The cast only removes `const`. */
     command_def_free((struct command_def *)(uintptr_t)c->def);
     buf_clear(&arena);
     buf_clear(&argv);

@@ -288,15 +288,16 @@ static int check_names(const struct registry *r, const struct command_def *def, 
 /* Returns the priority of `def` among the commands with the same name. `replaced` is the registered
  * command that `def` replaces, or NULL.
  *
- * A stored policy may contain copies of built-in commands. A definition counts as such a copy if it
- * replaces a command and has neither `since` nor aliases. A copy gets RANK_YIELDS, unless the
- * replaced command has RANK_OWNER. */
+ * A stored policy may contain copies of built-in commands, which get RANK_YIELDS unless the
+ * original has RANK_OWNER. A definition without `since` counts as a copy if it replaces a command
+ * and has no aliases. */
 static enum rank rank_of(const struct command_def *def, const struct registered *replaced)
 {
     if (def->plugin != NULL) {
         return RANK_PLUGIN;
     }
     if (is_later_builtin(def)) {
+        /* If it replaces a command, it is a policy's copy and not the built-in command itself. */
         bool newest = replaced == NULL && strcmp(def->since, RELEASE_BEFORE_PLUGINS) != 0;
         return newest ? RANK_NEWEST : RANK_YIELDS;
     }
@@ -422,6 +423,8 @@ void registry_remove_kind(struct registry *r, int kind)
 const char *registry_nearest(const struct registry *r, struct span name)
 {
     const char *best = NULL;
+    /* Start at the greatest distance that still counts as close. It grows with the name's
+     * length. */
     unsigned best_distance = 1 + (unsigned)(name.len / 3);
     for (size_t i = 0; i < r->slots_count; i++) {
         if (r->slots[i].def == NULL) {

@@ -137,12 +137,12 @@ bool masker_hides(struct masker *m, struct span word, size_t *shown)
     /* The word is "--name", "--name=value", or the separator "--" that ends the options. */
     const char *equals = memchr(word.data, '=', word.len);
     size_t len = equals != NULL ? (size_t)(equals - word.data) : word.len;
-    int value = value_after(m, span_make(word.data + 2, len - 2));
+    int value_kind = value_after(m, span_make(word.data + 2, len - 2));
     m->options_ended = word.len == 2;
     if (equals == NULL) {
-        m->next = value;
+        m->next = value_kind;
         return has_secret_content(word);
     }
     *shown = len + 1;
-    return value == NEXT_SECRET || m->all_secret || has_secret_content(word);
+    return value_kind == NEXT_SECRET || m->all_secret || has_secret_content(word);
 }

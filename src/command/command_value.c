@@ -165,11 +165,11 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
     } else if (span_is(name, "type")) {
         text = &out->type;
     }
-    bool data = span_is(name, "data"), count = span_is(name, "count");
-    if (text == NULL && !data && !count) {
+    bool is_data = span_is(name, "data"), is_count = span_is(name, "count");
+    if (text == NULL && !is_data && !is_count) {
         return error_set(e, ERR_BADARG, "a seat has no field \"%.*s\"", SHOWN(name));
     }
-    const char *at = s->p;
+    const char *at = s->p; /* Where the value starts. */
     enum json_token token = json_next(s);
     if (token == JSON_FAILED) {
         *e = s->error;
@@ -178,8 +178,12 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
     if (text != NULL) {
         return json_member(s, token, scratch, text, e);
     }
-    if (data) {
-        return json_skip(s, token, at, &out->data) ? 0 : (*e = s->error, e->code);
+    if (is_data) { /* Keep the value as JSON text. */
+        if (json_skip(s, token, at, &out->data)) {
+            return 0;
+        }
+        *e = s->error;
+        return e->code;
     }
     if (token != JSON_INT || s->integer < 1 || s->integer > ORDER_SEATS_MAX) {
         return error_set(e, ERR_BADARG, "a seat's \"count\" must be an integer from 1 to %d",
@@ -245,6 +249,7 @@ static int check_seat(struct call_value *v, struct error *e)
     struct buf scratch = BUF_INIT;
     struct seat_word word;
     int rc = seat_word_parse(v->text, &scratch, &word, e);
+    /* The argument is plain if the label is its whole text. */
     v->plain = rc == 0 && word.label.len == v->text.len;
     buf_free(&scratch);
     return rc;
@@ -262,6 +267,7 @@ static int check_time(struct call_value *v, struct error *e)
         return 0;
     }
     int rc = time_zone_parse(v->text, SPAN_EMPTY, &time, NULL);
+    /* `skipped` marks a local time that does not exist, because the clocks went forward. */
     if (rc == 0 && !time.skipped && time.utc_ms >= 0) {
         v->number = time.utc_ms;
         return 0;

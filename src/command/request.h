@@ -16,7 +16,7 @@
 struct policy_user {
     struct span name;         /* Empty if the client has not authenticated. */
     int access;               /* An enum access_level. */
-    const char *const *roles; /* A NULL-terminated list. It may be NULL. */
+    const char *const *roles; /* The user's role names, as a NULL-terminated list, or NULL. */
     /* The customer ID of a guest of the shop, or NULL for any other user. It is "" for a guest
      * whose ID is unknown, as when a logged request is replayed to test a policy. */
     const char *guest;
@@ -98,7 +98,7 @@ struct service;
 struct request_sink {
     struct service *service; /* The first argument of the functions below. */
     void (*submit)(struct service *s, struct request *r);
-    /* After this, the request's `cb` is never called. */
+    /* Cancels a submitted request. After this call, the request's `cb` is never called. */
     void (*cancel)(struct service *s, struct request *r);
     /* Sends the response to a node command (kind "node") that the service passed to the scripts. */
     void (*answer)(struct service *s, struct request *r, int code, const struct error *e,
