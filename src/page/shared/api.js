@@ -137,8 +137,9 @@ export async function request(method, path, body, options = {}) {
     }
 }
 
-/** Reads a paginated list until it ends or has at least `maxItems` items. If a page is not the last one, its final item holds the
- * cursor for the next page.
+/** Reads a paginated list until it ends or has at least `maxItems` items. Every page but the last ends with an extra
+ * item such as `{ more: true, next: "orders --after 7H2K" }`. The cursor for the next page is taken from that command
+ * line.
  * @param {(after?: string) => Promise<any[]>} readPage @param {number} [maxItems]
  * @returns {Promise<any[]>} */
 export async function readPages(readPage, maxItems = 50000) {

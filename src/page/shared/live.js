@@ -37,7 +37,8 @@ export function follow(path, after, on, decoder) {
     let poll;
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
-    let index = after, delivered = false;
+    let index = after; // The log index of the latest state received.
+    let delivered = false; // Whether the current stream has delivered a message.
 
     /** Schedules `step` to run after `ms`, and cancels the step that was scheduled before.
      * @param {number} ms @param {() => void} step */
@@ -59,7 +60,7 @@ export function follow(path, after, on, decoder) {
             close();
             on.removed?.();
         } else if (data.changes) on.changed(data.changes, index);
-        else if (data.taken) {
+        else if (data.taken) { // The state of all seats, by label.
             decoder = undefined;
             on.replaced(data);
         } else if (data.counts && decoder) on.changed(decoder.apply(data), index);
@@ -92,9 +93,10 @@ export function follow(path, after, on, decoder) {
     async function recover() {
         const stale = !delivered;
         stop();
-        const { signal } = poll = new AbortController();
+        poll = new AbortController();
+        const { signal } = poll;
         if (stale) {
-            schedule(POLL_MS, open);
+            schedule(POLL_MS, open); // This is the poll's timeout: open() aborts it.
             const data = await pollSeats(signal)
                 .catch((error) => ({ removed: error instanceof Problem && error.code === "NOTFOUND" }));
             if (!signal.aborted) apply(data);

@@ -1,6 +1,7 @@
-/* Loads and decodes the compact seat map, which identifies seats by their position in the chart. The pages work with
- * labels, so the decoder converts each message to the form of the `seats` command or of a list of changes. If the node is
- * too old for the compact map, or the event no longer has the chart that the page shows, the page uses `seats` instead. */
+/* Loads and decodes the compact seat map, which identifies seats by their position in the chart. The pages identify
+ * seats by label, so the decoder converts each message, either to a list of changes or to the form in which the `seats`
+ * command responds. If the node is too old for the compact map, or the event no longer has the chart that the page
+ * shows, the page uses `seats` instead. */
 import { Problem, request } from "./api.js";
 
 /** @typedef {import("./map/house.js").Layout} Layout */

@@ -25,7 +25,7 @@ function changed(failure) {
     render(failure);
 }
 
-/** Removes the codes that have had no effect so far. */
+/** Removes those of the buyer's presale and discount codes that have had no effect so far. */
 function dropUnapplied() {
     for (const [code, state] of codes) if (state !== "applied") codes.delete(code);
 }
@@ -62,13 +62,14 @@ export function clearCodes() {
  * @template {{ codes_applied?: string[], codes_ignored?: string[] }} T @param {T} response */
 export function recordCodes(response) {
     for (const code of response.codes_applied ?? []) if (codes.has(code)) codes.set(code, "applied");
+    // During a presale, a valid code is also reported as ignored if the request did not need it.
     for (const code of response.codes_ignored ?? []) if (codes.has(code) && !isPresale) codes.set(code, "ignored");
     changed();
     return response;
 }
 
-/** Marks all of the buyer's codes as ignored. It is called if the sale stays closed to the buyer despite these
- * codes. */
+/** Marks all of the buyer's presale and discount codes as ignored. It is called when the node reports that the sale is
+ * not open, which shows that none of them is a valid presale code. */
 export function ignoreCodes() {
     for (const code of codes.keys()) codes.set(code, "ignored");
     changed();
@@ -110,6 +111,7 @@ export function createCodeField(apply, forPresale = false) {
         await apply();
     }
     let shown = "";
+    // The module calls render() whenever the codes change.
     render = (failure) => {
         const lines = [...codes].map(([code, state]) => [state,
             translate(forPresale && state === "ignored" ? "presale-code-wrong" : `code-is-${state}`, { code })]);

@@ -26,7 +26,9 @@ export function createCountdown(on) {
         h("p", null, translate("more-time")), extendButton);
     /** @type {ReturnType<typeof setInterval>|undefined} */
     let timer;
-    let expiresAt = 0, durationMs = 0, announcedAtS = Infinity, cannotExtend = false;
+    let expiresAt = 0, cannotExtend = false;
+    let durationMs = 0; // The hold's full duration, as far as the page has seen it.
+    let announcedAtS = Infinity; // Only thresholds below this number of seconds are still to be announced.
 
     async function extend() {
         const before = expiresAt;
@@ -38,7 +40,8 @@ export function createCountdown(on) {
             if (!(error instanceof Problem)) throw error;
         }
         extendButton.disabled = false;
-        cannotExtend = expiresAt <= before + 1000; // The venue's policy did not allow an extension.
+        // If the expiry has hardly moved, the venue's policy did not allow an extension.
+        cannotExtend = expiresAt <= before + 1000;
         if (cannotExtend) {
             question.firstElementChild?.replaceChildren(translate("more-time-no"));
             extendButton.hidden = true;
@@ -53,6 +56,7 @@ export function createCountdown(on) {
         if (offersExtension && question.hidden) announce(`${translate("more-time")} ${translate("more-time-yes")}`, "assertive");
         question.hidden = !offersExtension && !cannotExtend;
         element.classList.toggle("soon", remainingMs < 60000);
+        // Announce the remaining time once at each threshold, unless the extension is already on offer.
         const threshold = ANNOUNCE_AT_S.find((one) => remainingMs <= one * 1000 && announcedAtS > one);
         if (threshold && !offersExtension) announce(translate("time-left", { time: formatDuration(remainingMs) }));
         if (threshold) announcedAtS = threshold;

@@ -33,7 +33,9 @@ function showFault(input, errorSlot, message) {
     return message ? input : null;
 }
 
-/** Creates a required contact field. @param {string} name @param {Record<string, any>} attributes */
+/** Creates a required contact field. Its `validate` function shows any error, and returns the input element if the
+ * value is invalid, or null if it is valid.
+ * @param {string} name @param {Record<string, any>} attributes */
 function contactField(name, attributes) {
     const errorSlot = createErrorSlot();
     const input = h("input", { name, required: true, "aria-describedby": errorSlot.id, ...attributes });
@@ -78,6 +80,7 @@ export function focusInvalid(form) {
 /** Returns the control for an amount, which buyers type in major currency units, such as "12.50" or "12,50".
  * @param {Question} question @param {Answer} value @param {string|null} currency @returns {Control} */
 function amountControl({ min = 0, max = Number.MAX_SAFE_INTEGER }, value, currency) {
+    // The number of decimal places in this currency.
     const digits = currency ? EXPONENTS[currency] ?? 2 : 0;
     const format = new Intl.NumberFormat(locale(), { minimumFractionDigits: digits, useGrouping: false,
         numberingSystem: "latn" });

@@ -26,8 +26,8 @@ export function fetchForms(event, order) {
  * used, because such messages are written for guests.
  * @param {Problem} problem */
 function failureText(problem) {
-    const own = !problem.rule && ["BADARG", "NOTFOUND", "TAKEN", "EXPIRED"].includes(problem.code);
-    return own && problem.detail ? problem.detail : errorMessage(problem, (label) => label);
+    const isInputError = !problem.rule && ["BADARG", "NOTFOUND", "TAKEN", "EXPIRED"].includes(problem.code);
+    return isInputError && problem.detail ? problem.detail : errorMessage(problem, (label) => label);
 }
 
 /** Creates the form with which a guest runs one of the venue's custom commands.

@@ -17,6 +17,7 @@ export function notifyEmbedder(type, detail = {}) {
  * @param {import("./main.js").Settings} settings */
 function header(settings) {
     const name = settings.name || "Usher";
+    // A logo under /page/ is served by the node, so its path needs the proxy's prefix.
     const logo = settings.logo?.startsWith("/page/") ? publicPath(settings.logo) : settings.logo;
     return h("header", { class: "site-header" },
         h("a", { class: "site-name", href: publicPath("/") },

@@ -44,6 +44,7 @@ export function saleLabel({ sale, time_zone: zone, free = Infinity, capacity = 0
     /** Returns a label with the translation of `key`. `tone` is the CSS class that sets its color.
      * @param {string} tone @param {string} key @param {Record<string, string|number>} [values] */
     const label = (tone, key, values) => h("span", { class: `left ${tone}` }, translate(key, values));
+    // The year is shown only for a date that is more than half a year away.
     const short = (/** @type {number} */ ms) => formatMoment(ms, zone, { day: "numeric", month: "short", hour: "numeric",
         minute: "2-digit", ...ms - serverTime() > HALF_YEAR_MS && { year: "numeric" } });
     if (sale.state === "on_sale") {
@@ -52,7 +53,9 @@ export function saleLabel({ sale, time_zone: zone, free = Infinity, capacity = 0
     }
     if (sale.state === "presale") return label("soon", "sale-presale");
     if (sale.state === "scheduled" && sale.at) return label("soon", "sale-from", { date: short(sale.at) });
-    return label("none", { sold_out: "sold-out", over: "over" }[String(sale.state)] ?? `sale-${sale.state}`);
+    if (sale.state === "sold_out") return label("none", "sold-out");
+    if (sale.state === "over") return label("none", "over");
+    return label("none", `sale-${sale.state}`);
 }
 
 /** Returns the sentences that explain why tickets are not on general sale, or "" if the general sale is open.

@@ -37,7 +37,8 @@ let zone;
  * @param {string|null} [one] */
 export function setZone(one) { zone = one ?? undefined; }
 
-/** @param {{ event: string, attributes?: Record<string, any> }} event */
+/** Returns an event's title, or a label with its ID if it has none.
+ * @param {{ event: string, attributes?: Record<string, any> }} event */
 export const titleOf = (event) => String(event.attributes?.title ?? translate("event-name", { event: event.event }));
 
 /** Returns the path of an event's page. @param {{ event: string }} event */
@@ -104,8 +105,9 @@ export function typeName(type) {
  * price.
  * @param {Prices|undefined} prices @param {string} category @param {string|null} [type] */
 export function priceOf(prices, category, type = null) {
-    const same = prices?.prices.filter((one) => one.category === category) ?? [];
-    const entry = same.find((one) => one.type === type) ?? (type === null ? same[0] : undefined);
+    const inCategory = prices?.prices.filter((one) => one.category === category) ?? [];
+    // The type null means full price. If the category has no such entry, its first ticket type is used.
+    const entry = inCategory.find((one) => one.type === type) ?? (type === null ? inCategory[0] : undefined);
     return entry?.all_in ?? entry?.price;
 }
 

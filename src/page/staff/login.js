@@ -92,12 +92,13 @@ export async function currentUser() {
     const login = storedLogin();
     if (login) {
         const user = await tryLogin(login);
-        if (typeof user === "object") {
+        if (typeof user === "object") { // A string is an error message.
             tabStore.setItem(LOGIN_KEY, login);
             setLogin(login);
             return user;
         }
     }
+    // There is no valid login. A node without users grants access to requests from its own machine.
     const user = await request("POST", "/v1/whoami", {});
     return isStaff(user) ? user : null;
 }

@@ -11,9 +11,11 @@ const t = useWords("common");
 async function download(response) {
     const link = document.createElement("a");
     link.href = URL.createObjectURL(await response.blob());
+    // Use the file name from the header, or else the last segment of the URL.
     link.download = /filename="?([^";]+)/.exec(response.headers.get("Content-Disposition") ?? "")?.[1]
         ?? new URL(response.url).pathname.split("/").pop() ?? "";
     link.click();
+    // If the page is still empty, tell the user what happened.
     if (!document.querySelector("main")) document.body.append(t("downloaded", { name: link.download }));
 }
 
@@ -33,7 +35,7 @@ function submit(event) {
     void open(action.href, { method: "POST", body: attribute("enctype") === "multipart/form-data" ? data : encoded });
 }
 
-/** @param {URL} url */
+/** Returns whether a URL belongs to a plugin's routes on this node. @param {URL} url */
 const isPluginUrl = (url) => url.origin === location.origin && url.pathname.startsWith(publicPath("/x/"));
 
 /** Requests a plugin's URL with the staff login's Authorization header, and displays the response.
@@ -42,6 +44,7 @@ async function open(url, init) {
     const login = storedLogin();
     const response = login && await fetch(url, { ...init, credentials: "omit", headers: { Authorization: login } });
     if (!response || response.status === 401) return document.body.replaceChildren(loginForm(""));
+    // If the plugin redirected to another part of the site, navigate there normally.
     if (!isPluginUrl(new URL(response.url))) return location.assign(response.url);
     if (response.redirected) history.replaceState(null, "", response.url);
     const type = response.headers.get("Content-Type") ?? "";
@@ -52,6 +55,7 @@ async function open(url, init) {
         // Unlike innerHTML, document.write() runs the scripts in the plugin's page.
         document.write(html);
         document.close();
+        // document.open() removed all listeners. The page's forms must also be sent with the login.
         return window.addEventListener("submit", submit);
     }
     if (response.status === 204) return undefined;

@@ -105,6 +105,7 @@ async function mayLeave() {
     if (!current?.unsaved?.()) return true;
     const target = { address: location.href, state: history.state };
     history.pushState(shown.state, "", shown.address);
+    // If a dialog is already open, stay on the view instead of opening a second one.
     if (document.querySelector("dialog[open]") || !await confirmDiscard()) return false;
     history.replaceState(target.state, "", target.address);
     return true;
@@ -158,6 +159,7 @@ function handleLinkClick(event) {
 /** Starts the box office. It shows the login form, or the view for the current URL if the user is logged in. */
 async function start() {
     adoptLinkedKey();
+    // Opening a login link in this tab may change only the URL's fragment, which does not reload the page.
     window.addEventListener("hashchange", () => adoptLinkedKey() && location.reload());
     await Promise.all([assetsLoaded(), loadTranslations(Object.keys(LANGUAGES), (code) => import(`../shared/words/${code}.js`))]);
     const settings = await request("GET", "/shop/settings", undefined, { retry: false }).catch(() => ({}));
@@ -172,7 +174,8 @@ async function start() {
     document.body.append(topBar(user, venue), main);
     document.addEventListener("click", handleLinkClick);
     // A link to a fragment, such as the skip link, also fires popstate, but the view must not be replaced in that case.
-    window.addEventListener("popstate", (event) => event.isTrusted && isSameView() || show(user, venue, false));
+    // The page's own navigation fires a synthetic popstate event (isTrusted is false), which always replaces the view.
+    window.addEventListener("popstate", (event) => (event.isTrusted && isSameView()) || show(user, venue, false));
     window.addEventListener("beforeunload", (event) => { if (current?.unsaved?.()) event.preventDefault(); });
     await show(user, venue, true);
 }

@@ -39,7 +39,7 @@ function numberOf(label, prefixes) {
     return rest;
 }
 
-/** Returns the bounding box of some points, padded on every side.
+/** Returns the bounding box of some points, padded on every side. Without points, it returns a unit square.
  * @param {Iterable<{ x: number, y: number }>} points @param {number} [padding] @returns {Box} */
 export function boundingBox(points, padding = 0.5) {
     const box = { left: Infinity, top: Infinity, right: -Infinity, bottom: -Infinity };
@@ -100,7 +100,7 @@ function placeTables(rows, top) {
 }
 
 /** Places sections side by side, starting at `top`, and returns the y coordinate of their bottom edge.
- * @param {Row[][]} blocks @param {number} top */
+ * @param {Row[][]} blocks The rows of each section. @param {number} top */
 function placeBlocks(blocks, top) {
     if (blocks.length === 1 && blocks[0].every((row) => row.seats.every((seat) => seat.table))) {
         return placeTables(blocks[0], top);
@@ -108,8 +108,9 @@ function placeBlocks(blocks, top) {
     // The section with the most rows is the reference. Each row of another section is aligned with the reference row of
     // the same name. If a section has a row name that the reference lacks, that section's rows are aligned by position
     // instead.
-    const deepest = blocks.reduce((a, b) => b.length > a.length ? b : a);
-    const lines = new Map(deepest.map((row, at) => [row.name, at]));
+    const reference = blocks.reduce((a, b) => b.length > a.length ? b : a);
+    const lineOfRow = new Map(reference.map((row, at) => [row.name, at]));
+    // Lay out each row from x = 0, and measure each section's width. An aisle is one seat wide.
     const widths = blocks.map((rows) => {
         let width = 0;
         for (const row of rows) {
@@ -125,13 +126,15 @@ function placeBlocks(blocks, top) {
     const total = widths.reduce((sum, width) => sum + width + BLOCK_GAP, -BLOCK_GAP);
     let left = -total / 2;
     blocks.forEach((rows, i) => {
-        const byName = new Set(rows.map((row) => lines.get(row.name)).filter((at) => at !== undefined)).size === rows.length;
+        const matchedLines = new Set(rows.map((row) => lineOfRow.get(row.name)).filter((at) => at !== undefined));
+        const alignsByName = matchedLines.size === rows.length;
         rows.forEach((row, at) => {
-            const line = byName ? lines.get(row.name) ?? at : at;
-            const end = (row.seats.at(-1)?.x ?? 0) + 1;
+            const line = alignsByName ? lineOfRow.get(row.name) ?? at : at;
+            const padding = widths[i] - ((row.seats.at(-1)?.x ?? 0) + 1);
             // Rows of the leftmost and rightmost sections are aligned to their inner edge. Other rows are centered.
-            const padding = widths[i] - end;
-            const shift = blocks.length === 1 || (i > 0 && i < blocks.length - 1) ? padding / 2 : i === 0 ? padding : 0;
+            let shift = padding / 2;
+            if (blocks.length > 1 && i === 0) shift = padding;
+            else if (blocks.length > 1 && i === blocks.length - 1) shift = 0;
             for (const seat of row.seats) {
                 seat.x += left + shift + 0.5;
                 seat.y = top + (line + 0.5) * ROW_PITCH;
@@ -139,7 +142,7 @@ function placeBlocks(blocks, top) {
         });
         left += widths[i] + BLOCK_GAP;
     });
-    return top + deepest.length * ROW_PITCH;
+    return top + reference.length * ROW_PITCH;
 }
 
 /** Curves straight rows around the stage. @param {Seat[]} seats */
@@ -180,8 +183,8 @@ function rotateSeats(row) {
     });
 }
 
-/** If the middle of the venue has no seats, as in an arena, returns the position of a stage there. Otherwise returns
- * null.
+/** If the middle of a large venue has no seats, as in an arena, returns the position of a stage there. Otherwise
+ * returns null.
  * @param {Seat[]} seats @param {Box} box */
 function centerStage(seats, box) {
     const x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;
@@ -247,6 +250,7 @@ export function buildGeometry(layout) {
     const rows = layout.rows.map((one, index) => {
         /** @type {Row} */
         const row = { name: one.row, section: one.section, seats: [], index };
+        // A seat's label may start with its section and row, with "_" for the characters that a label cannot have.
         const prefixes = [one.section, one.row].map((name) => name.replace(/[\s:*=/,]/g, "_"));
         // Adding members after a spread is several times slower, which matters for 20,000 seats.
         row.seats = one.seats.map((seat) => Object.assign({}, seat, { label: seat.seat, x: seat.x ?? 0, y: seat.y ?? 0,
@@ -256,18 +260,21 @@ export function buildGeometry(layout) {
     if (layout.coordinates) rows.forEach(rotateSeats); else arrange(rows, layout.levels);
     const seats = rows.flatMap((row) => row.seats);
     const seated = boundingBox(seats);
-    const areas = layout.areas.length > 0 ? placeAreas(layout, seats.length > 0 ? seated : { left: 0, right: 24, top: 0,
-        bottom: 0 }) : [];
+    // A chart that has only standing areas is drawn 24 seats wide.
+    const areasBase = seats.length > 0 ? seated : { left: 0, right: 24, top: 0, bottom: 0 };
+    const areas = layout.areas.length > 0 ? placeAreas(layout, areasBase) : [];
     const occupied = { ...seated, top: areas[0]?.top ?? seated.top };
     const stage = placeStage(seats, seated, occupied);
     /** @type {Section[]} */
     const sections = sectionsOf(rows).map((list) => ({ name: list[0].section,
         ...boundingBox(list.flatMap((row) => row.seats)) }));
-    const box = boundingBox([{ x: Math.min(occupied.left, areas[0]?.left ?? Infinity, stage.left),
-        y: Math.min(occupied.top, stage.top) },
-        { x: Math.max(occupied.right, areas.at(-1)?.right ?? -Infinity, stage.right),
-            y: Math.max(occupied.bottom, stage.bottom) }], 1.4);
+    // The map covers the seats, the standing areas and the stage, plus a margin.
+    const topLeft = { x: Math.min(occupied.left, areas[0]?.left ?? Infinity, stage.left),
+        y: Math.min(occupied.top, stage.top) };
+    const bottomRight = { x: Math.max(occupied.right, areas.at(-1)?.right ?? -Infinity, stage.right),
+        y: Math.max(occupied.bottom, stage.bottom) };
+    const box = boundingBox([topLeft, bottomRight], 1.4);
     return { rows, seats, sections, areas, stage, tables: tablesOf(seats), box };
 }
 
-/** @typedef {ReturnType<typeof buildGeometry>} Geometry */
+/** The positions of everything on a seat map. @typedef {ReturnType<typeof buildGeometry>} Geometry */

@@ -22,6 +22,7 @@ const shapes = new Map();
 /** Returns the outline of a seat with a rounded back, as SVG path commands relative to the seat's center.
  * @param {number} half Half the seat's size, in seat widths. @param {number} rotation The rotation in radians. */
 function seatOutline(half, rotation) {
+    // The cache key combines both arguments, each rounded to hundredths.
     const key = Math.round(rotation * 100) * 100 + Math.round(half * 100);
     const cached = shapes.get(key);
     if (cached) return cached;
@@ -284,6 +285,7 @@ function drawSurroundings(geometry) {
     const { stage, sections, tables } = geometry;
     const width = (stage.right - stage.left) * UNIT, height = (stage.bottom - stage.top) * UNIT;
     const x = stage.left * UNIT, y = stage.top * UNIT, dip = height * 0.5;
+    // The stage is a rectangle whose edge toward the seats is curved. `dip` sets the depth of the curve.
     const shape = stage.flipped ? `M${x} ${y + height}v${-height + dip}q${width / 2} ${-dip * 1.6} ${width} 0v${height - dip}z`
         : `M${x} ${y}h${width}v${height - dip}q${-width / 2} ${dip * 1.6} ${-width} 0z`;
     const drawing = [svg("path", { class: "stage", d: shape }),

@@ -5,7 +5,7 @@ import { boundingBox } from "./house.js";
 /** @typedef {import("./house.js").Box} Box */
 /** @typedef {{ x: number, y: number }} Point */
 
-const SEAT_PX_MAX = 56;
+const SEAT_PX_MAX = 56; // The width of a seat at the highest zoom level.
 const BUTTONS_PX = 60; // The margin on each side of a wide map that leaves room for the zoom buttons.
 const DRAG_PX = 6; // A pointer that moves less than this far has clicked, not dragged.
 const REDRAW_DELAY_MS = 140;
@@ -237,6 +237,7 @@ function listenToPointers(view) {
 /** Pans for a two-finger swipe on a touchpad, and zooms for a mouse wheel or a touchpad pinch (which sets ctrlKey).
  * @param {Viewport} view @param {WheelEvent} event */
 function handleWheel(view, event) {
+    // After a pause, a new gesture begins, and the page may have scrolled since the frame was last measured.
     if (performance.now() - view.reportedAt > 400) view.measureOrigin();
     // A touchpad swipe reports pixels (deltaMode 0), in steps that are small or partly horizontal.
     const isSwipe = !event.ctrlKey && event.deltaMode === 0 && (event.deltaX !== 0 || Math.abs(event.deltaY) < 40);
@@ -246,7 +247,9 @@ function handleWheel(view, event) {
         view.y -= event.deltaY;
         view.clamp();
     } else {
+        // Some browsers report the wheel in lines. Count 33 pixels for each.
         const delta = event.deltaMode === 0 ? event.deltaY : event.deltaY * 33;
+        // A pinch reports smaller steps than a wheel, so it gets a larger factor.
         view.scaleAround(Math.exp(-delta * (event.ctrlKey ? 0.01 : 0.0022)),
             event.clientX - view.origin.x, event.clientY - view.origin.y);
     }

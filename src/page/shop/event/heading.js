@@ -46,13 +46,15 @@ export function heading(event, performance) {
  * fees.
  * @param {Prices|undefined} prices */
 function feeNote(prices) {
-    const full = prices?.prices.filter((one) => one.type === null && (one.all_in ?? one.price) > one.price) ?? [];
-    if (full.length === 0) return null;
+    // Find the full-price tickets (type null) whose total is higher than their base price.
+    const withFees = prices?.prices.filter((one) => one.type === null && (one.all_in ?? one.price) > one.price) ?? [];
+    if (withFees.length === 0) return null;
     const amount = (/** @type {number} */ minor) => money(minor, prices?.currency);
     return h("details", { class: "fee-note" }, h("summary", null, translate("fees-included")),
-        h("ul", null, full.map(({ category, price, all_in: total = price, per_order: once }) => h("li", null,
+        h("ul", null, withFees.map(({ category, price, all_in: total = price, per_order: perOrderFee }) => h("li", null,
             translate("fees-breakdown", { category: categoryName(category), total: amount(total), price: amount(price),
-                fees: amount(total - price) }), once ? ` ${translate("fees-once", { amount: amount(once) })}` : null))));
+                fees: amount(total - price) }),
+                perOrderFee ? ` ${translate("fees-once", { amount: amount(perOrderFee) })}` : null))));
 }
 
 /** Returns the seat map's legend, which shows the color of each category and its price including fees. If `accessible` is true,

@@ -5,8 +5,8 @@ import { codeArgument, hasUsableCode, ignoreCodes, recordRejection } from "../co
 import { fetchPerformance, saleText } from "../sale.js";
 import { isOver } from "../what.js";
 
-// When a sale opens, each waiting browser checks it after a random delay of up to this long, so that they do not all
-// check at once.
+// When a sale opens, each waiting browser fetches the sale's state after a random delay of up to this long, so that
+// they do not all check at once.
 const SPREAD_MS = 2000;
 const TIMER_MAX_MS = 3600 * 1000;
 

@@ -45,6 +45,7 @@ export function createWaiting(event, categories, offered) {
             // Register the email address before joining, because seats may be offered immediately.
             if (address && addressRoute) await request("POST", addressRoute, { event, email: address, language: language() });
             const response = await requestSeats("wait", { event, count: criteria.count, category: criteria.category });
+            // `place` is the buyer's position on the list. It is absent if the buyer is not waiting.
             saveRequest(event, response.place ? criteria : null);
             if (response.order) return offered(response);
             if (!response.place) return showForm();
@@ -54,7 +55,7 @@ export function createWaiting(event, categories, offered) {
             announce(translate("in-line", { place: response.place }));
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
-            if (error.rule === "queue") saveRequest(event, null);
+            if (error.rule === "queue") saveRequest(event, null); // The buyer must pass the waiting room first.
             showForm(errorMessage(error, (label) => label));
         }
     }
@@ -70,6 +71,7 @@ export function createWaiting(event, categories, offered) {
             categories.map((category) => h("option", { value: category }, categoryName(category))));
         function submit() {
             const address = email?.read();
+            // validate() returns a truthy value if the address is invalid.
             if (address && email?.validate()) return email.input.focus();
             return join({ count: count.value(), category: categorySelect.value || undefined, mailed: Boolean(address) }, address);
         }
@@ -79,8 +81,8 @@ export function createWaiting(event, categories, offered) {
             errorText && h("p", { class: "fault", role: "alert" }, errorText),
             h("button", { type: "button", class: "primary", onclick: submit }, translate("wait")));
     }
-    const before = savedRequests()[event];
-    if (before) join(before); else showForm();
+    const savedCriteria = savedRequests()[event];
+    if (savedCriteria) join(savedCriteria); else showForm();
     return {
         element,
         /** Checks whether seats are now held for the buyer. Does nothing if the buyer is not on the list. */

@@ -109,7 +109,7 @@ class Checkout {
     }
 
     /** Returns the seats and the receipt of one order in the basket. For the first order, it also includes the field in
-     * which the buyer enters a code.
+     * which the buyer enters a discount code.
      * @param {BasketItem} item */
     #summaryOf(item) {
         const codeField = item === this.items[0] && createCodeField(async () => { await this.applyCodes(); });
@@ -253,7 +253,7 @@ export function stopCheckout() {
     current = null;
 }
 
-// The checkout shows an order again when another tab has changed its seats or its price.
+// Reload the checkout when another tab has changed the seats or the price of one of its orders.
 onBasketChange(({ event, order }) => {
     const shown = current?.items.find((item) => item.event.event === event)?.order;
     if (shown && JSON.stringify([shown.seats, shown.price]) !== JSON.stringify([order?.seats, order?.price])) {

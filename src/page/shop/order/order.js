@@ -26,7 +26,8 @@ import { linkBox, redirectToDoor, showTicket } from "./ticket.js";
 /** @param {string} id @returns {Promise<Order>} */
 const fetchOrder = (id) => request("GET", `/shop/orders/${encodeURIComponent(id)}`);
 
-/** Returns whether the money of a payment attempt is being refunded. @param {Pick<Attempt, "status">|null} attempt */
+/** Returns whether a payment arrived but could not be used for its order, and must therefore be refunded.
+ * @param {Pick<Attempt, "status">|null} attempt */
 const isReturned = (attempt) => attempt?.status === "returned" || attempt?.status === "unmatched";
 
 const focusHeading = () => /** @type {HTMLElement|null} */ (document.querySelector("main h1"))?.focus();

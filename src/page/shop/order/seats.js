@@ -40,6 +40,7 @@ export function seatLines(order) {
     const rows = new Map();
     for (const place of order.seats) {
         const parts = names.get(keyOf(place));
+        // Group the seats by row. A place without a known row, such as a standing area, forms its own group.
         const key = JSON.stringify(parts ? [place.event, parts.section, parts.row, parts.table] : place);
         rows.set(key, [...rows.get(key) ?? [], place]);
     }

@@ -13,9 +13,10 @@ import { embedded } from "../frame.js";
  * @typedef {{ provider: string, payment: string, status: "open"|"failed"|"expired"|"paid"|"returned"|"unmatched",
  *   orders: string[], amount: number, currency: string, expires_at: number, url?: string,
  *   instructions?: Instructions }} Attempt */
-/** @typedef {Pick<Attempt, "provider"|"payment">} AttemptId */
+/** The fields that identify a payment attempt. @typedef {Pick<Attempt, "provider"|"payment">} AttemptId */
 
-/** If an order's URL has this query string and a guest key, the page redirects straight to the payment page. */
+/** If an order's URL has this query string, and a guest key in its fragment, the order's page redirects straight to the
+ * payment page. */
 export const PAY_QUERY = "?pay";
 
 /** Returns the path of an order's page. @param {string} id */

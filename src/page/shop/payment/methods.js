@@ -48,7 +48,8 @@ export function createBalanceForm(order, reload) {
     async function submit(submitted) {
         submitted.preventDefault();
         if (busy) return;
-        busy = errorNote.hidden = true;
+        busy = true;
+        errorNote.hidden = true;
         try {
             await pay(choice.value(), [order], reload);
         } catch (error) {

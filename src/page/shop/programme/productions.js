@@ -13,7 +13,7 @@ import { DateList } from "./dates.js";
  *   time_zone?: string, first_at?: number, next_at?: number, last_at?: number,
  *   sale: import("../sale.js").Sale }} Production */
 
-const COLOR_COUNT = 6;
+const COLOR_COUNT = 6; // The number of background colors for productions without a picture.
 
 /** Returns a production's picture. If the production has no picture, it returns a tile with the title's first letter,
  * in a color that depends on the production's ID.

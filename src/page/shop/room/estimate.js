@@ -8,7 +8,8 @@ import { formatCount, formatMinutes } from "./format.js";
 const SHORTEST = 0.75, LONGEST = 1.5;
 const EXPLAIN_MS = 120000; // When the estimated wait grows, the page shows the reason for this long.
 
-/** Returns whether `ahead` buyers will probably take all available tickets. @param {Room} room @param {number} ahead */
+/** Returns whether `ahead` buyers will probably take all available tickets, if each buys `room.party` of them.
+ * @param {Room} room @param {number} ahead */
 export const willRunOut = (room, ahead) => ahead > 0 && ahead * room.party >= room.left;
 
 export class Estimate {

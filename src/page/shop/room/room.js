@@ -30,7 +30,8 @@ const POLLS_PER_MS = 5; // After the opening, the polls of all visitors are spre
 const fetchRoom = (event, options) =>
     request("GET", `/shop/usher:waiting-room?${new URLSearchParams({ event })}`, undefined, options);
 
-/** Loads the room's messages and its stylesheet, which must precede the venue's own stylesheet. */
+/** Loads the waiting room's messages and stylesheet. The stylesheet is inserted before the venue's own (theatre.css),
+ * so that the venue can override it. */
 function loadAssets() {
     const words = loadTranslations([language()], (code) => import(publicPath(`/page/shop/room/words/${code}.js`)));
     return Promise.all([words, new Promise((resolve) => {
@@ -116,9 +117,9 @@ class Wait {
         }
     }
 
-    /** Sends the requests that are needed now. It joins automatically if nobody is waiting, and claims the turn once
-     * the visitor's position has been called. It asks the node for the position if the browser cannot compute it, or if
-     * a check of the draw has failed. */
+    /** Sends the requests that the waiting room's status calls for. If nobody is waiting, it joins the room
+     * automatically. It fetches the visitor's status in three cases: it is the visitor's turn, the browser cannot
+     * compute the visitor's position, or a check of the draw has failed. */
     async #advance() {
         const visit = this.#visit, room = this.#room;
         if (visit.status() === "absent" && isCalling(room) && room.joined <= room.called && !this.#hasJoined) await this.#join();
@@ -132,7 +133,8 @@ class Wait {
         }
     }
 
-    /** Acts on the room's state, renders it and schedules the next poll.
+    /** Acts on the waiting room's status, for example by claiming the visitor's turn. Then it renders the page and
+     * schedules the next poll.
      * @param {boolean} fetches Whether to poll first. @returns {Promise<void>} */
     async #step(fetches) {
         const wasBusy = this.#isBusy;

@@ -22,7 +22,8 @@ import { createProof } from "./proof.js";
 /** Returns whether a presale is running or is still to come. @param {import("../sale.js").Sale} [sale] */
 const hasPresale = (sale) => sale?.state === "presale" || Boolean(sale?.presale_at);
 
-/** Returns the list of categories with their full prices, most expensive first.
+/** Returns the list of categories with their full prices, most expensive first. Returns no elements if all tickets are
+ * free.
  * @param {import("../what.js").Prices} prices */
 function priceList(prices) {
     const rows = [...new Set(prices.prices.map((one) => one.category))]
@@ -81,7 +82,7 @@ export class RoomView {
                 this.#form), this.#proof.element, this.#stock, this.#rules);
     }
 
-    /** Updates the countdown to the opening. */
+    /** Updates the countdown that shows the time until the sale opens. */
     tick() { this.#clock.textContent = formatClock(this.#opens - serverTime()); }
 
     /** Shows why joining failed, or nothing if `text` is empty. @param {string} text */
@@ -120,7 +121,7 @@ export class RoomView {
         return Math.max(0, position - room.called - 1);
     }
 
-    /** Returns the paragraphs about the visitor's situation. @param {Room} room */
+    /** Returns the paragraphs that describe the visitor's status in the waiting room. @param {Room} room */
     #describe(room) {
         if (room.status === "closed") return [];
         const visit = this.#visit, isWaiting = visit.isWaiting(), ahead = this.#ahead(room);

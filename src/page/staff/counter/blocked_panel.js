@@ -55,10 +55,11 @@ async function keptNote({ dates, skipped }) {
             date: dateAndTime(startOf(events.get(one.event) ?? {})) })))));
 }
 
-/** Returns the form that blocks the selected seats until a chosen number of hours before the performance starts.
+/** Returns the form that sets the selected seats aside for the venue's own guests (house seats). They stay blocked
+ * until a chosen number of hours before the performance starts.
  * @param {Desk} desk @param {Extract<Task, { kind: "house" }>} task */
 export function housePanel(desk, { seats }) {
-    const errorSlot = h("div"), hasRun = desk.event.attributes.production !== undefined;
+    const errorSlot = h("div"), hasProduction = desk.event.attributes.production !== undefined;
     const hours = textField("release", t("house-hours"), { type: "number", min: 0, step: "any", value: "2" },
         (text) => Number(text) * 60 >= 1 ? "" : t("house-hours-fault"));
     const allDates = h("input", { type: "checkbox", id: "all-dates", checked: true });
@@ -72,7 +73,7 @@ export function housePanel(desk, { seats }) {
         });
     }, h("h2", null, t("house-seats")), h("p", { class: "soft" }, t("house-help")),
     h("ul", { class: "chosen" }, seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label))))), hours.element,
-    hasRun && h("label", { class: "choice" }, allDates, t("house-all-dates")), errorSlot, submit,
+    hasProduction && h("label", { class: "choice" }, allDates, t("house-all-dates")), errorSlot, submit,
     h("button", { type: "button", id: "back", onclick: () => desk.set({ kind: "sale", seats, places: new Map() }) }, t("back")));
     return form;
 }

@@ -217,6 +217,7 @@ function addStandingPlace(desk, area) {
  * @param {Desk} desk @param {HTMLElement} panel @param {import("../../shared/live.js").Change[]} changes */
 function dropTakenSeats(desk, panel, changes) {
     const task = desk.task();
+    // While the panel is busy sending this sale, the seats may have been taken by the sale itself.
     if (task.kind !== "sale" || panel.querySelector("[data-busy]")) return;
     const lost = task.seats.filter((label) => changes.some((change) => change.seat === label && change.status !== "free"));
     if (lost.length === 0) return;

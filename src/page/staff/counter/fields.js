@@ -57,7 +57,9 @@ export function focusFault(form) {
     return true;
 }
 
-/** Returns the error message for an invalid phone number, or "" if it is valid or empty. @param {string} text */
+/** Returns the error message for an invalid phone number, or "" if it is valid or empty. A valid number has at least
+ * three digits, and otherwise only spaces, common punctuation and "x".
+ * @param {string} text */
 export const phoneFault = (text) => !text || /^[\d +\-./()x]+$/.test(text) && /\d.*\d.*\d/.test(text) ? "" : t("phone-fault");
 
 /** Creates the fields for a customer's name, email address and phone number. Whatever is typed is stored in `details`.

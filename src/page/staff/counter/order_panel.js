@@ -96,6 +96,7 @@ async function cancel(desk, order, places) {
     const text = h("p", null, t("cancel-text", { name: nameOf(order), seats: places.map(placeName).join(", ") }));
     if (!await confirmDialog(t("cancel-question", { count: countOf(places) }), verb,
         { danger: true, text, dismiss: t("keep-order") })) return;
+    // Without `seats`, the command applies to the whole order.
     const after = await runCommand(order.status === "held" ? "release" : "cancel", { order: order.order,
         seats: places.length === order.seats.length ? undefined : places.map((place) => placeArgument(place.event, place)) });
     const refund = refundOf(order, after);

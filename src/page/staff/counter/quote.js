@@ -20,13 +20,15 @@ function ticketLabel({ category = "default", type }, prices) {
 /** Returns a table with the price breakdown of an order.
  * @param {import("../data/ask.js").Order} order @param {import("./legend.js").Prices} prices */
 export function priceLines({ lines, currency }, prices) {
-    return h("table", { class: "price-lines" }, h("tbody", null, lines.map((line) => h("tr",
-        { class: line.included !== undefined && "soft" },
-        h("td", null, line.text ?? ticketLabel(line, prices)),
-        h("td", { class: "number" }, line.included === undefined && (line.count > 1 || !line.text)
-            ? `${line.count} × ${money(line.price, currency)}` : ""),
-        h("td", { class: "number" }, line.included === undefined ? money(line.total, currency)
-            : t("amount-included", { price: money(line.included, currency) }))))));
+    return h("table", { class: "price-lines" }, h("tbody", null, lines.map((line) => {
+        // An included line, such as VAT, is already part of the other prices. Only ticket lines have no `text`.
+        const { included } = line, showsUnitPrice = included === undefined && (line.count > 1 || !line.text);
+        return h("tr", { class: included !== undefined && "soft" },
+            h("td", null, line.text ?? ticketLabel(line, prices)),
+            h("td", { class: "number" }, showsUnitPrice ? `${line.count} × ${money(line.price, currency)}` : ""),
+            h("td", { class: "number" }, included === undefined ? money(line.total, currency)
+                : t("amount-included", { price: money(included, currency) })));
+    })));
 }
 
 /** Asks a manager to enter the reason for overriding the rules. Resolves to the reason, or to "" if the dialog is

@@ -67,21 +67,22 @@ function chosenList(desk, task, changed) {
         places.delete(label);
         desk.set(seats.length + places.size > 0 ? { ...task, seats, places } : { kind: "start" });
     };
-    const remove = (/** @type {string} */ label) => h("button", { type: "button", class: "small-button", id: `drop-${label}`,
-        "aria-label": t("remove-seat", { seat: label }), onclick: () => drop(label) }, "×");
+    const removeButton = (/** @type {string} */ label) => h("button", { type: "button", class: "small-button",
+        id: `drop-${label}`, "aria-label": t("remove-seat", { seat: label }), onclick: () => drop(label) }, "×");
     const areas = desk.event.areas ?? [];
     return h("ul", { class: "chosen" }, task.seats.map((label) => h("li", null, h("strong", null, desk.nameOf(label)),
-        typeChoice(desk, label, desk.categoryOf(label), changed), remove(label))),
+        typeChoice(desk, label, desk.categoryOf(label), changed), removeButton(label))),
         [...task.places].map(([area, count]) => {
             const field = h("input", { id: `count-${area}`, type: "number", min: 1, value: String(count),
                 "aria-label": t("count-of", { area }),
                 onchange() {
                     const capacity = areas.find((one) => one.area === area)?.capacity ?? 1;
-                    const next = Math.min(capacity, Math.max(1, Math.trunc(Number(field.value)) || 1));
-                    desk.set({ ...task, places: new Map(task.places).set(area, next) });
+                    const newCount = Math.min(capacity, Math.max(1, Math.trunc(Number(field.value)) || 1));
+                    desk.set({ ...task, places: new Map(task.places).set(area, newCount) });
                 } });
-            return h("li", null, h("strong", null, area), field,
-                typeChoice(desk, area, areas.find((one) => one.area === area)?.category ?? "", changed), remove(area));
+            const category = areas.find((one) => one.area === area)?.category ?? "";
+            return h("li", null, h("strong", null, area), field, typeChoice(desk, area, category, changed),
+                removeButton(area));
         }));
 }
 
@@ -121,11 +122,13 @@ function saleFields(desk, task, changed) {
          * shown. For a dry run it is undefined, and fields that may still be incomplete are left out.
          * @param {number} [quoted] @returns {[string, Record<string, any>]} */
         request(quoted) {
-            if (!hasLedger) return ["book", plain()];
+            if (!hasLedger) return ["book", plain()]; // The cluster cannot record payments yet.
+            const isDryRun = quoted === undefined;
             const values = { ...common(), unblock: task.unblock,
-                ...quoted !== undefined && { ...details(), language: draft.contact.email ? language() : undefined } };
+                ...!isDryRun && { ...details(), language: draft.contact.email ? language() : undefined } };
             if (!reserving) return ["usher:sell", { ...values, method: draft.method, price: quoted }];
-            return ["usher:reserve", { ...values, until: quoted === undefined ? Date.now() + 3600000 : deadline.read() }];
+            // A dry run needs only some valid deadline, so it uses one hour from now.
+            return ["usher:reserve", { ...values, until: isDryRun ? Date.now() + 3600000 : deadline.read() }];
         },
     };
 }
@@ -140,11 +143,13 @@ function submitLabel(method, count, quote) {
 /** Returns the alert for a rejected sale, with buttons that select suggested seats or override the rule.
  * @param {Desk} desk @param {Sale} task @param {unknown} error */
 function rejection(desk, task, error) {
-    const words = error instanceof Problem ? error.alternatives : [];
-    return errorBox(error, h("div", { class: "line" }, words.length > 0 && words.every((word) => !/[:*]/.test(word))
+    const suggested = error instanceof Problem ? error.alternatives : []; // Such as "A1" or "A2=child".
+    // Seats at another event ("2:A1") and standing places ("FLOOR*2") cannot be selected with this button.
+    const canSelect = suggested.length > 0 && suggested.every((seat) => !/[:*]/.test(seat));
+    return errorBox(error, h("div", { class: "line" }, canSelect
         && h("button", { type: "button", id: "instead", onclick() {
-            desk.set({ ...task, seats: words.map((word) => word.split("=")[0]) });
-        } }, t("select-instead", { seats: words.join(", ") })),
+            desk.set({ ...task, seats: suggested.map((seat) => seat.split("=")[0]) });
+        } }, t("select-instead", { seats: suggested.join(", ") })),
     !task.override && overrideButton(error, (override) => desk.set({ ...task, override }))));
 }
 

@@ -46,6 +46,7 @@ export function startPanel(desk, task) {
             count: Math.trunc(Number(count.value)) || 1, category: category.value || undefined });
         /** @type {import("../data/ask.js").Place[]} */
         const found = order.seats;
+        // An entry with a `count` is a standing area. Any other entry is a seat.
         desk.set({ kind: "sale", seats: found.filter((one) => !one.count).map((one) => one.seat),
             places: new Map(found.flatMap((one) => one.count ? [[one.seat, one.count]] : [])) });
         document.getElementById("sell")?.focus();

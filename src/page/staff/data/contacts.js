@@ -23,6 +23,7 @@ export function contactOf(order) {
 export function nameOf(order) {
     const { name, email } = contactOf(order);
     if (name || email) return name || email;
+    // IDs that Usher has generated, for an erased customer or a sale at the counter, are shown as a description.
     if (order.customer.startsWith("forgotten-")) return t("erased-customer");
     return order.customer.startsWith(COUNTER) ? t("counter-sale") : order.customer;
 }

@@ -33,7 +33,8 @@ export function csv(rows) {
 export function download(name, text) {
     const address = URL.createObjectURL(new Blob([text], { type: "text/csv;charset=utf-8" }));
     const link = document.createElement("a");
-    [link.href, link.download] = [address, name];
+    link.href = address;
+    link.download = name;
     link.click();
-    setTimeout(() => URL.revokeObjectURL(address), 60000);
+    setTimeout(() => URL.revokeObjectURL(address), 60000); // Give the download time to finish.
 }

@@ -44,7 +44,7 @@ export function titleOf(event) {
 /** Formats a moment in the venue's time zone. @param {Moment|number} when @param {Intl.DateTimeFormatOptions} options */
 export const format = (when, options) => formatTime(when, staffLocale(), options, zone);
 
-/** Formats a time of day, such as "19:30". @param {Moment|number} when */
+/** Formats a time of day, such as "19:30" or "7:30 PM", with non-breaking spaces. @param {Moment|number} when */
 export const timeOfDay = (when) => format(when, { hour: "numeric", minute: "2-digit" }).replace(/\s/g, "\u00a0");
 
 /** Formats a date, such as "Thu 24 Dec". @param {Moment|number} when */
@@ -90,19 +90,24 @@ export function placeName(place) {
 /** Formats a list of places and merges consecutive seat numbers into ranges: "C4–C9, D1, FLOOR × 3".
  * @param {{ seat: string, count?: number, type?: string }[]} places */
 export function placeNames(places) {
-    /** @type {{ first: string, last: string, head: string, number: number, size: number, type?: string }[]} */
+    // A run is a sequence of consecutive seats. `number` is its last seat's number. Standing places have size 0.
+    /** @type {{ first: string, last: string, prefix: string, number: number, size: number, type?: string }[]} */
     const runs = [];
     for (const place of places) {
-        const [, head, number] = /^(.*?)(\d+)$/.exec(place.seat) ?? [], run = runs.at(-1);
-        const next = !place.count && run !== undefined && run.size > 0 && head === run.head
+        const [, prefix, number] = /^(.*?)(\d+)$/.exec(place.seat) ?? [], run = runs.at(-1);
+        const continuesRun = !place.count && run !== undefined && run.size > 0 && prefix === run.prefix
             && Number(number) === run.number + 1 && place.type === run.type;
-        if (next) Object.assign(run, { last: place.seat, number: run.number + 1, size: run.size + 1 });
-        else runs.push({ first: placeName(place), last: place.seat, head, number: Number(number),
+        if (continuesRun) Object.assign(run, { last: place.seat, number: run.number + 1, size: run.size + 1 });
+        else runs.push({ first: placeName(place), last: place.seat, prefix, number: Number(number),
             size: place.count ? 0 : 1, type: place.type });
     }
-    return runs.map(({ first, last, size, type }) => size < 2 ? first : size === 2
-        ? `${first}, ${last}${type ? ` (${type})` : ""}`
-        : `${first.replace(` (${type})`, "")}\u2060–\u2060${last}${type ? ` (${type})` : ""}`).join(", ");
+    return runs.map(({ first, last, size, type }) => {
+        if (size < 2) return first;
+        const lastName = type ? `${last} (${type})` : last;
+        if (size === 2) return `${first}, ${lastName}`;
+        // A range shows the ticket type only at its end. U+2060 prevents a line break at the dash.
+        return `${first.replace(` (${type})`, "")}\u2060–\u2060${lastName}`;
+    }).join(", ");
 }
 
 /** Returns an order's places at one event, or all of its places if no event is given.

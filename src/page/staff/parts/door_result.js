@@ -79,16 +79,16 @@ function collectPanel({ order, balance = 0, currency }, text, next, details) {
  * staff to collect the amount due.
  * @param {Party} party @param {number} count @param {Child[]} details */
 function successPanel(party, count, details) {
-    const admit = () => resultPanel("go", t("admit", { count }), details);
-    return party.balance ? collectPanel(party, t("admit-after-payment", { count }), admit, details) : admit();
+    const admitPanel = () => resultPanel("go", t("admit", { count }), details);
+    return party.balance ? collectPanel(party, t("admit-after-payment", { count }), admitPanel, details) : admitPanel();
 }
 
 /** Returns the result panel for one scanned ticket, with a button that undoes the scan.
  * @param {string} code @param {Party} party @param {Order|null} order */
 async function scannedPanel(code, party, order) {
-    const errorSlot = h("div"), { ticket } = party, name = await seatNames(party, ticket ? [ticket] : []);
+    const errorSlot = h("div"), { ticket } = party, fullNameOf = await seatNames(party, ticket ? [ticket] : []);
     return successPanel(party, 1, [customerLine(order),
-        ticket && h("p", { class: "who" }, h("strong", null, placeName({ ...ticket, seat: name(ticket.seat) }))),
+        ticket && h("p", { class: "who" }, h("strong", null, placeName({ ...ticket, seat: fullNameOf(ticket.seat) }))),
         party.places > 1 && h("p", null, t("arrived", { admitted: party.admitted, places: party.places })),
         h("p", null, actionButton({}, t("undo"), errorSlot, async () => {
             await runCommand("usher:scan", { code, undo: true });
@@ -100,16 +100,17 @@ async function scannedPanel(code, party, order) {
  * @param {CheckInSession} session @param {Party} party @param {Order|null} order */
 async function admittedPanel(session, party, order) {
     const errorSlot = h("div"), seats = h("ul", { class: "seats" }), nameOfSeat = await seatNames(party, party.seats);
-    /** Draws one button for each seat of the order, showing whether the seat is checked in. `now` holds the order's
+    /** Draws one button for each seat of the order, showing whether the seat is checked in. `status` holds the order's
      * current check-in status.
-     * @param {Party} now @param {number} [focused] The position of the button that keeps the focus. */
-    function draw(now, focused = -1) {
-        const buttons = now.seats.map((seat, i) => {
-            const inside = seat.admitted > 0, state = t(inside ? "admitted" : "not-admitted");
+     * @param {Party} status @param {number} [focused] The position of the button that keeps the focus. */
+    function draw(status, focused = -1) {
+        const buttons = status.seats.map((seat, i) => {
+            const isCheckedIn = seat.admitted > 0, state = t(isCheckedIn ? "admitted" : "not-admitted");
             const name = placeName({ ...seat, seat: nameOfSeat(seat.seat) });
-            const button = actionButton({ "aria-pressed": String(inside) }, "", errorSlot,
-                async () => draw(await runCommand("admit", { order: now.order, event: session.event,
-                    seats: [placeArgument(session.event, seat)], door: session.door || undefined, undo: inside }), i));
+            const button = actionButton({ "aria-pressed": String(isCheckedIn) }, "", errorSlot,
+                async () => draw(await runCommand("admit", { order: status.order, event: session.event,
+                    seats: [placeArgument(session.event, seat)], door: session.door || undefined,
+                    undo: isCheckedIn }), i));
             fill(button, h("strong", null, name), " ", h("small", null, state));
             return button;
         });

@@ -18,7 +18,8 @@ const EVENTS_PER_REQUEST_MAX = 1000;
 export function eventPages({ limit, searchLabel, filter, draw }) {
     const errorSlot = h("div"), button = h("button", { type: "button", hidden: true }, t("show-more"));
     const field = h("input", { type: "search", autocomplete: "off" });
-    let wanted = limit, generation = 0;
+    let wanted = limit; // The number of events to show. Each click on the button adds `limit`.
+    let generation = 0; // Counts the calls of load(), so that an outdated call can stop.
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
 
@@ -45,6 +46,7 @@ export function eventPages({ limit, searchLabel, filter, draw }) {
         clearTimeout(timer);
         timer = setTimeout(() => runAction(null, errorSlot, load), SEARCH_DELAY_MS);
     };
+    // Enter must not submit the form that contains the search field.
     field.onkeydown = (event) => { if (event.key === "Enter") event.preventDefault(); };
     return { load, more: h("div", { class: "more" }, errorSlot, button),
         search: h("label", { class: "event-search" }, searchLabel, field) };

@@ -20,7 +20,9 @@ function difference(kind, sum, currency) {
         key && sum.money !== 0 && `, ${t(key, { amount: money(Math.abs(sum.money), currency) })}`);
 }
 
-/** Removes the --metadata option from a command line, to keep it short. @param {string} command */
+/** Removes the --metadata option from a command line, to keep it short. The option's value is a JSON object, a quoted
+ * text or a single word.
+ * @param {string} command */
 const withoutMetadata = (command) => command.replace(/--metadata (\{([^{}]|\{[^{}]*\})*\}|'[^']*'|\S+) /, "");
 
 /** Returns the table row for one past request that the new policy would have handled differently. @param {any} one */

@@ -56,9 +56,12 @@ function currencyChoices(current) {
     return [...codes].sort().map((code) => [code, `${code} – ${names.of(code)}`]);
 }
 
-/** Returns the translated message for a field that the server rejected.
+/** Returns the translated message for a field that the server rejected, or undefined if there is none. `path` names the
+ * field, such as "fees[0].percent".
  * @param {string} path @param {string} code The error code. @param {string} currency */
 function faultText(path, code, currency) {
+    // The last part of the path selects the message. Below `prices` that part is a category, and the field is an
+    // amount.
     const key = /(^|\.)prices\./.test(path) ? "amount" : path.split(".").at(-1) ?? "";
     if (code === "CONFLICT") return t(key === "code" ? "fault-code-taken" : "fault-currency");
     if (key === "amount") {

@@ -43,7 +43,9 @@ function billTable(order, ticket, currency) {
 export function createPreview(definition, onPrices) {
     const controls = h("div", { class: "cells" }), bill = h("div", { class: "bill", "aria-live": "polite" });
     const chosen = { ticket: "", count: "2", code: "" };
-    let timer = 0, latest = 0, offered = "";
+    let timer = 0;
+    let latest = 0; // The number of the latest request.
+    let offered = ""; // The choices that the select boxes show, as JSON.
 
     /** Rebuilds the select boxes if their choices have changed. @param {TicketPrice[]} prices @param {string[]} codes */
     function showControls(prices, codes) {
@@ -54,6 +56,7 @@ export function createPreview(definition, onPrices) {
         if (offered === JSON.stringify(choices)) return;
         offered = JSON.stringify(choices);
         fill(controls, /** @type {(keyof chosen)[]} */ (["ticket", "count", "code"]).map((key) => {
+            // If the chosen value is no longer offered, use the first choice.
             if (!choices[key].some(([value]) => value === chosen[key])) chosen[key] = choices[key][0][0];
             return choices[key].length > 1 && labelled(t(`sample-${key}`), selectBox(choices[key], chosen[key], (value) => {
                 chosen[key] = value;

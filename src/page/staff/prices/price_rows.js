@@ -71,6 +71,7 @@ function amountOrPercent(entry, path, kind) {
     const key = () => "percent" in entry ? "percent" : "amount";
     const input = h("input", { value: entry[key()], inputmode: "decimal", autocomplete: "off", "data-field": `${path}.${key()}`,
         oninput: () => { entry[key()] = input.value; } });
+    // The choices are an amount per ticket, an amount per order, and a percentage.
     const choices = ["ticket", "order", "percent"].map((one) => /** @type {[string, string]} */ ([one, t(`${kind}-${one}`)]));
     const select = selectBox(choices, key() === "percent" ? "percent" : entry.per, (choice) => {
         for (const old of ["amount", "percent", "per"]) delete entry[old];

@@ -37,7 +37,8 @@ async function matchList(orders, event) {
  * may match several.
  * @param {string} text @param {string} event @param {HTMLElement} results */
 async function lookUp(text, event, results) {
-    if (isTicket(text) || (isTicketCode(text) && /\d|^\S+$/.test(text))) { // Excludes 20-letter names.
+    // A name of 20 letters can look like a ticket code, so a code must also contain a digit or have no spaces.
+    if (isTicket(text) || (isTicketCode(text) && /\d|^\S+$/.test(text))) {
         return navigate(staffUrl("door", ticketOf(text)));
     }
     const byId = await runCommand("order", { order: text.toUpperCase() }).catch(() => null);

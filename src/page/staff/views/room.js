@@ -28,6 +28,7 @@ function figures(room) {
 /** Shows a limit in its field, unless the user has edited the field. @param {HTMLInputElement} input @param {number} [limit] */
 function showLimit(input, limit) {
     const text = String(limit ?? "");
+    // `defaultValue` holds the limit that was shown last. If `value` differs from it, the user has edited the field.
     if (input.value === input.defaultValue && input.value !== text) input.value = text;
     input.defaultValue = text;
 }

@@ -26,13 +26,16 @@ const CODES_AT_ONCE = 6;
  * @param {Order} order @param {Event} event @param {string} venue @param {Sheet} sheet
  * @param {(label: string) => string} seatName */
 function ticket(order, event, venue, sheet, seatName) {
-    const whole = sheet.caption === order.order || order.seats.reduce((sum, place) => sum + (place.count ?? 1), 0) === 1;
+    // The order's price is printed only on a ticket for the whole order. Such a ticket has the order's ID as its
+    // caption, or is the order's only ticket.
+    const coversWholeOrder = sheet.caption === order.order
+        || order.seats.reduce((sum, place) => sum + (place.count ?? 1), 0) === 1;
     return h("article", { class: "ticket" }, h("div", null, h("p", { class: "small" }, venue),
         h("h2", null, h("bdi", null, titleOf(event))),
         h("p", { class: "when" }, dateAndTime(startOf(event))),
         sheet.places.map((place) => h("p", { class: "seats" }, placeName({ ...place, seat: seatName(place.seat) }))),
         h("p", { class: "small" }, h("bdi", null, nameOf(order)),
-            whole && order.price > 0 && ` · ${money(order.price, order.currency)}`)),
+            coversWholeOrder && order.price > 0 && ` · ${money(order.price, order.currency)}`)),
     h("figure", null, sheet.image ? h("img", { src: sheet.image, alt: t("qr-code"), width: 120, height: 120 }) : null,
         h("figcaption", { class: "id" }, sheet.caption)));
 }
@@ -53,25 +56,27 @@ async function sheetsOf(order) {
 /** Opens the printable tickets of one order, or of all booked orders of an event.
  * @param {import("../staff.js").Context} context */
 export async function open({ query, venue }) {
-    const one = query.get("order"), all = query.get("event");
+    const orderId = query.get("order"), eventId = query.get("event");
     /** @type {Order[]} */
-    const orders = one ? [await runCommand("order", { order: one })]
-        : await fetchAll("orders", { event: all ?? "", status: "booked" });
-    const ids = all ? [all] : [...new Set(orders.flatMap((order) => order.seats.map((place) => place.event)))];
-    const events = await Promise.all(ids.map(fetchEvent));
-    const names = await Promise.all(ids.map((id) =>
+    const orders = orderId ? [await runCommand("order", { order: orderId })]
+        : await fetchAll("orders", { event: eventId ?? "", status: "booked" });
+    const eventIds = eventId ? [eventId]
+        : [...new Set(orders.flatMap((order) => order.seats.map((place) => place.event)))];
+    const events = await Promise.all(eventIds.map(fetchEvent));
+    const seatNames = await Promise.all(eventIds.map((id) =>
         fetchSeatNames(id, orders.flatMap((order) => placesOf(order, id)))));
     const sheets = [];
     for (let i = 0; i < orders.length; i += CODES_AT_ONCE) {
-        const some = orders.slice(i, i + CODES_AT_ONCE), lists = await Promise.all(some.map(sheetsOf));
-        for (const [k, order] of some.entries()) {
-            for (const sheet of lists[k]) {
-                const at = ids.indexOf(sheet.event);
-                if (at >= 0) sheets.push(ticket(order, events[at], venue, sheet, names[at]));
+        const batch = orders.slice(i, i + CODES_AT_ONCE), sheetsByOrder = await Promise.all(batch.map(sheetsOf));
+        for (const [k, order] of batch.entries()) {
+            for (const sheet of sheetsByOrder[k]) {
+                const at = eventIds.indexOf(sheet.event);
+                // When printing one event, skip an order's tickets for other events.
+                if (at >= 0) sheets.push(ticket(order, events[at], venue, sheet, seatNames[at]));
             }
         }
     }
-    const back = all ? staffUrl("events", all, "list") : staffUrl("orders", one ?? "");
+    const back = eventId ? staffUrl("events", eventId, "list") : staffUrl("orders", orderId ?? "");
     return { title: t("tickets"), element: h("div", { class: "stack" }, h("div", { class: "apart no-print" },
         h("h1", null, t("tickets")),
         h("div", { class: "line" }, h("a", { class: "button", href: back }, t("back")),

@@ -19,13 +19,15 @@ useStyles("counter");
 
 const POLL_MS = 2000, EVENTS_PER_PAGE = 30;
 
-/** Returns a status label such as "sold out" for an event, or "" if the event is on sale as usual. @param {Event}
- * event */
+/** Returns a status label such as "sold out" for an event, or "" if the event is on sale as usual.
+ * @param {Event} event */
 function stateOf(event) {
     const { cancelled, production_draft: draft, online_sale: online } = event.attributes;
-    const state = cancelled ? "cancelled" : draft ? "draft" : event.status !== "open" ? "closed"
-        : totals(event).free === 0 ? "sold-out" : online === "closed" ? "counter-only" : "";
-    return state && t(`state-${state}`);
+    if (cancelled) return t("state-cancelled");
+    if (draft) return t("state-draft");
+    if (event.status !== "open") return t("state-closed");
+    if (totals(event).free === 0) return t("state-sold-out");
+    return online === "closed" ? t("state-counter-only") : "";
 }
 
 /** Formats an event's day. The year is included unless it is the current year. @param {Date} start */
@@ -42,17 +44,19 @@ function card(event, large) {
     const when = h("span", { class: "when" }, start && !large && h("span", { class: "day" }, dayOf(start)),
         start ? timeOfDay(start) : t("no-date"));
     const name = h("a", { class: "name", href: staffUrl("events", event.event) }, h("bdi", null, titleOf(event)));
-    let sold = 0;
+    let lastSold = 0;
     /** Updates an event's card from the event's current state. A large card also reloads the revenue when the number of sold
      * seats changes.
-     * @param {Event} now */
-    function update(now) {
-        bar.update(now);
-        counts.update(now);
-        note.textContent = stateOf(now);
-        if (!large || totals(now).sold === sold) return;
-        sold = totals(now).sold;
-        fetchTotals(now.event).then(({ paid }) => { revenue.textContent = paid > 0 ? money(paid, now.currency) : ""; }, () => {});
+     * @param {Event} latest */
+    function update(latest) {
+        bar.update(latest);
+        counts.update(latest);
+        note.textContent = stateOf(latest);
+        if (!large || totals(latest).sold === lastSold) return;
+        lastSold = totals(latest).sold;
+        fetchTotals(latest.event).then(({ paid }) => {
+            revenue.textContent = paid > 0 ? money(paid, latest.currency) : "";
+        }, () => {});
     }
     return { update, element: h("li", { class: large ? "show large" : "show" }, when,
         h("span", { class: "what" }, name, note, revenue), bar.element, counts.element) };

@@ -85,6 +85,7 @@ export async function open({ params: [id] }) {
     async function refresh() {
         const [list, holds] = await Promise.all([fetchAll("waits", { event: id }, WAITS_MAX),
             runCommand("orders", { event: id, status: "held", limit: HOLDS_MAX })]);
+        // These are the holds that the node has made for customers from the waiting list.
         const offered = holds.filter((/** @type {Order} */ order) => order.metadata?.waited_since);
         if (shown === JSON.stringify([list, offered])) return; // Drawing the rows again would lose the focus.
         shown = JSON.stringify([list, offered]);

@@ -38,17 +38,19 @@ function actionsFor(date) {
     const { event } = date, when = formatLocal(localStartOf(date));
     /** Returns an action that runs a command on the event and then resolves to `message`.
      * @param {string} command @param {string} message @param {object} [more] */
-    const running = (command, message, more) => () => runCommand(command, { event, ...more }).then(() => message);
+    const commandAction = (command, message, more) => () => runCommand(command, { event, ...more }).then(() => message);
     const cancel = { label: t("cancel-date"), danger: true,
         run: () => cancelAfterConfirmation(t("cancel-date-question", { when }), t("cancel-date"),
             "usher:cancel-event", { event }) };
     if (date.sale.state === "draft") {
-        return [{ label: t("remove-date"), danger: true, run: running("remove-event", t("date-removed")) }];
+        return [{ label: t("remove-date"), danger: true, run: commandAction("remove-event", t("date-removed")) }];
     }
+    // Cancelling again retries any orders that could not be cancelled the first time.
     if (date.sale.state === "cancelled") return [cancel];
     const isStopped = date.status !== "open" || date.attributes.online_sale === "closed";
-    return [isStopped ? { label: t("resume-online"), run: running("open-event", t("online-resumed")) }
-        : { label: t("stop-online"), run: running("close-event", t("online-stopped"), { online: true }) }, cancel];
+    return [isStopped ? { label: t("resume-online"), run: commandAction("open-event", t("online-resumed")) }
+        : { label: t("stop-online"), run: commandAction("close-event", t("online-stopped"), { online: true }) },
+        cancel];
 }
 
 /** Shows the dialog that reschedules, closes or cancels one performance. Resolves to a message about the change, or

@@ -24,7 +24,7 @@ const t = useWords("productions");
 function showFields(initial) {
     const title = h("input", { required: true, maxlength: 200, autocomplete: "off", pattern: ".*\\S.*", value: initial.title });
     const text = h("textarea", { rows: 4, maxlength: 4000, value: initial.text });
-    const duration = h("input", { type: "number", min: 1, max: 43200, value: initial.duration });
+    const duration = h("input", { type: "number", min: 1, max: 43200, value: initial.duration }); // In minutes.
     const picture = pictureField(initial.picture_data);
     return { title,
         element: card(t("the-show"), h("div", { class: "form-grid" }, field(t("title"), title, { full: true }),
@@ -176,11 +176,12 @@ class ProductionForm {
 export async function openForm(target) {
     const [initial, charts] = await Promise.all([initialValues(target), fetchAll("charts")]);
     const pane = planPreview(), plan = new PlanPicker(charts, pane, initial.chart ?? charts[0]?.chart);
+    // The price form needs the chart's categories, which the first preview reports. Later changes go to that form.
     /** @type {{ chart?: string, categories: string[] }} */
-    let drawn = { categories: [] };
-    plan.onPlan = (chosen) => { drawn = chosen; };
+    let initialChart = { categories: [] };
+    plan.onPlan = (chosen) => { initialChart = chosen; };
     await plan.updatePreview();
-    const prices = await createPriceForm({ id: initial.price_list, currency: initial.currency, ...drawn,
+    const prices = await createPriceForm({ id: initial.price_list, currency: initial.currency, ...initialChart,
         borrowed: target.copyOf !== undefined });
     plan.onPlan = (chosen) => prices.setChart(chosen);
     const form = new ProductionForm(target, initial, { plan, preview: pane.element, prices });

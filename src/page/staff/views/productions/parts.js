@@ -65,6 +65,7 @@ export function formatLocal(value) {
  * @param {number|undefined} when @param {string} timeZone */
 export function inputValue(when, timeZone) {
     if (when === undefined) return "";
+    // The Swedish format is ISO 8601 with a space instead of the T.
     return new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeStyle: "short", timeZone }).format(when).replace(" ", "T");
 }
 

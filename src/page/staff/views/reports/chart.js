@@ -5,7 +5,8 @@ import { h } from "../../../shared/dom.js";
 /** One bar: the text under it, the text of its tooltip, and its value.
  * @typedef {{ label: string, description: string, value: number }} Bar */
 
-const STEPS_MAX = 4, LABELS_MAX = 5;
+const STEPS_MAX = 4; // The range of the values spans at most this many steps between grid lines.
+const LABELS_MAX = 5; // The most labels under the bars.
 
 /** Returns the values of the grid lines in ascending order. The lines are at round numbers, one of which is zero, and
  * their range covers all `values`.
@@ -13,6 +14,7 @@ const STEPS_MAX = 4, LABELS_MAX = 5;
 export function gridValues(values) {
     const low = Math.min(0, ...values), high = Math.max(0, ...values);
     const rough = Math.max(1, (high - low) / STEPS_MAX), magnitude = 10 ** Math.floor(Math.log10(rough));
+    // Round the rough step up to 1, 2, 5 or 10 times a power of ten.
     const step = ([1, 2, 5].find((factor) => factor * magnitude >= rough) ?? 10) * magnitude;
     const first = Math.floor(low / step), last = Math.max(Math.ceil(high / step), first + 1);
     return Array.from({ length: last - first + 1 }, (_, i) => (first + i) * step);
@@ -25,8 +27,10 @@ export function barChart(bars, formatValue, summary) {
     const labelEvery = Math.ceil(bars.length / LABELS_MAX);
     const columns = bars.map(({ label, description, value }, i) => {
         const bar = h("i", { class: value < 0 ? "negative" : null });
+        // A positive bar starts at the zero line, and a negative bar ends there.
         bar.style.bottom = `${(Math.min(value, 0) - low) / range * 100}%`;
         bar.style.height = `${Math.abs(value) / range * 100}%`;
+        // Label every `labelEvery`-th bar, except one so close to the right edge that its label would stick out.
         const isLabelled = i % labelEvery === 0 && (labelEvery === 1 || i + labelEvery / 2 <= bars.length);
         return h("div", { title: description }, bar, isLabelled && h("span", null, label));
     });

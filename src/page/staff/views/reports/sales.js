@@ -88,12 +88,14 @@ function groupTable(page, filters) {
      * @param {Sales} row */
     function render(row) {
         const name = h("bdi", null, groupName(row, by));
-        const dates = by === "production" && row.production
+        const datesUrl = by === "production" && row.production
             && `${staffUrl("reports", "sales")}?${new URLSearchParams({ from, to, by: "event", production: row.production })}`;
-        return tableRow(columns, [[dates ? h("a", { href: dates }, name) : name,
-            row.starts_at !== undefined && h("small", { class: "below" }, dateAndTime(row.starts_at))], formatNumber(row.tickets),
-        ...[row.ticket_prices, row.charges, row.total].map((amount) => amount || row.currency
-            ? money(amount, row.currency) : "–")]);
+        // A zero amount without a currency, as for a free event, is shown as a dash.
+        const amounts = [row.ticket_prices, row.charges, row.total]
+            .map((amount) => amount || row.currency ? money(amount, row.currency) : "–");
+        const start = row.starts_at !== undefined && h("small", { class: "below" }, dateAndTime(row.starts_at));
+        return tableRow(columns, [[datesUrl ? h("a", { href: datesUrl }, name) : name, start],
+            formatNumber(row.tickets), ...amounts]);
     }
     const body = h("tbody", null, page.rows.map(render));
     return h("div", { class: "stack" }, dataTable(columns, body, h("caption", { class: "unseen" }, t("title-sales"))),
@@ -127,11 +129,12 @@ async function exportCsv(filters) {
     const { by, from, to } = filters;
     /** @type {Sales[]} */
     const rows = await runCommand("usher:sales", { ...selection(filters), by, titles: true });
-    const start = (/** @type {Sales} */ row) => by === "event"
+    // Only a report by event has a column for the start time.
+    const startCells = (/** @type {Sales} */ row) => by === "event"
         ? [row.starts_at === undefined ? "" : sheetTime(row.starts_at)] : [];
     const headings = [`by-${by}`, ...by === "event" ? ["start"] : [], "currency", "tickets", "ticket-prices", "charges", "total"];
     download(`${t("file-sales")}-${from}-${to}.csv`, csv([headings.map((key) => t(key)),
-        ...rows.map((row) => [groupName(row, by), ...start(row), row.currency, row.tickets,
+        ...rows.map((row) => [groupName(row, by), ...startCells(row), row.currency, row.tickets,
             ...[row.ticket_prices, row.charges, row.total].map((amount) => decimal(amount, row.currency))])]));
 }
 
