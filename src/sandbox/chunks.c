@@ -37,6 +37,7 @@ static int chunks_globals(lua_State *L)
     lua_rawgeti(L, LUA_REGISTRYINDEX, sandbox_of(L)->globals);
     lua_newtable(L);
     for (lua_pushnil(L); lua_next(L, 1) != 0;) {
+        /* copy[key] = value, keeping the key on the stack for lua_next(). */
         lua_pushvalue(L, -2);
         lua_insert(L, -2);
         lua_rawset(L, 2);
@@ -52,9 +53,9 @@ static int call_and_raise(lua_State *L)
     lua_pushvalue(L, lua_upvalueindex(1));
     lua_insert(L, 1);
     lua_call(L, lua_gettop(L) - 1, 3);
-    bool ok = lua_toboolean(L, 1), located = lua_toboolean(L, 3);
+    bool ok = lua_toboolean(L, 1), add_location = lua_toboolean(L, 3);
     lua_settop(L, 2);
-    if (!ok && located) {
+    if (!ok && add_location) {
         luaL_where(L, 1);
         lua_insert(L, 2);
         lua_concat(L, 2);

@@ -12,8 +12,8 @@
 
 #include <lua.h>
 
-/* Pushes a table with the functions listed at the top of this file. `L` must be sandboxed. [-0, +1]
- * MAY_RAISE */
+/* Pushes a table with the Lua functions compile, lock, globals and raising, with which built-in
+ * code loads the files of a policy or a plugin. `L` must be sandboxed. [-0, +1] MAY_RAISE */
 void chunks_open(lua_State *L);
 
 #endif

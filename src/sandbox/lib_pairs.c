@@ -11,14 +11,17 @@
 
 #include "sandbox/sandbox.h"
 
+/* RANK_OBJECT covers tables, functions and userdata. */
+enum { RANK_NUMBER, RANK_STRING, RANK_BOOLEAN, RANK_OBJECT };
+
 /* Returns the sort rank of a key's type: numbers, strings, booleans, then everything else. */
 static int rank_type(int type)
 {
     switch (type) {
-    case LUA_TNUMBER: return 0;
-    case LUA_TSTRING: return 1;
-    case LUA_TBOOLEAN: return 2;
-    default: return 3;
+    case LUA_TNUMBER: return RANK_NUMBER;
+    case LUA_TSTRING: return RANK_STRING;
+    case LUA_TBOOLEAN: return RANK_BOOLEAN;
+    default: return RANK_OBJECT;
     }
 }
 
@@ -44,14 +47,14 @@ static int compare_strings(lua_State *L, int a, int b)
  * equal, so the stable sort keeps their order. */
 static int compare_keys(lua_State *L, int a, int b)
 {
-    int ra = rank_type(lua_type(L, a)), rb = rank_type(lua_type(L, b));
-    if (ra != rb) {
-        return ra - rb;
+    int rank_a = rank_type(lua_type(L, a)), rank_b = rank_type(lua_type(L, b));
+    if (rank_a != rank_b) {
+        return rank_a - rank_b;
     }
-    switch (ra) {
-    case 0: return compare_numbers(L, a, b);
-    case 1: return compare_strings(L, a, b);
-    case 2: return lua_toboolean(L, a) - lua_toboolean(L, b);
+    switch (rank_a) {
+    case RANK_NUMBER: return compare_numbers(L, a, b);
+    case RANK_STRING: return compare_strings(L, a, b);
+    case RANK_BOOLEAN: return lua_toboolean(L, a) - lua_toboolean(L, b);
     default: return 0;
     }
 }
@@ -60,24 +63,24 @@ static int compare_keys(lua_State *L, int a, int b)
  * table's length. */
 static bool is_list(lua_State *L, int t, lua_Integer *count)
 {
-    lua_Integer border = (lua_Integer)lua_rawlen(L, t), n = 0;
-    bool list = true;
+    lua_Integer length = (lua_Integer)lua_rawlen(L, t), n = 0;
+    bool all_in_range = true;
     lua_pushnil(L);
     while (lua_next(L, t)) {
         lua_pop(L, 1);
         n++;
-        if (list &&
-            (!lua_isinteger(L, -1) || lua_tointeger(L, -1) < 1 || lua_tointeger(L, -1) > border)) {
-            list = false;
+        if (all_in_range &&
+            (!lua_isinteger(L, -1) || lua_tointeger(L, -1) < 1 || lua_tointeger(L, -1) > length)) {
+            all_in_range = false;
         }
     }
     *count = n;
-    return list;
+    return all_in_range;
 }
 
 static bool key_less(lua_State *L) { return compare_keys(L, -2, -1) < 0; }
 
-/* Pushes the sorted list of the keys of the table at `t`. [-0, +1] */
+/* Pushes the sorted list of the `n` keys of the table at stack index `t`. [-0, +1] */
 static void push_keys(lua_State *L, int t, lua_Integer n)
 {
     lua_createtable(L, (int)n, 0);
@@ -107,9 +110,9 @@ static unsigned bit_width(uint64_t n)
 static int list_step(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
-    lua_Integer border = lua_tointeger(L, lua_upvalueindex(1));
+    lua_Integer length = lua_tointeger(L, lua_upvalueindex(1));
     lua_Integer i = luaL_checkinteger(L, 2);
-    while (i < border) {
+    while (i < length) {
         i++;
         lua_pushinteger(L, i);
         if (lua_rawgeti(L, 1, i) != LUA_TNIL) {
@@ -137,7 +140,7 @@ static int keys_step(lua_State *L)
             lua_replace(L, lua_upvalueindex(2));
             return 2;
         }
-        lua_pop(L, 2);
+        lua_pop(L, 2); /* The loop's body has removed this key, so skip it. */
     }
 }
 
@@ -164,7 +167,7 @@ int sandbox_pairs(lua_State *L)
         lua_pushinteger(L, 0);
         return 3;
     }
-    sandbox_charge(L, (uint64_t)n * bit_width((uint64_t)n));
+    sandbox_charge(L, (uint64_t)n * bit_width((uint64_t)n)); /* Sorting costs n log n. */
     push_keys(L, 1, n);
     lua_pushinteger(L, 0);
     lua_pushcclosure(L, keys_step, 2);
@@ -179,30 +182,32 @@ int sandbox_next(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
     lua_settop(L, 2);
-    bool after_object = !lua_isnil(L, 2) && rank_type(lua_type(L, 2)) == 3;
+    bool key_is_object = !lua_isnil(L, 2) && rank_type(lua_type(L, 2)) == RANK_OBJECT;
     /* Whether the loop has passed `key`. It is needed only if `key` is a table, function or
      * userdata, which have no sort order. */
     bool seen = false;
-    /* Stack index 3 holds the smallest key after `key` that has been found so far. */
+    /* Stack index 3 holds the smallest key after `key` that has been found so far. Index 4 is the
+     * loop's current key. */
     lua_pushnil(L);
-    uint64_t n = 0;
+    uint64_t keys_scanned = 0;
     lua_pushnil(L);
     while (lua_next(L, 1)) {
         lua_pop(L, 1);
-        n++;
-        bool object = rank_type(lua_type(L, 4)) == 3;
-        bool later;
-        if (after_object) {
-            later = object && seen;
+        keys_scanned++;
+        bool is_object = rank_type(lua_type(L, 4)) == RANK_OBJECT;
+        bool follows_key;
+        if (key_is_object) {
+            follows_key = is_object && seen;
             seen = seen || lua_rawequal(L, 4, 2);
         } else {
-            later = lua_isnil(L, 2) || compare_keys(L, 4, 2) > 0;
+            follows_key = lua_isnil(L, 2) || compare_keys(L, 4, 2) > 0;
         }
-        if (later && (lua_isnil(L, 3) || compare_keys(L, 4, 3) < 0)) {
+        if (follows_key && (lua_isnil(L, 3) || compare_keys(L, 4, 3) < 0)) {
             lua_copy(L, 4, 3);
         }
     }
-    sandbox_charge(L, n / 4);
+    /* Count the estimated work toward the script's instruction budget. */
+    sandbox_charge(L, keys_scanned / 4);
     if (lua_isnil(L, 3)) {
         return 1;
     }

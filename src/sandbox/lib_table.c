@@ -35,7 +35,7 @@ static int t_insert(lua_State *L)
     lua_Integer n = check_writable(L, 1), at = n + 1;
     int top = lua_gettop(L);
     luaL_argcheck(L, top == 2 || top == 3, 2, "wrong number of arguments to 'insert'");
-    if (top == 3) {
+    if (top == 3) { /* insert(list, position, value) */
         at = luaL_checkinteger(L, 2);
         luaL_argcheck(L, at >= 1 && at <= n + 1, 2, "position out of bounds");
         sandbox_charge(L, (uint64_t)(n - at + 1) / 4);
@@ -60,11 +60,12 @@ static int t_remove(lua_State *L)
                       "position out of bounds");
     }
     sandbox_charge(L, at < n ? (uint64_t)(n - at) / 4 : 0);
-    lua_rawgeti(L, 1, at);
+    lua_rawgeti(L, 1, at); /* The result. */
     for (lua_Integer i = at; i < n; i++) {
         lua_rawgeti(L, 1, i + 1);
         lua_rawseti(L, 1, i);
     }
+    /* Shorten the list, unless the position was just outside it and nothing was removed. */
     if (at >= 1 && at <= n) {
         lua_pushnil(L);
         lua_rawseti(L, 1, n);
@@ -105,7 +106,7 @@ static uint64_t count_range(lua_State *L, lua_Integer first, lua_Integer last, u
                             const char *what)
 {
     uint64_t n = first > last ? 0 : (uint64_t)last - (uint64_t)first + 1;
-    if (first <= last && (n == 0 || n > max)) {
+    if (first <= last && (n == 0 || n > max)) { /* Here, 0 means that n overflowed. */
         luaL_error(L, "too many elements to %s (the limit is %d)", what, (int)max);
     }
     return n;
@@ -117,6 +118,7 @@ static int t_unpack(lua_State *L)
     lua_Integer n = list_length(L, 1);
     lua_Integer first = luaL_optinteger(L, 2, 1), last = luaL_optinteger(L, 3, n);
     uint64_t count = count_range(L, first, last, SANDBOX_UNPACK_MAX, "unpack");
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, count / 8);
     luaL_checkstack(L, (int)count, "too many elements to unpack");
     for (uint64_t i = 0; i < count; i++) {
@@ -145,14 +147,15 @@ static int t_move(lua_State *L)
     lua_Integer first = luaL_checkinteger(L, 2), last = luaL_checkinteger(L, 3);
     lua_Integer to = luaL_checkinteger(L, 4);
     int target = lua_isnoneornil(L, 5) ? 1 : 5;
-    (void)list_length(L, 1);
+    (void)list_length(L, 1); /* Checks that the source is a table. */
     (void)check_writable(L, target);
     uint64_t n = count_range(L, first, last, INT32_MAX, "move");
     luaL_argcheck(L, n == 0 || to <= INT64_MAX - (lua_Integer)n + 1, 4, "destination wraps around");
     sandbox_charge(L, n);
-    bool up = to > first && to <= last && lua_rawequal(L, 1, target);
+    /* If the destination overlaps the end of the source, copy from the last element down. */
+    bool backwards = to > first && to <= last && lua_rawequal(L, 1, target);
     for (uint64_t k = 0; k < n; k++) {
-        lua_Integer i = (lua_Integer)(up ? n - 1 - k : k);
+        lua_Integer i = (lua_Integer)(backwards ? n - 1 - k : k);
         lua_rawgeti(L, 1, first + i);
         lua_rawseti(L, target, to + i);
     }
@@ -168,14 +171,14 @@ static void merge_halves(lua_State *L, int from, int to, lua_Integer low, lua_In
 {
     lua_Integer a = low, b = mid;
     for (lua_Integer k = low; k < high; k++) {
-        bool left = a < mid;
+        bool take_left = a < mid;
         if (a < mid && b < high) {
             lua_rawgeti(L, from, b);
             lua_rawgeti(L, from, a);
-            left = !less(L); /* Prefer the left element on ties, for stability. */
+            take_left = !less(L); /* Prefer the left element on ties, for stability. */
             lua_pop(L, 2);
         }
-        lua_rawgeti(L, from, left ? a++ : b++);
+        lua_rawgeti(L, from, take_left ? a++ : b++);
         lua_rawseti(L, to, k);
     }
 }
@@ -195,6 +198,7 @@ void sandbox_merge_sort(lua_State *L, lua_Integer n, sandbox_less less, bool cha
             lua_Integer high = low + 2 * width <= n + 1 ? low + 2 * width : n + 1;
             merge_halves(L, from, to, low, mid, high, less);
         }
+        /* Swap the two lists, so that the next pass reads the merged one. */
         lua_pushvalue(L, from);
         lua_copy(L, to, from);
         lua_replace(L, to);
@@ -213,6 +217,7 @@ static bool value_less(lua_State *L)
         }
         return lua_compare(L, -2, -1, LUA_OPLT) != 0;
     }
+    /* Call the function with copies of the two values. */
     lua_pushvalue(L, 2);
     lua_pushvalue(L, -3);
     lua_pushvalue(L, -3);

@@ -45,8 +45,9 @@ static int push_buffer(lua_State *L)
     return 1;
 }
 
-/* Pushes the contents of `b` if `valid` is true, and returns whether it did. `b` is always freed,
- * even if the push raises an out-of-memory error. */
+/* If `valid` is true, pushes the contents of `b` as a string. Returns `valid`, which a Lua C
+ * function can use as its number of results. `b` is always freed, even if the push raises an
+ * out-of-memory error. */
 static bool return_buffer(lua_State *L, struct buf *b, bool valid)
 {
     lua_pushcfunction(L, push_buffer);
@@ -67,6 +68,7 @@ static int codec_text(lua_State *L)
 {
     size_t len;
     const char *bytes = luaL_checklstring(L, 1, &len);
+    /* Count the estimated work toward the script's instruction budget. */
     lua_codecs_charge(L, len / 16);
     struct buf text = BUF_INIT;
     struct error e;
@@ -90,6 +92,7 @@ static int map_unicode(lua_State *L, utf8proc_option_t options)
     lua_codecs_charge(L, len);
     utf8proc_ssize_t n = utf8proc_decompose((const utf8proc_uint8_t *)text, (utf8proc_ssize_t)len,
                                             points, capacity, options);
+    /* Convert the code points back to UTF-8 in the same buffer. `n` becomes a number of bytes. */
     n = n >= 0 && n <= capacity ? utf8proc_reencode(points, n, options) : -1;
     if (n >= 0) {
         lua_pushlstring(L, (const char *)points, (size_t)n);
@@ -119,6 +122,7 @@ static int codec_inflate(lua_State *L)
     lua_Integer size = luaL_checkinteger(L, 2);
     luaL_argcheck(L, len <= SANDBOX_BLOCK_BYTES_MAX, 1, "too long");
     luaL_argcheck(L, size >= 0 && size <= SANDBOX_BLOCK_BYTES_MAX, 2, "out of range");
+    /* Count the estimated work toward the script's instruction budget. */
     lua_codecs_charge(L, (len + (size_t)size) / 64);
     z_stream z = { .next_in = (const Bytef *)packed,
                    .avail_in = (uInt)len,
@@ -136,10 +140,12 @@ static int codec_inflate(lua_State *L)
     return 1;
 }
 
+/* Implements crc32(bytes), which returns the CRC-32 checksum of a string. */
 static int codec_crc32(lua_State *L)
 {
     size_t len;
     const char *bytes = luaL_checklstring(L, 1, &len);
+    /* Count the estimated work toward the script's instruction budget. */
     lua_codecs_charge(L, len / 64);
     lua_pushinteger(L, (lua_Integer)crc32_z(0, (const Bytef *)bytes, len));
     return 1;
@@ -155,11 +161,12 @@ enum xml_event { XML_EVENT_OPEN, XML_EVENT_CLOSE, XML_EVENT_TEXT };
 enum { UP_SCANNER = 1, UP_DOCUMENT, UP_NAMES }; /* the iterator's upvalues */
 
 struct xml_scanner {
-    XML_Parser parser; /* NULL after the last chunk */
+    XML_Parser parser; /* NULL once the whole document has been parsed. */
     struct buf events;
-    struct reader unread; /* the part of `events` that Lua has not seen */
-    size_t offset;        /* bytes of the document given to expat */
-    size_t quiet_bytes;   /* bytes given to expat since the last event */
+    struct reader unread; /* The queued XML events that the Lua iterator has not returned yet. */
+    size_t offset;        /* The number of bytes of the document that expat has received. */
+    /* The number of bytes that expat has parsed since it last reported a tag or text. */
+    size_t quiet_bytes;
     unsigned depth, names;
     const char *failure; /* the reason why parsing failed (a static string), or NULL */
 };
@@ -179,6 +186,7 @@ static void on_open(void *arg, const XML_Char *name, const XML_Char **attributes
     }
     buf_put_u8(&s->events, XML_EVENT_OPEN);
     buf_put_span(&s->events, span_of(name));
+    /* Expat counts the name and the value of an attribute separately. */
     buf_put_varint(&s->events, (uint64_t)XML_GetSpecifiedAttributeCount(s->parser) / 2);
     for (; *attributes != NULL; attributes++) {
         buf_put_span(&s->events, span_of(*attributes));
@@ -229,19 +237,21 @@ static int xml_gc(lua_State *L)
 static void xml_feed(struct xml_scanner *s, struct span document)
 {
     size_t left = document.len - s->offset, n = left < XML_CHUNK_BYTES ? left : XML_CHUNK_BYTES;
+    bool is_last = n == left;
     buf_clear(&s->events);
-    if (XML_Parse(s->parser, document.data + s->offset, (int)n, n == left) != XML_STATUS_OK &&
+    if (XML_Parse(s->parser, document.data + s->offset, (int)n, is_last) != XML_STATUS_OK &&
         s->failure == NULL) {
         s->failure = XML_ErrorString(XML_GetErrorCode(s->parser));
     }
     s->offset += n;
+    /* A long stretch of input without any event means that one tag is very long. */
     s->quiet_bytes = s->events.len > 0 ? 0 : s->quiet_bytes + n;
     if (s->events.failed) {
         s->failure = "out of memory";
     } else if (s->quiet_bytes > XML_TAG_BYTES_MAX) {
         s->failure = "a tag is too long";
     }
-    if (n == left || s->failure != NULL) {
+    if (is_last || s->failure != NULL) {
         xml_stop(s);
     }
     reader_init(&s->unread, buf_span(&s->events).data, s->events.len);
@@ -252,6 +262,7 @@ static void xml_feed(struct xml_scanner *s, struct span document)
 static void push_name(lua_State *L, struct xml_scanner *s)
 {
     struct span name = reader_bytes(&s->unread);
+    /* The table UP_NAMES caches the result for each full name. */
     lua_pushlstring(L, name.data, name.len);
     if (lua_rawget(L, lua_upvalueindex(UP_NAMES)) != LUA_TNIL) {
         return;
@@ -281,9 +292,11 @@ static void push_text(lua_State *L, struct xml_scanner *s)
 static int xml_next(lua_State *L)
 {
     struct xml_scanner *s = lua_touserdata(L, lua_upvalueindex(UP_SCANNER));
+    /* Parse more of the document until an event is queued, the document ends or parsing fails. */
     while (reader_left(&s->unread) == 0 && s->parser != NULL && s->failure == NULL) {
         struct span document;
         document.data = lua_tolstring(L, lua_upvalueindex(UP_DOCUMENT), &document.len);
+        /* Count the estimated work toward the script's instruction budget. */
         lua_codecs_charge(L, XML_CHUNK_BYTES / 16);
         xml_feed(s, document);
     }
@@ -335,6 +348,8 @@ static int codec_xml(lua_State *L)
     XML_SetElementHandler(s->parser, on_open, on_close);
     XML_SetCharacterDataHandler(s->parser, on_text);
     XML_SetStartDoctypeDeclHandler(s->parser, on_doctype);
+    /* The iterator's upvalues are the scanner, the document and a cache of tag and attribute
+     * names. */
     lua_pushvalue(L, 1);
     lua_newtable(L);
     lua_pushcclosure(L, xml_next, 3);
@@ -351,6 +366,7 @@ static int codec_qr(lua_State *L)
     lua_Integer scale = luaL_checkinteger(L, 2);
     luaL_argcheck(L, text.len > 0 && text.len <= QR_TEXT_BYTES_MAX, 1, "out of range");
     luaL_argcheck(L, scale >= 0 && scale <= QR_SCALE_MAX, 2, "out of range");
+    /* The cost grows with the code's area in pixels. */
     lua_codecs_charge(L, (text.len + 64) * (size_t)(200 + 4 * scale * scale));
     struct buf image = BUF_INIT;
     bool done = scale == 0 ? qr_svg_put(&image, text) : qr_png_put(&image, text, (int)scale);
@@ -359,13 +375,15 @@ static int codec_qr(lua_State *L)
 
 /* ---- Edit distance ---- */
 
-/* Implements distance(a, b), which returns the edit distance between two strings. */
+/* Implements distance(a, b), which returns the edit distance between two strings. If a string is
+ * longer than TEXT_DISTANCE_MAX bytes, the result is TEXT_DISTANCE_MAX + 1. */
 static int codec_distance(lua_State *L)
 {
     struct span a, b;
     a.data = luaL_checklstring(L, 1, &a.len);
     b.data = luaL_checklstring(L, 2, &b.len);
     if (a.len <= TEXT_DISTANCE_MAX && b.len <= TEXT_DISTANCE_MAX) {
+        /* Count the estimated work toward the script's instruction budget. */
         lua_codecs_charge(L, a.len * b.len / 16 + 1);
     }
     lua_pushinteger(L, text_distance(a, b, TEXT_DISTANCE_MAX));
@@ -374,6 +392,7 @@ static int codec_distance(lua_State *L)
 
 /* ---- The module ---- */
 
+/* Pushes the table of the `codecs` library. */
 void lua_codecs_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {

@@ -5,6 +5,7 @@
  * recursive structure (after Lua's lstrlib.c, Copyright 1994-2022 Lua.org, PUC-Rio, MIT licence),
  * but it charges one instruction per 4 steps.
  *
+ * These invariants hold:
  * R1 Every loop iteration and every recursive call counts a step before it continues.
  * R2 Recursion is at most DEPTH_MAX deep, which bounds the C stack. */
 #include "sandbox/lua_pattern.h"
@@ -95,15 +96,15 @@ static bool in_letter_class(int c, int class)
     case 'x': in = isxdigit(c) != 0; break;
     default: return class == c;
     }
-    return isupper(class) ? !in : in;
+    return isupper(class) ? !in : in; /* An upper-case letter negates the class. */
 }
 
 /* Returns true if `c` is in the set that extends from the '[' at `p` to the ']' at `end`. */
 static bool in_set(struct pattern *m, int c, const char *p, const char *end)
 {
-    bool included = true;
+    bool on_match = true; /* The result if `c` is listed. A leading '^' inverts it. */
     if (p[1] == '^') {
-        included = false;
+        on_match = false;
         p++;
     }
     while (++p < end) {
@@ -111,18 +112,18 @@ static bool in_set(struct pattern *m, int c, const char *p, const char *end)
         if (*p == ESCAPE) {
             p++;
             if (in_letter_class(c, byte_of(p))) {
-                return included;
+                return on_match;
             }
         } else if (p + 2 < end && p[1] == '-') {
             if (byte_of(p) <= c && c <= byte_of(p + 2)) {
-                return included;
+                return on_match;
             }
             p += 2;
         } else if (byte_of(p) == c) {
-            return included;
+            return on_match;
         }
     }
-    return !included;
+    return !on_match;
 }
 
 /* Returns true if the character at `s` matches the class that extends from `p` to `end`. */
@@ -198,19 +199,19 @@ static const char *expand_min(struct pattern *m, const char *s, const char *p, c
     }
 }
 
-/* Starts a capture at `s`, and matches the rest of the pattern. `what` is POSITION for the position
+/* Starts a capture at `s`, and matches the rest of the pattern. `kind` is POSITION for the position
  * capture "()", and OPEN for any other capture. */
-static const char *capture_open(struct pattern *m, const char *s, const char *p, ptrdiff_t what)
+static const char *capture_open(struct pattern *m, const char *s, const char *p, ptrdiff_t kind)
 {
     if (m->level >= PATTERN_CAPTURES_MAX) {
         luaL_error(m->L, "too many captures");
     }
     m->capture[m->level].start = s;
-    m->capture[m->level].len = what;
+    m->capture[m->level].len = kind;
     m->level++;
     const char *rest = match(m, s, p);
     if (rest == NULL) {
-        m->level--;
+        m->level--; /* The match failed, so remove the capture. */
     }
     return rest;
 }
@@ -228,7 +229,7 @@ static const char *capture_close(struct pattern *m, const char *s, const char *p
     m->capture[i].len = s - m->capture[i].start;
     const char *rest = match(m, s, p);
     if (rest == NULL) {
-        m->capture[i].len = OPEN;
+        m->capture[i].len = OPEN; /* The match failed, so reopen the capture. */
     }
     return rest;
 }
@@ -242,6 +243,7 @@ static const char *back_reference(struct pattern *m, const char *s, int digit)
         luaL_error(m->L, "invalid capture index %%%d", i + 1);
     }
     size_t len = (size_t)m->capture[i].len;
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(m->L, len / 64);
     if ((size_t)(m->src_end - s) >= len && memcmp(m->capture[i].start, s, len) == 0) {
         return s + len;
@@ -261,8 +263,8 @@ static const char *match_frontier(struct pattern *m, const char *s, const char *
     return !in_set(m, before, p, end - 1) && in_set(m, here, p, end - 1) ? match(m, s, end) : NULL;
 }
 
-/* Matches a character class with an optional repetition suffix, and then the rest of the
- * pattern. */
+/* Matches a character class with an optional repetition suffix (?, +, * or -) against the text at
+ * `s`, and then the rest of the pattern. Returns the end of the match, or NULL. */
 static const char *match_repeated(struct pattern *m, const char *s, const char *p)
 {
     const char *end = class_end(m, p);
@@ -282,17 +284,17 @@ static const char *match_repeated(struct pattern *m, const char *s, const char *
  * the pattern. */
 static const char *match_escaped(struct pattern *m, const char *s, const char *p)
 {
-    char what = p + 1 < m->pat_end ? p[1] : 0;
+    char letter = p + 1 < m->pat_end ? p[1] : 0;
     const char *rest;
-    if (what == 'b') {
+    if (letter == 'b') {
         rest = match_balance(m, s, p + 2);
-        return rest != NULL ? match(m, rest, p + 4) : NULL;
+        return rest != NULL ? match(m, rest, p + 4) : NULL; /* "%bxy" has 4 characters. */
     }
-    if (what == 'f') {
+    if (letter == 'f') {
         return match_frontier(m, s, p + 2);
     }
-    if (isdigit((unsigned char)what)) {
-        rest = back_reference(m, s, what);
+    if (isdigit((unsigned char)letter)) {
+        rest = back_reference(m, s, letter);
         return rest != NULL ? match(m, rest, p + 2) : NULL;
     }
     return match_repeated(m, s, p);
@@ -308,7 +310,7 @@ static const char *match_item(struct pattern *m, const char *s, const char *p)
                                                  : capture_open(m, s, p + 1, OPEN);
     case ')': return capture_close(m, s, p + 1);
     case ESCAPE: return match_escaped(m, s, p);
-    case '$':
+    case '$': /* It is an anchor only at the end of the pattern. */
         if (p + 1 == m->pat_end) {
             return s == m->src_end ? s : NULL;
         }
@@ -331,6 +333,8 @@ static const char *match(struct pattern *m, const char *s, const char *p)
         if (p == m->pat_end) {
             break;
         }
+        /* Captures, '$', %b, %f and back references are not character classes. These items, and any
+         * class with a repetition suffix, need match_item(). */
         bool special = strchr("()$", *p) != NULL ||
                        (*p == ESCAPE && p + 1 < m->pat_end &&
                         (p[1] == 'b' || p[1] == 'f' || isdigit((unsigned char)p[1])));

@@ -24,7 +24,8 @@ static int push_error(lua_State *L, const struct error *e)
     return 4;
 }
 
-/* Implements check(zone), which returns true if the time zone exists and can be loaded. */
+/* Implements check(zone), which returns true if the time zone exists and can be loaded. `zone` is a
+ * zone's name or the bytes of a TZif file. */
 static int zone_check(lua_State *L)
 {
     struct span zone = check_span(L, 1);
@@ -38,7 +39,7 @@ static int zone_check(lua_State *L)
 }
 
 /* Implements offset(zone, utc_s), which returns the zone's offset from UTC at that time, in
- * seconds. */
+ * seconds. `zone` is a zone's name or the bytes of a TZif file. */
 static int zone_offset(lua_State *L)
 {
     struct span zone = check_span(L, 1);
@@ -56,7 +57,8 @@ static int zone_offset(lua_State *L)
 }
 
 /* Implements utc(zone, local_s), which returns two values: the local time converted to UTC, and
- * whether a clock change skips that local time. */
+ * whether a clock change skips that local time. `zone` is a zone's name or the bytes of a TZif
+ * file. */
 static int zone_utc(lua_State *L)
 {
     struct span zone = check_span(L, 1);
@@ -112,6 +114,7 @@ static int zone_rules(lua_State *L)
 {
     struct buf text = BUF_INIT;
     time_zone_put_rules(&text);
+    /* Push the text in a protected call, so that an out-of-memory error cannot leak the buffer. */
     lua_pushcfunction(L, push_buffer);
     lua_pushlightuserdata(L, &text);
     bool failed = lua_pcall(L, 1, 1, 0) != LUA_OK || text.failed;
@@ -119,6 +122,7 @@ static int zone_rules(lua_State *L)
     return failed ? luaL_error(L, "out of memory") : 1;
 }
 
+/* Pushes the table of the time zone library. `venue_zone` may be NULL. */
 void lua_time_zone_open(lua_State *L, const char *venue_zone)
 {
     static const luaL_Reg functions[] = { { "check", zone_check }, { "offset", zone_offset },

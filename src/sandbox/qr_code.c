@@ -28,6 +28,7 @@ static void put_row(struct buf *out, const unsigned char *row, int width, int y)
             x++;
         }
         if (x > from) {
+            /* A rectangle that is x - from modules wide and one module high. */
             buf_printf(out, "M%d %dh%dv1h-%dz", from + QUIET_ZONE, y + QUIET_ZONE, x - from,
                        x - from);
         } else {
@@ -36,6 +37,8 @@ static void put_row(struct buf *out, const unsigned char *row, int width, int y)
     }
 }
 
+/* Appends an SVG image of the QR code for `text`. Returns false if the text is too long or memory
+ * runs out. */
 bool qr_svg_put(struct buf *out, struct span text)
 {
     QRcode *code = encode(text);
@@ -73,7 +76,8 @@ static void put_chunk(struct buf *out, const char *type, const void *data, size_
     put_big_endian(out, (uint32_t)crc32_z(crc32_z(0, (const Bytef *)type, 4), data, len));
 }
 
-/* Returns whether the module at (x, y) is dark. The coordinates include the border. */
+/* Returns whether the QR code's module (square dot) at (x, y) is dark. The coordinates include the
+ * white border. */
 static bool is_dark(const QRcode *code, int x, int y)
 {
     x -= QUIET_ZONE;

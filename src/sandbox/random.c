@@ -29,7 +29,8 @@ static inline void quarter_rounds(lanes x[4])
     x[1] = rotl(x[1] ^ x[2], 7);
 }
 
-/* Rotates the rows so that the diagonals become columns, or undoes that if `back` is set. */
+/* Rotates the rows of the 4 x 4 ChaCha state so that the diagonals become columns, or undoes that
+ * if `back` is set. */
 static inline void rotate_rows(lanes x[4], bool back)
 {
     lanes left1 = __builtin_shufflevector(x[1], x[1], 1, 2, 3, 0);
@@ -44,6 +45,8 @@ static inline void rotate_rows(lanes x[4], bool back)
 /* Generates the next block of the ChaCha key stream. */
 static void next_block(struct random *r)
 {
+    /* The input has 4 constant words ("expand 32-byte k"), the key, the counter and a nonce of
+     * 0. */
     uint32_t in[16] = { 0x61707865, 0x3320646e, 0x79622d32, 0x6b206574 };
     memcpy(in + 4, r->key, sizeof(r->key));
     in[12] = (uint32_t)r->counter;
@@ -69,17 +72,18 @@ static void next_block(struct random *r)
 void random_init(struct random *r, const uint64_t seed[2])
 {
     memset(r, 0, sizeof(*r));
+    /* The 256-bit key is the seed followed by its complement. */
     for (int i = 0; i < 4; i++) {
         r->key[i] = (uint32_t)(seed[i / 2] >> (i % 2 * 32));
         r->key[i + 4] = ~r->key[i];
     }
-    r->used = 16;
+    r->used = 16; /* Mark the block as used up, so that the first call generates one. */
 }
 
 /* Returns the next 64 pseudorandom bits. */
 uint64_t random_u64(struct random *r)
 {
-    if (r->used + 2 > 16) {
+    if (r->used + 2 > 16) { /* Two of the block's 16 words are needed. */
         next_block(r);
     }
     uint64_t low = r->block[r->used], high = r->block[r->used + 1];
@@ -87,11 +91,12 @@ uint64_t random_u64(struct random *r)
     return low | high << 32;
 }
 
+/* Generates a random order ID in Crockford's base 32, with 5 bits per character. */
 void random_order_id(struct random *r, char out[ORDER_ID_BYTES])
 {
     static const char digits[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
     uint64_t bits = random_u64(r);
-    if (r->used == 16) {
+    if (r->used == 16) { /* All 16 words of the block are used up. */
         next_block(r);
     }
     uint32_t more = r->block[r->used++];
@@ -99,5 +104,6 @@ void random_order_id(struct random *r, char out[ORDER_ID_BYTES])
         out[i] = digits[bits & 31];
         bits >>= 5;
     }
+    /* Only 4 of the 64 bits are left for the last character, so its fifth bit comes from `more`. */
     out[ORDER_ID_BYTES - 1] = digits[(bits | (uint64_t)more << 4) & 31];
 }

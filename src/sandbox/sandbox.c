@@ -5,6 +5,7 @@
  * package.loaded is removed. Each chunk has its own _ENV, whose metatable reads from the real
  * globals and rejects writes.
  *
+ * These invariants hold:
  * X1 No function that reads files, loads bytecode, creates coroutines or controls the garbage
  *    collector is reachable from any global, metatable or upvalue of an allowed function.
  * X2 All metatables that a script can see are locked, including that of strings.
@@ -31,7 +32,8 @@ struct sandbox *sandbox_of(lua_State *L)
     return sb;
 }
 
-/* This is enough for about 50 nested calls of ordinary functions, and takes 8 KiB. */
+/* The Lua stack slots reserved for each thread. They suffice for about 50 nested calls of ordinary
+ * functions, and take 8 KiB. */
 #define RESERVED_STACK_SLOTS 512
 
 /* Reserves stack space for a Lua thread. Call it while no function is running in the thread. The
@@ -100,6 +102,7 @@ static bool over_budget(struct sandbox *sb)
         sb->busy_ns = wall;
         sb->busy(sb->busy_arg);
     }
+    /* Reading the CPU clock is slow, so do it only at the first check and then at intervals. */
     if (sb->cpu_start_ns == 0 || wall - sb->cpu_read_ns >= CPU_READ_INTERVAL_NS) {
         sb->cpu_read_ns = wall;
         sb->cpu_now_ns = cpu_ns();
@@ -174,7 +177,9 @@ static void raise_too_deep(lua_State *L)
 }
 
 /* The Lua count hook. It enforces the budget and the call depth, and yields when the time slice is
- * used up. It passes hook events other than the count event to the debugger's hook. */
+ * used up. If the budget is exhausted where Lua cannot yield, it raises an error at every
+ * instruction until Lua can. It passes hook events other than the count event to the debugger's
+ * hook. */
 static void budget_hook(lua_State *L, lua_Debug *ar)
 {
     struct sandbox *sb = sandbox_of(L);
@@ -189,6 +194,7 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
         sb->on_count(L, sb->on_count_arg);
     }
     if (!over_budget(sb)) {
+        /* A stack frame at this level exists only if the calls are nested too deeply. */
         if (lua_getstack(L, SANDBOX_CALLS_MAX, ar)) {
             raise_too_deep(L);
         }
@@ -247,6 +253,8 @@ void sandbox_charge(lua_State *L, uint64_t n)
     struct sandbox *sb = sandbox_of(L);
     sb->spent += n;
     bool check_due = sb->spent > sb->budget || sb->spent - sb->spent_at_check > CHARGES_PER_CHECK;
+    /* The budget hook is installed only while a script runs. Set it to fire at the next
+     * instruction, so that the script cannot continue by catching the error. */
     if (check_due && over_budget(sb) && lua_gethook(L) == budget_hook) {
         record_overrun_location(sb, L);
         arm_hook(sb, L, 1);
@@ -259,10 +267,11 @@ void sandbox_charge(lua_State *L, uint64_t n)
 unsigned sandbox_used(const struct sandbox *sb)
 {
     uint64_t ns = sb->cpu_start_ns != 0 ? sb->cpu_now_ns - sb->cpu_start_ns : 0;
-    uint64_t time = ns / (cpu_ms_max(sb) * 10000u); /* One percent of a millisecond is 10,000 ns. */
-    uint64_t work = sb->spent / (sb->budget / 100 + 1);
-    uint64_t most = time > work ? time : work;
-    return most < 100 ? (unsigned)most : 100;
+    uint64_t time_percent =
+        ns / (cpu_ms_max(sb) * 10000u); /* One percent of a millisecond is 10,000 ns. */
+    uint64_t instruction_percent = sb->spent / (sb->budget / 100 + 1);
+    uint64_t percent = time_percent > instruction_percent ? time_percent : instruction_percent;
+    return percent < 100 ? (unsigned)percent : 100;
 }
 
 /* Like lua_pcall(), but the call also fails once the script has used `percent` of its budget. The
@@ -415,6 +424,7 @@ int sandbox_random(lua_State *L)
         return luaL_error(L, "random numbers are only available while a command is running");
     }
     if (lua_gettop(L) == 0) {
+        /* A float in [0, 1) from 53 random bits. */
         lua_pushnumber(L, (lua_Number)(r >> 11) * 0x1p-53);
         return 1;
     }
@@ -501,6 +511,7 @@ static void lock_strings(lua_State *L)
     lua_getmetatable(L, -1);
     lua_pushvalue(L, -3); /* The sandbox's string table. */
     lua_setfield(L, -2, "__index");
+    /* getmetatable("") then returns false. */
     lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");
     lua_pop(L, 2);
@@ -546,17 +557,18 @@ static int open_protected(lua_State *L)
 static const char *nearest_global(lua_State *L, int globals, const char *name)
 {
     const char *best = NULL;
-    unsigned least = TEXT_DISTANCE_MAX;
+    unsigned best_distance = TEXT_DISTANCE_MAX;
     lua_pushnil(L);
     while (lua_next(L, globals)) {
         lua_pop(L, 1);
         const char *candidate[] = { lua_tostring(L, -1), NULL }; /* All keys are strings. */
         if (text_nearest(span_of(name), candidate) == NULL) {
-            continue;
+            continue; /* The name is not similar enough to suggest. */
         }
         unsigned d = text_distance(span_of(name), span_of(candidate[0]), TEXT_DISTANCE_MAX);
-        if (d < least || (d == least && best != NULL && strcmp(candidate[0], best) < 0)) {
-            least = d;
+        if (d < best_distance ||
+            (d == best_distance && best != NULL && strcmp(candidate[0], best) < 0)) {
+            best_distance = d;
             best = candidate[0];
         }
     }
@@ -596,6 +608,8 @@ static int on_panic(lua_State *L)
     return 0;
 }
 
+/* Creates the Lua state and its globals, with a limit of `memory_max` bytes. Returns 0 or
+ * ERR_NOMEM. */
 int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e)
 {
     memset(sb, 0, sizeof(*sb));
@@ -609,6 +623,7 @@ int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e)
         sb->pool = NULL;
         return error_set(e, ERR_NOMEM, "out of memory for a Lua state");
     }
+    /* Store the pointer `sb` in the Lua state, where sandbox_of() finds it. */
     memcpy(lua_getextraspace(sb->L), &sb, sizeof(sb));
     lua_atpanic(sb->L, on_panic);
     lua_pushcfunction(sb->L, open_protected);
@@ -645,10 +660,12 @@ static int compile_protected(lua_State *L)
 {
     struct compile *c = lua_touserdata(L, 1);
     struct sandbox *sb = sandbox_of(L);
+    /* The prefix '@' marks the name as a file name, and the mode "t" refuses bytecode. */
     lua_pushfstring(L, "@%s", c->name);
     int status = luaL_loadbufferx(L, c->text.data, c->text.len, lua_tostring(L, -1), "t");
     if (status != LUA_OK) {
         bool binary = c->text.len > 0 && c->text.data[0] == LUA_SIGNATURE[0];
+        /* A syntax error in source text already has a location, unless Lua shortened the name. */
         c->located = status == LUA_ERRSYNTAX && !binary && strlen(c->name) < LUA_IDSIZE;
         return lua_error(L);
     }
@@ -663,7 +680,7 @@ static int compile_protected(lua_State *L)
  * pushes nothing and returns ERR_BADARG. */
 int sandbox_compile(lua_State *L, struct span text, const char *name, struct error *e)
 {
-    struct compile c = { text, name, false };
+    struct compile c = { .text = text, .name = name, .located = false };
     lua_pushcfunction(L, compile_protected);
     lua_pushlightuserdata(L, &c);
     if (lua_pcall(L, 1, 1, 0) != LUA_OK) {
@@ -686,6 +703,7 @@ void sandbox_chunk_global(lua_State *L, int function, const char *name)
         lua_pop(L, 1); /* The chunk uses no globals. */
         return;
     }
+    /* The upvalue is the chunk's _ENV. Set _ENV[name] = value, bypassing its write protection. */
     lua_insert(L, -2);
     lua_pushstring(L, name);
     lua_insert(L, -2);

@@ -40,8 +40,9 @@ struct sandbox {
     lua_State *L; /* The main thread. It loads code, but never runs a script without a budget. */
     size_t memory_bytes, memory_max;
     struct sandbox_pool *pool;
-    uint64_t spent, budget;  /* The instructions used and allowed in the current run. */
-    uint64_t cpu_start_ns;   /* CPU time at the run's first budget check, or 0 before that. */
+    uint64_t spent, budget; /* The instructions used and allowed in the current run. */
+    /* The CPU time at the Lua run's first budget check, or 0 if that check has not happened yet. */
+    uint64_t cpu_start_ns;
     uint64_t cpu_now_ns;     /* CPU time at the last budget check. */
     uint64_t cpu_ms_max;     /* The CPU time limit of a run. 0 means SANDBOX_CPU_MS_MAX. */
     uint64_t spent_at_check; /* The value of `spent` at the last budget check. */
@@ -63,16 +64,16 @@ struct sandbox {
     /* The FILE:LINE that was running when a budget check last found high memory use, or "" if none
      * has. Out-of-memory errors report this location. */
     char high_memory_at[SANDBOX_WHERE_BYTES];
-    /* Called every few milliseconds during a long run. May be NULL. It must not use this Lua
-     * state. */
+    /* A callback that the sandbox calls every few milliseconds during a long run, or NULL. It must
+     * not use this Lua state. */
     void (*busy)(void *arg);
     void *busy_arg;
     uint64_t busy_ns; /* Monotonic time of the last call of `busy`. */
     /* If true, the first SANDBOX_EXACT_MAX instructions of a run are counted one by one, which is
      * slow. Otherwise `spent` grows by `quantum` at a time. */
     bool counts_exactly;
-    /* An optional callback that runs each time the Lua hook that enforces the instruction budget
-     * runs. It may read the call stack, but must not raise an error. */
+    /* An optional callback for profilers. It is called whenever the sandbox checks the instruction
+     * budget from its Lua hook. It may read the call stack, but must not raise an error. */
     void (*on_count)(lua_State *L, void *arg);
     void *on_count_arg;
     /* An optional hook for a debugger, which runs at each call and before each line. */

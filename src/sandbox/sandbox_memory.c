@@ -9,8 +9,9 @@
  * because a few instructions that concatenate long strings could otherwise take seconds. The size
  * of the largest block determines how often the budget is checked (see sandbox.h).
  *
- * P1 memory_bytes equals the sum of the sizes that Lua requested for the live blocks.
- * P2 Shrinking a block never fails, as Lua requires. */
+ * These invariants hold:
+ * P1: memory_bytes equals the sum of the sizes that Lua requested for the live blocks.
+ * P2: Shrinking a block never fails, as Lua requires. */
 #include <string.h>
 
 #include "base/limits.h"
@@ -61,6 +62,7 @@ static void *small_alloc(struct sandbox_pool *pool, size_t bytes)
     size_t class = class_of(bytes);
     void *block = pool->free[class];
     if (block != NULL) {
+        /* A free block starts with a pointer to the next free block. */
         memcpy(&pool->free[class], block, sizeof(void *));
         return block;
     }
@@ -72,6 +74,7 @@ static void *small_alloc(struct sandbox_pool *pool, size_t bytes)
         }
         chunk->next = pool->chunks;
         pool->chunks = chunk;
+        /* The chunk's first CLASS_BYTES bytes hold its header. */
         pool->at = (char *)chunk + CLASS_BYTES;
         pool->left = CHUNK_BYTES - CLASS_BYTES;
     }
@@ -85,6 +88,7 @@ static void *small_alloc(struct sandbox_pool *pool, size_t bytes)
 static void small_free(struct sandbox_pool *pool, void *block, size_t bytes)
 {
     size_t class = class_of(bytes);
+    /* The block's first bytes point to the next free block. */
     memcpy(block, &pool->free[class], sizeof(void *));
     pool->free[class] = block;
 }
@@ -103,9 +107,9 @@ static void free_block(struct sandbox *sb, void *ptr, size_t bytes)
     }
 }
 
-/* Shrinks a block without allocating, because Lua requires that shrinking never fails. The unused
- * end of a small block goes to a free list. A large block is turned into a chunk of the pool, with
- * the shrunken block inside it. */
+/* Shrinks a block without allocating a new one, because Lua requires that shrinking never fails.
+ * The unused end of a small block goes to a free list. A large block is turned into a chunk of the
+ * pool, with the shrunken block inside it. */
 static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox_pool *pool = sb->pool;
@@ -114,7 +118,7 @@ static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t
         small_free(pool, (char *)ptr + kept, class_of(osize) * CLASS_BYTES - kept);
         return ptr;
     }
-    /* The block must grow by a few bytes to fit the chunk header. */
+    /* Rarely, the large block has no space for the chunk header, and must grow by a few bytes. */
     if (osize < CLASS_BYTES + kept) {
         ptr = mem_must_realloc(ptr, CLASS_BYTES + kept);
     }
@@ -152,11 +156,12 @@ static void *resize_block(struct sandbox *sb, void *ptr, size_t osize, size_t ns
  * checks. The interval is never below QUANTUM_MIN. */
 static int quantum_of(const struct sandbox *sb)
 {
-    int longest = SANDBOX_LARGE_CLASSES - 1;
-    while (longest >= 0 && sb->large_blocks[longest] == 0) {
-        longest--;
+    int largest_class = SANDBOX_LARGE_CLASSES - 1;
+    while (largest_class >= 0 && sb->large_blocks[largest_class] == 0) {
+        largest_class--;
     }
-    int quantum = SANDBOX_QUANTUM >> (longest + 1);
+    /* Each size class doubles the block size, and so halves the interval. */
+    int quantum = SANDBOX_QUANTUM >> (largest_class + 1);
     return quantum > QUANTUM_MIN ? quantum : QUANTUM_MIN;
 }
 
@@ -164,17 +169,19 @@ static int quantum_of(const struct sandbox *sb)
  * how often the script's budget is checked. Does nothing if `bytes` is below LARGE_BYTES. */
 static void count_large_block(struct sandbox *sb, size_t bytes, int change)
 {
-    int size = -1;
+    /* The size class is log2(bytes / LARGE_BYTES), rounded down, or -1 for a smaller block. */
+    int size_class = -1;
     for (size_t n = bytes / LARGE_BYTES; n > 0; n /= 2) {
-        size++;
+        size_class++;
     }
-    if (size >= 0) {
-        sb->large_blocks[size] += (uint32_t)change;
+    if (size_class >= 0) {
+        sb->large_blocks[size_class] += (uint32_t)change;
         sb->quantum = quantum_of(sb);
     }
 }
 
-/* The general case of sandbox_alloc(): it handles every size and enforces the limits. */
+/* The general case of the sandbox's Lua allocator. It allocates, resizes or frees a block of any
+ * size, and enforces the memory limits. */
 static void *alloc_any(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     if (nsize == 0) {
@@ -198,6 +205,8 @@ static void *alloc_any(struct sandbox *sb, void *ptr, size_t osize, size_t nsize
     void *block = ptr == NULL ? alloc_block(sb, nsize) : resize_block(sb, ptr, osize, nsize);
     if (block != NULL) {
         sb->memory_bytes = sb->memory_bytes - osize + nsize;
+        /* Update the statistics of large blocks, which determine how often the budget is
+         * checked. */
         count_large_block(sb, osize, -1);
         count_large_block(sb, nsize, 1);
         sandbox_shorten_interval(sb);
@@ -217,6 +226,7 @@ void *sandbox_alloc(void *arg, void *ptr, size_t osize, size_t nsize)
         if (block == NULL || sb->memory_bytes + nsize > sb->memory_max) {
             return alloc_any(sb, NULL, 0, nsize);
         }
+        /* Unlink the block, which starts with a pointer to the next free block. */
         memcpy(&sb->pool->free[class_of(nsize)], block, sizeof(void *));
         /* The next free block is probably not in the cache. */
         __builtin_prefetch(sb->pool->free[class_of(nsize)], 1);

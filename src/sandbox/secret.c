@@ -45,6 +45,7 @@ static int secret_concat(lua_State *L)
     lua_pushlstring(L, left.data, left.len);
     lua_pushlstring(L, right.data, right.len);
     lua_concat(L, 2);
+    /* Turn the result into a secret with the name of the first secret operand. */
     secret_derive(L, secret_is(L, 1) ? 1 : 2);
     return 1;
 }
@@ -62,7 +63,7 @@ static void make_secret(lua_State *L)
         lua_setfield(L, -2, "__metatable");
     }
     lua_setmetatable(L, -2);
-    lua_insert(L, -3);
+    lua_insert(L, -3); /* Stack: secret, bytes, name. */
     lua_setiuservalue(L, -3, SECRET_NAME);
     lua_setiuservalue(L, -2, SECRET_BYTES);
 }
@@ -82,6 +83,7 @@ void secret_push(lua_State *L, const char *name, struct span bytes)
     lua_pushlstring(L, bytes.data, bytes.len);
     lua_pushstring(L, name);
     if (bytes.len >= REDACT_BYTES_MIN) {
+        /* registry[SECRET_NAMES][bytes] = name */
         (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, SECRET_NAMES);
         lua_pushvalue(L, -3);
         lua_pushvalue(L, -3);
