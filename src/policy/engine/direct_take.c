@@ -139,6 +139,8 @@ static bool read_call(lua_State *L, struct direct_call *d)
     d->order = (struct new_order){ .places = &d->storage.places, .hold.held = held };
     for (size_t i = 0; i < call->values_count; i++) {
         const struct call_value *v = &call->values[i];
+        /* The pointer difference is the position of the value's argument in the command's
+         * definition. */
         if (!read_value(p->store, d, (enum argument_role)roles[v->def - call->def->args], v)) {
             return false;
         }

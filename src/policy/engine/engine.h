@@ -33,7 +33,7 @@ struct policy_engine {
     int co_ref;
 
     /* Lua registry references. */
-    int builtin_commands; /* Tables of the built-in commands, by name. */
+    int builtin_commands; /* The table {name = command} of the built-in commands. */
     int serve;            /* Registry reference to serve() of engine/waiting_list.lua. */
     int release_due;      /* Registry reference to release_due() of engine/house_seats.lua. */
 
@@ -47,7 +47,8 @@ struct policy_engine {
 
     /* The stored result whose response is being rebuilt, or NULL for a new request. */
     const struct result *repeated_result;
-    /* The command defines `again`, which rebuilds the response to a repeated request. */
+    /* True if the command's definition has the function `again`, which rebuilds the response to a
+     * repeated request. */
     bool has_again_function;
     /* The fast path's caches for `book` and `hold`. They are reset whenever the command definitions
      * change. */
@@ -57,8 +58,8 @@ struct policy_engine {
     /* Selects whose `expire` or `tick` hook runs next: 0 for the policy's, and n for that of the
      * nth plugin that has the hook. */
     size_t hook_turn;
-    /* The key of the unfinished round (a pass over one waiting list) that was continued most
-     * recently. */
+    /* The store key of the partly served waiting list that was continued most recently. One pass
+     * over a waiting list is called a round. */
     char round[KV_KEY_BYTES_MAX];
     size_t round_len;
     char tick_cursor[KV_KEY_BYTES_MAX]; /* The key after which policy_tick() resumes. */
@@ -82,7 +83,7 @@ void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t t
 
 /* Begins a call, which invalidates the objects of the previous one and clears the read-only and
  * dry-run flags. `call` and `user` may be NULL. All arguments must stay valid until engine_end().
- * Neither function raises. */
+ * Neither function raises a Lua error. */
 void engine_begin(struct policy *p, struct store *s, const struct call *call,
                   const struct policy_user *user, uint64_t now_ms, uint64_t index,
                   struct policy_response *out);
@@ -123,7 +124,9 @@ void waiting_continue_round(struct policy *p);
 
 /* ---- The `tx` methods for deployed policies and installed plugins (bundles/) ----------------- */
 
-extern const luaL_Reg policy_version_methods[]; /* Both lists are terminated by a NULL name. */
+/* Extra methods of `tx`, for policy versions and for plugins. Each list is terminated by a NULL
+ * name. */
+extern const luaL_Reg policy_version_methods[];
 extern const luaL_Reg plugin_version_methods[];
 /* Serializes the table {file name = text} at index `files` as a bundle, sorted by name, and pushes
  * it as a string. [-0, +1] */

@@ -79,6 +79,7 @@ static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, ui
     if (has_hook) {
         engine_run_hook(p, free_codes_entry, HOOK_EXPIRE, 0);
     }
+    /* Turn 0 is the policy's hook, and turn n is the nth plugin's. */
     for (size_t turn = 0; has_hook && turn <= p->plugins.hooks_count[HOOK_EXPIRE]; turn++) {
         engine_run_hook(p, expire_entry, HOOK_EXPIRE, turn);
     }
@@ -119,8 +120,8 @@ size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_
 {
     struct policy_engine *engine = engine_of(p);
     size_t n = 0;
-    bool more = true;
-    for (; n < most && more; n++) {
+    bool has_time = true;
+    for (; n < most && has_time; n++) {
         const struct order *o = store_next_expiry(s);
         if (o == NULL || o->expires_ms > now_ms) {
             break;
@@ -137,7 +138,7 @@ size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_
             break; /* Memory ran out, so the next event loop iteration retries. */
         }
         finish_expiry(p, s, now_ms, index);
-        more = cb(arg, POLICY_EXPIRE, store_tx_effects(s));
+        has_time = cb(arg, POLICY_EXPIRE, store_tx_effects(s));
         store_tx_end(s);
     }
     return n + continue_waiting_round(p, s, now_ms, index, cb, arg);

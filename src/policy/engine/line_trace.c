@@ -31,7 +31,8 @@ struct line_trace {
     struct buf json;
 };
 
-/* Returns the file name of a frame whose `source` is filled in. */
+/* Returns the file name of a frame, which is its `source` without the leading '@'. lua_getinfo()
+ * must have filled that in. */
 static const char *file_of(const lua_Debug *frame) { return frame->source + 1; }
 
 /* Returns whether the debugger shows a frame, and fills in its source and line. */
@@ -58,7 +59,7 @@ static void append_variable(lua_State *L, const char *name)
 static void push_frame(lua_State *L, lua_State *stopped, lua_Debug *frame)
 {
     const char *name;
-    (void)lua_getinfo(stopped, "nf", frame);
+    (void)lua_getinfo(stopped, "nf", frame); /* Gets the name, and pushes the function. */
     lua_xmove(stopped, L, 1);
     int function = lua_gettop(L);
     lua_newtable(L);
@@ -84,7 +85,8 @@ static void push_frame(lua_State *L, lua_State *stopped, lua_Debug *frame)
     lua_remove(L, function);
 }
 
-/* Calls engine.debug_query with the frames of the thread in argument 1, and returns its JSON. */
+/* Answers the debugger's query. Argument 1 points to the stopped Lua thread. Calls answer(query,
+ * frames, field names, chunks library) of lua/engine/debug_query.lua, and returns its JSON text. */
 static int run_query(lua_State *L)
 {
     const struct line_trace *t = vm_of(L)->sb.on_line_arg;
@@ -124,6 +126,7 @@ static void stop_request(struct line_trace *t, lua_State *L)
         buf_put_str(&t->answer, "{\"error\":\"the expression used too much time or memory\"}");
     }
     lua_pop(L, 1);
+    /* Abort the request by pretending that it has run out of budget. */
     sb->running = L;
     sb->over = true;
     sandbox_check_soon(sb);
@@ -162,7 +165,7 @@ static unsigned visible_depth(const struct line_trace *t, lua_State *L)
  * one that decided the request. */
 static void note_call(struct line_trace *t, lua_State *L, lua_Debug *frame)
 {
-    (void)lua_getinfo(L, "f", frame);
+    (void)lua_getinfo(L, "f", frame); /* Pushes the called function. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, t->p->rule_state.alternative);
     if (lua_rawequal(L, -1, -2) && !t->searching) {
         t->searching = true;
@@ -189,17 +192,21 @@ static void on_line(lua_State *L, lua_Debug *frame, void *arg)
     if (!is_visible(t, L, frame) || ++t->steps > LINE_TRACE_STEPS_MAX) {
         return;
     }
+    /* `t->stop` is the step at which to stop the request, or 0 to list all steps. */
     if (t->steps == t->stop) {
         stop_request(t, L);
     } else if (t->stop == 0) {
         json_put_comma(&t->json);
+        /* A step is [file, line, call depth, whether a function was just entered, bytes printed so
+         * far]. */
         buf_printf(&t->json, "[%u,%d,%u,%s,%zu]", file_number(t, file_of(frame)),
                    frame->currentline, visible_depth(t, L), entered ? "true" : "false",
                    t->p->diagnostics.printed.len);
     }
 }
 
-/* Supplies math.random from the VM's own source, and notes that the request used it. */
+/* Generates a number for math.random by calling the VM's normal generator, and records in the trace
+ * that the request used random numbers. */
 static int note_random(lua_State *L, uint64_t *out)
 {
     struct line_trace *t = vm_of(L)->sb.on_line_arg;
@@ -227,11 +234,13 @@ struct line_trace *line_trace_start(struct policy *p, const struct line_trace_op
     return t;
 }
 
-/* Completes the debugger's trace of a request, and returns it as JSON. Call it only once. */
+/* Completes the debugger's trace of a request, and returns it as JSON. Returns an empty span if
+ * memory ran out. Call it only once. */
 struct span line_trace_json(struct line_trace *t)
 {
     struct buf *out = &t->json;
     buf_put_str(out, "],\"files\":[");
+    /* `t->files` is a sequence of NUL-terminated names. */
     for (size_t at = 0; at < t->files.len;) {
         struct span name = span_of((const char *)t->files.data + at);
         json_put_comma(out);
@@ -240,6 +249,7 @@ struct span line_trace_json(struct line_trace *t)
     }
     buf_put_u8(out, ']');
     json_field_int(out, "executed", (int64_t)t->steps);
+    /* "decided" is the number of steps before any search for alternative seats began. */
     json_field_int(out, "decided", (int64_t)(t->searching ? t->decided : t->steps));
     json_field_string(out, "printed", buf_span(&t->p->diagnostics.printed));
     buf_put_str(out, t->used_random ? ",\"used_random\":true" : "");
@@ -251,6 +261,7 @@ struct span line_trace_json(struct line_trace *t)
     return out->failed || t->files.failed || t->answer.failed ? SPAN_EMPTY : buf_span(out);
 }
 
+/* Detaches the trace from its VM and frees it. `t` may be NULL. */
 void line_trace_free(struct line_trace *t)
 {
     if (t != NULL) {

@@ -7,7 +7,8 @@
 
 #include "policy/policy.h"
 
-/* The most lines that a trace records. Further lines still run. */
+/* The maximum number of executed Lua lines that a trace records. Later lines run without being
+ * recorded. */
 #define LINE_TRACE_STEPS_MAX 200000
 
 struct line_trace_options {

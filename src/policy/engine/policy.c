@@ -2,7 +2,7 @@
  *
  * Loading a bundle first builds a struct loaded_policy and the definitions of all commands, and
  * then replaces the old ones with them. If the registry rejects a definition because a node command
- * has that name, the old definitions are restored. */
+ * (one that runs outside the policy VM) has that name, the old definitions are restored. */
 #include <stdio.h>
 #include <string.h>
 
@@ -23,7 +23,7 @@ struct loading {
     struct span bundle;
     struct loaded_policy active;
     struct load_defs defs;
-    struct error error; /* The code is 0 unless the load failed. */
+    struct error error; /* Why the load failed. The error's code is 0 if it did not fail. */
 };
 
 /* Loads the new policy's bundle, and collects the command definitions of the built-ins, the policy
@@ -56,7 +56,7 @@ static bool push_message(lua_State *L)
 static int add_source_location(lua_State *L)
 {
     lua_settop(L, 1);
-    if (lua_type(L, 1) == LUA_TSTRING) {
+    if (lua_type(L, 1) == LUA_TSTRING) { /* A string is returned unchanged. */
         return 1;
     }
     char where[SANDBOX_WHERE_BYTES];
@@ -84,16 +84,19 @@ static int record_load_status(lua_State *L, int status, lua_KContext k)
                         vm_out_of_memory_location(L));
         return 0;
     }
-    bool text = lua_type(L, -1) == LUA_TSTRING;
-    (void)error_set(e, ERR_BADARG, "%s", text ? lua_tostring(L, -1) : "an error without a message");
+    bool is_string = lua_type(L, -1) == LUA_TSTRING;
+    (void)error_set(e, ERR_BADARG, "%s",
+                    is_string ? lua_tostring(L, -1) : "an error without a message");
     return 0;
 }
 
 /* Loads a policy by running read_bundle() in a protected call, and stores any error. */
 static int load_entry(lua_State *L)
 {
-    lua_pushcfunction(L, add_source_location);
+    lua_pushcfunction(L, add_source_location); /* The message handler, at stack index 1. */
     lua_pushcfunction(L, read_bundle);
+    /* If the call yields, Lua calls record_load_status() as the continuation instead of
+     * returning. */
     return record_load_status(L, lua_pcallk(L, 0, 0, 1, 0, record_load_status), 0);
 }
 
@@ -138,16 +141,19 @@ static void register_active_defs(struct policy *p, struct load_defs *defs)
 {
     struct error ignored;
     error_clear(&ignored);
+    /* No instruction limit. */
     if (engine_run(p, read_active_defs, UINT64_MAX / 2, &ignored) == 0) {
         (void)replace_defs(engine_of(p)->registry, defs, &ignored);
     }
 }
 
-/* Loads l->bundle into l->active and registers its commands. */
+/* Loads the policy bundle l->bundle into l->active and registers its commands. If that fails, frees
+ * l->active and leaves the previous policy's commands registered. */
 static int load_all(struct policy *p, struct loading *l, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);
     engine->loading = l;
+    /* Forget the cached definitions of `book` and `hold`, which are about to be replaced. */
     engine->direct_book.def = engine->direct_hold.def = NULL;
     int rc = engine_run(p, load_entry, engine->budget, e);
     if (rc == 0 && l->error.code != 0) {
@@ -156,6 +162,7 @@ static int load_all(struct policy *p, struct loading *l, struct error *e)
     }
     if (rc == 0) {
         rc = replace_defs(engine->registry, &l->defs, e);
+        /* On failure, register the commands of the active policy again, if there is one. */
         if (rc != 0 && p->active.sets_count > 0) {
             register_active_defs(p, &l->defs);
         }
@@ -179,7 +186,7 @@ static void combine_flags(struct policy *p)
         for (int v = 0; v < VERBS; v++) {
             set->has_rules[v] = set->own_rules.verbs[v] || plugins->rules.verbs[v];
         }
-        for (int h = 0; h < HOOK_TICK; h++) {
+        for (int h = 0; h < HOOK_TICK; h++) { /* Only the hooks that concern an order. */
             if (set->hooks[h] != LUA_NOREF || plugins->hooks_count[h] > 0) {
                 p->active.hooks |= 1U << h;
             }
@@ -191,12 +198,15 @@ static void combine_flags(struct policy *p)
  * VM. */
 #define LOAD_EXTRA_BYTES POLICY_LOADED_BYTES_MAX
 
+/* Loads a policy bundle and makes it the active policy. On error, the previous policy stays
+ * active. */
 int policy_load(struct policy *p, uint32_t version, struct span bundle, struct error *e)
 {
     struct loading l;
     memset(&l, 0, sizeof(l));
     l.active.commands = LUA_NOREF;
     l.bundle = bundle;
+    /* The old and the new policy are both in memory while the new one loads. */
     p->sb.memory_max += LOAD_EXTRA_BYTES;
     int rc = load_all(p, &l, e);
     if (rc == 0) {
@@ -210,11 +220,13 @@ int policy_load(struct policy *p, uint32_t version, struct span bundle, struct e
     return rc;
 }
 
-/* Loads the enabled plugins if they have changed or `reload` is true. Returns whether it did. */
+/* Loads the enabled plugins if the set of installed plugins has changed, or if `reload` is true.
+ * Returns whether it loaded them. */
 bool policy_load_plugins(struct policy *p, const struct store *s, bool reload)
 {
     struct policy_engine *engine = engine_of(p);
     uint64_t generation = plugins_generation(s);
+    /* Generation 0 means that no plugin was ever installed, so there is nothing to reload. */
     if (generation == p->plugins.generation && (!reload || generation == 0)) {
         return false;
     }
@@ -228,6 +240,7 @@ bool policy_load_plugins(struct policy *p, const struct store *s, bool reload)
     p->plugins.generation = generation;
     combine_flags(p);
     engine->loading = &l;
+    /* Forget the cached definitions of `book` and `hold`, which are about to be replaced. */
     engine->direct_book.def = engine->direct_hold.def = NULL;
     register_active_defs(p, &l.defs);
     free_defs_from(&l.defs, 0);
@@ -247,6 +260,8 @@ const char *policy_name(const struct policy *p)
 
 uint64_t policy_plugins_generation(const struct policy *p) { return p->plugins.generation; }
 
+/* Returns the name of the first enabled plugin that failed to load, or NULL. Sets `*why` to its
+ * error. */
 const char *policy_broken_plugin(const struct policy *p, const struct error **why)
 {
     *why = &p->plugins.load_error;
@@ -288,9 +303,9 @@ bool policy_failed(struct policy *p, struct error *e)
 
 /* ---- Creating and freeing the VM ------------------------------------------------------------- */
 
-/* Supplies random numbers to math.random. It fails unless a call is being evaluated. In particular,
- * a policy cannot use random numbers while it loads, because the results would differ between
- * nodes. */
+/* Supplies random numbers to math.random. It returns 0, or -1 if no call is being evaluated. In
+ * particular, a policy cannot use random numbers while it loads, because the results would differ
+ * between nodes. */
 static int next_random(lua_State *L, uint64_t *out)
 {
     struct policy *p = vm_of(L);
@@ -306,6 +321,7 @@ static int open_vm(lua_State *L)
 {
     object_classes_open(L);
     tx_open(L, policy_version_methods);
+    /* Add the methods for plugins to the table of methods of `tx`. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
     (void)luaL_getmetafield(L, -1, "__index");
     object_add_methods(L, plugin_version_methods);
@@ -327,10 +343,12 @@ static int open_vm(lua_State *L)
 static int open_entry(lua_State *L)
 {
     lua_pushcfunction(L, open_vm);
+    /* If the call yields, Lua calls record_load_status() as the continuation instead of
+     * returning. */
     return record_load_status(L, lua_pcallk(L, 0, 0, 0, 0, record_load_status), 0);
 }
 
-/* Installs the libraries into the VM's open sandbox and loads the default policy. */
+/* Installs the libraries into the VM's newly created sandbox, and loads the default policy. */
 static int set_up(struct policy *p, struct error *e)
 {
     struct loading l;
@@ -369,6 +387,8 @@ static int open_policy(struct policy *p, const struct policy_options *o, struct 
 
 const char *policy_venue_zone(const struct policy *p) { return p->venue_zone; }
 
+/* Creates a policy VM with the default policy, and registers its commands in `registry`. Returns 0
+ * or an error code. */
 int policy_new(const struct policy_options *o, struct registry *registry, struct policy **out,
                struct error *e)
 {
@@ -395,6 +415,8 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
     return 0;
 }
 
+/* Reseeds the VM's random number generator, and discards the order IDs that were generated in
+ * advance. */
 void policy_reseed(struct policy *p, const uint64_t seed[2])
 {
     random_init(&p->random, seed);

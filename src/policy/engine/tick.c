@@ -18,14 +18,15 @@
 #define HOUSE_SEATS_PREFIX POLICY_INTERNAL_PREFIX "house/"
 /* The key under which lua/engine/erasures.lua stores the time of the next automatic purge. */
 #define PURGE_DUE_KEY      POLICY_INTERNAL_PREFIX "purge-due"
-/* The prefix of the keys under which lua/engine/room/data.lua schedules the waiting rooms. A time
- * of ROOM_DUE_DIGITS digits follows it. */
+/* The prefix of the keys under which lua/engine/room/data.lua schedules the waiting rooms. In each
+ * key, the prefix is followed by a time with ROOM_DUE_DIGITS digits. */
 #define ROOM_DUE_PREFIX    POLICY_INTERNAL_PREFIX "room-due:"
 #define ROOM_DUE_DIGITS    15
-/* The prefix of the keys in which lua/engine/guest_records.lua tracks the addresses of guests. */
+/* The prefix of the keys in which lua/engine/guest_records.lua tracks the network addresses of
+ * guests. */
 #define GUESTS_PREFIX      POLICY_INTERNAL_PREFIX "guests/"
-/* Maximum number of waiting lists served per call, because client requests are delayed
- * meanwhile. */
+/* The maximum number of waiting lists to serve in one call. It is small because client requests
+ * must wait until the call returns. */
 #define SERVED_MAX         8
 
 static bool has_tick_hook(const struct policy *p)
@@ -50,11 +51,13 @@ static int tick_entry(lua_State *L) { return engine_catch_errors(L, run_tick_hoo
  * undone. */
 static void call_tick_hooks(struct policy *p)
 {
+    /* Turn 0 is the policy's hook, and turn n is the nth plugin's. */
     for (size_t turn = 0; turn <= p->plugins.hooks_count[HOOK_TICK]; turn++) {
         engine_run_hook(p, tick_entry, HOOK_TICK, turn);
     }
 }
 
+/* Returns whether the store has any key that starts with `prefix`. */
 static bool has_keys(const struct store *s, const char *prefix)
 {
     return store_key_at(s, span_of(prefix), 0).len > 0;
@@ -125,6 +128,7 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
     if (ev == NULL) {
         work(p);
     } else {
+        /* Treat the event as if seats had been released, so that its waiting list is served. */
         p->freed.event[p->freed.count++] = ev->number;
     }
     waiting_serve(p);
@@ -134,9 +138,10 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
         store_tx_undo(t->store);
         return true;
     }
-    bool more = t->cb(t->arg, ev == NULL ? POLICY_TICK : POLICY_SERVE, store_tx_effects(t->store));
+    bool has_time =
+        t->cb(t->arg, ev == NULL ? POLICY_TICK : POLICY_SERVE, store_tx_effects(t->store));
     store_tx_end(t->store);
-    return more;
+    return has_time;
 }
 
 /* ---- Events with a waiting list -------------------------------------------------------------- */
@@ -152,10 +157,11 @@ static bool save_cursor(void *arg, const struct kv *kv)
 }
 
 /* Sets *event to the ID of the next event that has a waiting list, and advances the tick's cursor
- * past all keys of that list. Returns false if there are no more lists. */
+ * past all keys of that list. The keys have the form WAIT_PREFIX EVENT:REST. For a key without a
+ * ':', *event is empty. Returns false if there are no more lists. */
 static bool next_list(struct policy_engine *engine, const struct store *s, struct span *event)
 {
-    const size_t skip = sizeof(WAIT_PREFIX) - 1;
+    const size_t prefix_len = sizeof(WAIT_PREFIX) - 1;
     char last[KV_KEY_BYTES_MAX] = { 0 };
     memcpy(last, engine->tick_cursor, engine->tick_cursor_len);
     struct span after = span_make(last, engine->tick_cursor_len);
@@ -164,10 +170,11 @@ static bool next_list(struct policy_engine *engine, const struct store *s, struc
     if (engine->tick_cursor_len == 0) {
         return false;
     }
-    char *end = memchr(engine->tick_cursor + skip, ':', engine->tick_cursor_len - skip);
+    char *end = memchr(engine->tick_cursor + prefix_len, ':', engine->tick_cursor_len - prefix_len);
     *event = span_make(NULL, 0);
     if (end != NULL) {
-        *event = span_make(engine->tick_cursor + skip, (size_t)(end - engine->tick_cursor) - skip);
+        *event = span_make(engine->tick_cursor + prefix_len,
+                           (size_t)(end - engine->tick_cursor) - prefix_len);
         /* Replace the ':' with ';', its successor in ASCII, so that the cursor sorts after every
          * key of this waiting list. */
         *end = ':' + 1;
@@ -182,9 +189,11 @@ static bool may_serve_waiting(const struct store *s, const struct event *ev)
 {
     char key[KV_KEY_BYTES_MAX] = WAIT_PREFIX ":";
     struct span round;
+    /* An event with standing areas may have space even if no numbered seat is free. */
     if (ev == NULL || !ev->open || (ev->counts[SEAT_FREE] == 0 && chart_areas(ev->chart) == 0)) {
         return false;
     }
+    /* A partly served list has its position stored under the key WAIT_PREFIX ":" EVENT. */
     memcpy(key + sizeof(WAIT_PREFIX), ev->id.data, ev->id.len);
     return !store_kv(s, span_make(key, sizeof(WAIT_PREFIX) + ev->id.len), &round);
 }
@@ -197,25 +206,28 @@ bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t in
     const struct tick_args t = { s, now_ms, index, cb, arg };
     struct policy_engine *engine = engine_of(p);
     struct span id;
-    bool more = true;
+    bool may_continue = true;
     int served = 0;
     if (begin) {
         engine->tick_cursor_len = 0;
         bool has_work =
             has_tick_hook(p) || has_keys(s, HOUSE_SEATS_PREFIX) || has_retention_work(p, s);
-        more = !has_work || run_tick_transaction(p, &t, run_minute_work, NULL);
+        may_continue = !has_work || run_tick_transaction(p, &t, run_minute_work, NULL);
     }
-    while (more) {
+    while (may_continue) {
         if (!next_list(engine, s, &id)) {
             return true;
         }
         const struct event *ev = store_event(s, id);
-        more = !may_serve_waiting(s, ev) ||
-               (run_tick_transaction(p, &t, NULL, ev) && ++served < SERVED_MAX);
+        /* Skip a list that cannot be served. Pause if time is up, or after SERVED_MAX lists. */
+        may_continue = !may_serve_waiting(s, ev) ||
+                       (run_tick_transaction(p, &t, NULL, ev) && ++served < SERVED_MAX);
     }
     return false;
 }
 
+/* Returns whether there may be work for the once-a-minute tick: a `tick` hook, a waiting list,
+ * house seats to release, or old data to delete. */
 bool policy_wants_tick(const struct policy *p, const struct store *s)
 {
     return has_tick_hook(p) || has_keys(s, WAIT_PREFIX) || has_keys(s, HOUSE_SEATS_PREFIX) ||
@@ -224,13 +236,15 @@ bool policy_wants_tick(const struct policy *p, const struct store *s)
 
 /* ---- Waiting rooms --------------------------------------------------------------------------- */
 
+/* Returns the time at which the next waiting room is due to advance, or UINT64_MAX if none is. The
+ * time is part of the key, so the first key with the prefix has the earliest time. */
 uint64_t policy_rooms_due_ms(const struct store *s)
 {
-    const size_t skip = sizeof(ROOM_DUE_PREFIX) - 1;
+    const size_t prefix_len = sizeof(ROOM_DUE_PREFIX) - 1;
     struct span key = store_key_at(s, span_of(ROOM_DUE_PREFIX), 0);
     int64_t due;
-    bool has_time = key.len > skip + ROOM_DUE_DIGITS &&
-                    text_int64(span_make(key.data + skip, ROOM_DUE_DIGITS), &due);
+    bool has_time = key.len > prefix_len + ROOM_DUE_DIGITS &&
+                    text_int64(span_make(key.data + prefix_len, ROOM_DUE_DIGITS), &due);
     return has_time ? (uint64_t)due : UINT64_MAX;
 }
 
@@ -247,6 +261,8 @@ static int rooms_entry(lua_State *L) { return engine_catch_errors(L, call_rooms_
 
 static void run_rooms_work(struct policy *p) { engine_run_hook(p, rooms_entry, HOOK_TICK, 0); }
 
+/* Advances some of the waiting rooms that are due, in one transaction. Returns whether the state
+ * changed. */
 bool policy_advance_rooms(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                           policy_transaction_cb *cb, void *arg)
 {

@@ -9,6 +9,7 @@
  * stored next to the list, and any leader continues it from policy_expire(), one transaction at a
  * time.
  *
+ * These invariants hold:
  * W1: Waiting lists add no work to a booking, because a booking releases no seats.
  * W2: If serving fails, the rest of the transaction is unaffected. If a single entry fails because
  * its rules raise an error or exceed the budget, only that entry is undone, and it is skipped as if
@@ -126,6 +127,8 @@ static bool save_round_key(void *arg, const struct kv *kv)
 bool waiting_find_round(struct policy *p, const struct store *s)
 {
     struct policy_engine *engine = engine_of(p);
+    /* engine->round is the key of the list that was selected last. Select the next key after it, or
+     * wrap around to the first key. */
     char last[KV_KEY_BYTES_MAX] = { 0 };
     struct span after = span_make(last, engine->round_len);
     memcpy(last, engine->round, engine->round_len);
@@ -148,9 +151,9 @@ static struct span round_key(struct policy *p)
  * removed. */
 static const struct event *round_event(struct policy *p)
 {
-    const size_t skip = sizeof(ROUND_PREFIX) - 1;
+    const size_t prefix_len = sizeof(ROUND_PREFIX) - 1;
     struct span key = round_key(p);
-    return store_event(p->store, span_make(key.data + skip, key.len - skip));
+    return store_event(p->store, span_make(key.data + prefix_len, key.len - prefix_len));
 }
 
 /* Calls the Lua function that continues serving a partly served waiting list. */
@@ -174,6 +177,7 @@ void waiting_continue_round(struct policy *p)
     const struct event *ev = round_event(p);
     size_t mark = store_tx_mark(p->store);
     bool open = ev != NULL && ev->open;
+    /* The run has made progress if it succeeded and had at least one effect. */
     if (open && engine_run(p, continue_round_entry, engine_of(p)->budget, &e) == 0 &&
         store_tx_effects(p->store).len > 0) {
         return;

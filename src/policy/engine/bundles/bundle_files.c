@@ -96,6 +96,7 @@ static int add_file(struct files *f, const char *path, const char *name, struct 
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     f->count++;
+    /* Lua files are read as text, and other files byte for byte. */
     if (!ends_with(name, ".lua")) {
         return read_bytes(path, &one->text, e);
     }
@@ -135,6 +136,7 @@ static int add_folder(struct files *f, const char *prefix, int depth, struct err
         (void)snprintf(name, sizeof name, "%s%s", prefix, list[i]->d_name);
         int len = snprintf(path, sizeof path, "%s/%s", f->root, name);
         free(list[i]);
+        /* After an error, the loop continues only to free the remaining entries. */
         if (code != 0 || len < 0 || (size_t)len >= sizeof path || stat(path, &s) != 0) {
             continue;
         }
@@ -183,12 +185,13 @@ static size_t required_name(const char *at, const char *end, const char **name)
     return at < end && *at == quote ? (size_t)(at - *name) : 0;
 }
 
-/* Adds the module's file if it exists. A missing module is reported later, when the policy loads,
- * with the line that requires it. */
+/* Adds the file of a required module to the list, if that file exists. A missing module is reported
+ * later, when the policy loads, with the line that requires it. */
 static int add_module(struct files *f, const char *module, size_t len, struct error *e)
 {
     char name[256], path[4096];
     struct stat s;
+    /* Skip invalid names, and the built-in modules, whose names start with "usher.". */
     if (module == NULL || len == 0 || len + sizeof "/init.lua" > sizeof name ||
         (len > 6 && memcmp(module, "usher.", 6) == 0)) {
         return 0;
@@ -201,8 +204,10 @@ static int add_module(struct files *f, const char *module, size_t len, struct er
             return 0;
         }
     }
-    for (const char *const *end = (const char *const[]){ ".lua", "/init.lua", NULL }; *end; end++) {
-        memcpy(name + len, *end, strlen(*end) + 1);
+    /* The module a.b is either a/b.lua or a/b/init.lua. */
+    for (const char *const *suffix = (const char *const[]){ ".lua", "/init.lua", NULL }; *suffix;
+         suffix++) {
+        memcpy(name + len, *suffix, strlen(*suffix) + 1);
         int n = snprintf(path, sizeof path, "%s/%s", f->root, name);
         if (n > 0 && (size_t)n < sizeof path && stat(path, &s) == 0 && S_ISREG(s.st_mode)) {
             return has_file(f, name) ? 0 : add_file(f, path, name, e);
@@ -236,6 +241,7 @@ static int add_required(struct files *f, struct span text, struct error *e)
 static int read_single_file(struct files *f, const char *path, struct error *e)
 {
     int code = add_file(f, path, "policy.lua", e);
+    /* The list grows during the loop, as modules require further modules. */
     for (size_t i = 0; code == 0 && i < f->count; i++) {
         code = add_required(f, buf_span(&f->list[i].text), e);
     }
@@ -278,21 +284,22 @@ static int make_bundle(struct files *f, struct buf *bundle, struct error *e)
 static bool read_compiled_in(const char *path, struct buf *bundle)
 {
     char folder[256];
-    size_t len = strlen(path), skip = 0;
+    size_t len = strlen(path), prefix_len = 0;
     len -= ends_with(path, "/policy.lua") ? strlen("/policy.lua") : 0;
     if (len >= sizeof folder) {
         return false;
     }
     memcpy(folder, path, len);
     folder[len] = 0;
-    const struct embed_file *first = embed_find_folder(folder, &skip), *f = first;
-    if (first == NULL || strncmp(first->name, "policy/", 7) != 0 || skip <= 7) {
+    const struct embed_file *first = embed_find_folder(folder, &prefix_len), *f = first;
+    /* The folder must be a subfolder of "policy/", a prefix of 7 bytes. */
+    if (first == NULL || strncmp(first->name, "policy/", 7) != 0 || prefix_len <= 7) {
         return false;
     }
     policy_bundle_begin(bundle);
-    for (; f->name != NULL && strncmp(f->name, first->name, skip) == 0; f++) {
+    for (; f->name != NULL && strncmp(f->name, first->name, prefix_len) == 0; f++) {
         char name[256];
-        (void)snprintf(name, sizeof name, "%s.lua", f->name + skip);
+        (void)snprintf(name, sizeof name, "%s.lua", f->name + prefix_len);
         policy_bundle_add(bundle, span_of(name), span_make(f->text, f->len));
     }
     return !bundle->failed;
@@ -337,6 +344,7 @@ int script_modules_read(const char *path, struct span text, struct buf *bundle, 
     }
     struct files f = { .kind = "script", .path = path, .root = folder };
     int code = add_required(&f, text, e);
+    /* The list grows during the loop, as modules require further modules. */
     for (size_t i = 0; code == 0 && i < f.count; i++) {
         code = add_required(&f, buf_span(&f.list[i].text), e);
     }
@@ -348,6 +356,8 @@ int script_modules_read(const char *path, struct span text, struct buf *bundle, 
     return code;
 }
 
+/* Reads the plugin in the folder `path`, which must contain plugin.lua, into `bundle`. Returns 0 or
+ * an error code. */
 int plugin_files_read(const char *path, struct buf *bundle, struct error *e)
 {
     struct files f = { .kind = "plugin", .path = path, .root = path };

@@ -48,33 +48,35 @@ static bool read_number(struct span line, size_t at, uint64_t *value)
         digits++;
     }
     size_t next = skip_blanks(line, at);
-    /* The number must be the whole expression, unlike in `10 * 60`. */
-    bool ends = next >= line.len || strchr(",;})-", line.data[next]) != NULL;
-    return digits > 0 && ends && (at >= line.len || !is_name_char(line.data[at]));
+    /* The number must be the whole expression, unlike in `10 * 60`. A '-' is accepted because it
+     * may start a comment. */
+    bool ends_expression = next >= line.len || strchr(",;})-", line.data[next]) != NULL;
+    return digits > 0 && ends_expression && (at >= line.len || !is_name_char(line.data[at]));
 }
 
-/* Calls `cb` if a source line assigns the setting `s` a plain number that is an implausible
+/* Calls `cb` if a source line assigns the setting `setting` a plain number that is an implausible
  * duration. */
-static void check_line(struct span file, size_t number, struct span line, const struct setting *s,
-                       duration_hint_cb *cb, void *arg)
+static void check_line(struct span file, size_t line_number, struct span line,
+                       const struct setting *setting, duration_hint_cb *cb, void *arg)
 {
-    size_t len = strlen(s->name);
+    size_t len = strlen(setting->name);
     for (size_t at = 0; at + len <= line.len; at++) {
         uint64_t value;
         if (line.data[at] == '-' && at + 1 < line.len && line.data[at + 1] == '-') {
-            return;
+            return; /* The rest of the line is a Lua comment. */
         }
-        if (memcmp(line.data + at, s->name, len) != 0 ||
+        /* Look for the setting's name as a whole word, followed by `= NUMBER`. */
+        if (memcmp(line.data + at, setting->name, len) != 0 ||
             (at > 0 && is_name_char(line.data[at - 1])) || !read_number(line, at + len, &value)) {
             continue;
         }
-        uint64_t ms = value * s->unit_ms;
-        if (value > 0 && (ms < s->min_ms || ms > s->max_ms)) {
+        uint64_t ms = value * setting->unit_ms;
+        if (value > 0 && (ms < setting->min_ms || ms > setting->max_ms)) {
             char text[160];
             (void)snprintf(text, sizeof text,
-                           "%s = %llu means %llu %s: add a unit, such as \"10m\"", s->name,
-                           (unsigned long long)value, (unsigned long long)value, s->unit);
-            cb(arg, file, number, text);
+                           "%s = %llu means %llu %s: add a unit, such as \"10m\"", setting->name,
+                           (unsigned long long)value, (unsigned long long)value, setting->unit);
+            cb(arg, file, line_number, text);
         }
     }
 }
@@ -93,7 +95,7 @@ void duration_hints(struct span bundle, duration_hint_cb *cb, void *arg)
             for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
                 check_line(file, number, span_make(text.data, len), &settings[i], cb, arg);
             }
-            len += end != NULL;
+            len += end != NULL; /* Skip the newline too. */
             text = span_make(text.data + len, text.len - len);
         }
     }

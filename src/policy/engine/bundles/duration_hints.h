@@ -7,9 +7,9 @@
 /* Receives the file, line number and text of one warning. */
 typedef void duration_hint_cb(void *arg, struct span file, size_t line, const char *text);
 
-/* Calls `cb` for each suspicious duration, such as `hold_ttl = 600000` (seconds) or `hold = 600`
- * (milliseconds). These are only warnings, because an existing policy may really intend such a
- * duration. Does not allocate. */
+/* Calls `cb` for each suspicious duration, such as `hold_ttl = 600000`, which is read as seconds,
+ * or `hold = 600`, which is read as milliseconds. These are only warnings, because an existing
+ * policy may really intend such a duration. Does not allocate. */
 void duration_hints(struct span bundle, duration_hint_cb *cb, void *arg);
 
 #endif

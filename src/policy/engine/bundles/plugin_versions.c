@@ -50,12 +50,12 @@ static int tx_plugin_inspect(lua_State *L)
     }
     /* The plugin's definition is on the Lua stack, so this garbage collection keeps it. */
     (void)lua_gc(L, LUA_GCCOLLECT);
-    size_t kept = sb->memory_bytes > before ? sb->memory_bytes - before : 0;
-    if (kept > PLUGIN_LOADED_BYTES_MAX) {
+    size_t plugin_bytes = sb->memory_bytes > before ? sb->memory_bytes - before : 0;
+    if (plugin_bytes > PLUGIN_LOADED_BYTES_MAX) {
         vm_rejectf(L, ERR_BADARG, "the loaded plugin uses %zu MiB, but the limit is %u MiB",
-                   kept >> 20, PLUGIN_LOADED_BYTES_MAX >> 20);
+                   plugin_bytes >> 20, PLUGIN_LOADED_BYTES_MAX >> 20);
     }
-    lua_settop(L, 3);
+    lua_settop(L, 3); /* Return only the first result of inspect(), the manifest. */
     return 1;
 }
 
@@ -109,6 +109,7 @@ static int tx_plugin_changed(lua_State *L)
     struct span name = vm_check_span(L, 2, "the plugin's name"), record = name;
     const struct store *s = vm_store(L);
     check_feature_level(L);
+    /* Hash the plugin's record, or just its name if it was removed. */
     (void)plugin_record(s, name, &record);
     /* The number is limited to 52 bits, so that a JSON parser can store it exactly in a double. It
      * is never 0. */

@@ -50,6 +50,7 @@ static bool read_entry(struct reader *r, struct history_entry *out)
     uint64_t version = reader_varint(r), restored = reader_varint(r);
     out->name = reader_bytes(r);
     out->version = (uint32_t)version;
+    /* It is stored plus 1, so that -1 (not a rollback) becomes 0. */
     out->restored = (int64_t)restored - 1;
     return !r->failed && version <= UINT32_MAX && restored <= UINT32_MAX;
 }
@@ -59,7 +60,7 @@ static void put_entry(struct buf *out, const struct history_entry *h)
 {
     bool fits = h->name.len <= ID_BYTES_MAX && text_is_utf8(h->name);
     buf_put_varint(out, h->version);
-    buf_put_varint(out, (uint64_t)(h->restored + 1));
+    buf_put_varint(out, (uint64_t)(h->restored + 1)); /* -1 (not a rollback) is stored as 0. */
     buf_put_bytes(out, h->name.data, fits ? h->name.len : 0);
 }
 
@@ -108,6 +109,7 @@ static void check_commands(lua_State *L, const struct loaded_policy *candidate)
     while (lua_next(L, -2)) {
         struct span name = vm_check_span(L, -2, "a command's name");
         const struct command_def *def = registry_owner(registry, name);
+        /* A policy may not override node commands, or the commands that manage policies. */
         if (def != NULL && (def->kind == COMMAND_NODE || strcmp(def->group, "policy") == 0)) {
             luaL_error(L,
                        "command '%s': this name is reserved for a built-in command; choose another",
@@ -157,11 +159,11 @@ static void validate_bundle(lua_State *L, struct span bundle)
     push_event_without_rules(L, candidate);
     lua_pushstring(L, candidate->name);
     (void)lua_gc(L, LUA_GCCOLLECT);
-    size_t kept = p->sb.memory_bytes > before ? p->sb.memory_bytes - before : 0;
+    size_t policy_bytes = p->sb.memory_bytes > before ? p->sb.memory_bytes - before : 0;
     load_free(p, candidate);
-    if (kept > POLICY_LOADED_BYTES_MAX) {
+    if (policy_bytes > POLICY_LOADED_BYTES_MAX) {
         luaL_error(L, "policy.lua: the loaded policy uses %d MiB, but the limit is %d MiB",
-                   (int)(kept >> 20), (int)(POLICY_LOADED_BYTES_MAX >> 20));
+                   (int)(policy_bytes >> 20), (int)(POLICY_LOADED_BYTES_MAX >> 20));
     }
 }
 
@@ -244,14 +246,16 @@ struct span bundle_push(lua_State *L, int files)
 {
     struct policy *p = vm_of(L);
     policy_bundle_begin(&p->scratch);
+    /* This is `for name, text in pairs(files)`. The sandbox's pairs() has a fixed order. It returns
+     * the iterator function, its state and the previous key, which stay on the stack. */
     lua_pushcfunction(L, sandbox_pairs);
     lua_pushvalue(L, files);
     lua_call(L, 1, 3);
-    int step = lua_gettop(L) - 2;
+    int iterator = lua_gettop(L) - 2;
     for (;;) {
-        lua_pushvalue(L, step);
-        lua_pushvalue(L, step + 1);
-        lua_pushvalue(L, step + 2);
+        lua_pushvalue(L, iterator);
+        lua_pushvalue(L, iterator + 1);
+        lua_pushvalue(L, iterator + 2);
         lua_call(L, 2, 2);
         if (lua_isnil(L, -2)) {
             break;
@@ -259,12 +263,12 @@ struct span bundle_push(lua_State *L, int files)
         policy_bundle_add(&p->scratch, vm_check_span(L, -2, "a file's name"),
                           vm_check_span(L, -1, "a file's text"));
         lua_pop(L, 1);
-        lua_replace(L, step + 2);
+        lua_replace(L, iterator + 2); /* The name becomes the previous key. */
     }
     if (p->scratch.failed) {
         vm_rejectf(L, ERR_NOMEM, "out of memory for the bundle");
     }
-    lua_settop(L, step - 1);
+    lua_settop(L, iterator - 1);
     lua_pushlstring(L, (const char *)p->scratch.data, p->scratch.len);
     return vm_to_span(L, -1);
 }
@@ -325,6 +329,8 @@ static int tx_policy_put(lua_State *L)
     }
     lua_pushcfunction(L, validate_bundle_entry);
     lua_pushvalue(L, -2);
+    /* The results are the loaded policy, the ID of an event whose ruleset the policy lacks (or
+     * nil), and the policy's name. */
     int status = lua_pcall(L, 1, 3, 0);
     if (status == LUA_ERRMEM) {
         vm_rejectf(L, ERR_BADARG, "%s: the policy ran out of memory while loading",
@@ -336,7 +342,7 @@ static int tx_policy_put(lua_State *L)
     } else if (!lua_isnil(L, -2)) {
         reject_missing_ruleset(L, vm_to_span(L, -2));
     }
-    if (lua_isfunction(L, 5)) {
+    if (lua_isfunction(L, 5)) { /* inspect(policy) */
         lua_pushvalue(L, 5);
         lua_pushvalue(L, -4);
         lua_call(L, 1, 0);
@@ -350,7 +356,7 @@ static int tx_policy_put(lua_State *L)
     if (f.user.len == 0 && !lua_isnoneornil(L, 3)) {
         f.user = vm_check_span(L, 3, "the author");
     }
-    if (store_policy(vm_store(L), 0, &newest)) {
+    if (store_policy(vm_store(L), 0, &newest)) { /* Version 0 selects the newest. */
         f.version = newest.version + 1;
     }
     luaL_argcheck(L, h.restored >= -1 && h.restored < f.version, 4, "an earlier version expected");

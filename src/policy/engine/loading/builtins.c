@@ -61,6 +61,7 @@ static int print_line(lua_State *L)
     if (!diagnostics_wanted(vm_of(L))) {
         return 0;
     }
+    /* Call format(field names, ...). The names let it show the fields of objects such as seats. */
     vm_push_builtin_function(L, "engine.print_line", "format");
     object_push_field_numbers(L);
     lua_rotate(L, 1, 2);
@@ -87,6 +88,8 @@ void builtins_inherit_guest(lua_State *L, int copy, int originals)
     int top = lua_gettop(L);
     copy = lua_absindex(L, copy);
     originals = lua_absindex(L, originals);
+    /* The conditions are: the copy has no `guest`, a built-in command has the copy's name, that
+     * command's version (`since`) is one from which copies inherit, and it has a `guest`. */
     if (lua_getfield(L, copy, "guest") == LUA_TNIL &&
         lua_getfield(L, copy, "name") == LUA_TSTRING && lua_rawget(L, originals) == LUA_TTABLE &&
         lua_getfield(L, -1, "since") == LUA_TSTRING &&
@@ -108,11 +111,14 @@ static void inherit_declarations(lua_State *L, int to, const struct embed_file *
     struct error e;
     lua_newtable(L);
     int originals = lua_gettop(L);
+    /* Run the compiled-in file itself, not its override, to get the original commands. */
     if (sandbox_compile(L, span_make(file->text, file->len), file->name, &e) != 0) {
         luaL_error(L, "%s", e.message);
     }
     lua_call(L, 0, 1);
     command_table_add(L, originals, file->name, 2);
+    /* In the loop, the stack above `originals` holds a command's name (+1), the original command
+     * (+2) and its override (+3). */
     for (lua_pushnil(L); lua_next(L, originals) != 0; lua_settop(L, originals + 1)) {
         lua_pushvalue(L, -2);
         if (lua_rawget(L, to) == LUA_TTABLE && lua_getfield(L, -1, "since") == LUA_TNIL) {
@@ -130,14 +136,15 @@ static void inherit_declarations(lua_State *L, int to, const struct embed_file *
 static void open_commands(lua_State *L)
 {
     lua_newtable(L);
-    int to = lua_gettop(L);
+    int commands = lua_gettop(L);
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
+        /* Only files directly in the folder "commands/", a prefix of 9 bytes. */
         if (strncmp(f->name, "commands/", 9) == 0 && strchr(f->name + 9, '/') == NULL) {
             modules_push_builtin(L, f->name);
             lua_call(L, 0, 1);
-            command_table_add(L, to, f->name, 2);
+            command_table_add(L, commands, f->name, 2);
             if (engine_of(vm_of(L))->lua_dir != NULL) {
-                inherit_declarations(L, to, f);
+                inherit_declarations(L, commands, f);
             }
         }
     }
@@ -192,7 +199,7 @@ void builtins_open(lua_State *L)
         luaL_error(L, "engine/house_seats.lua has no function 'release_due'");
     }
     engine_of(vm_of(L))->release_due = luaL_ref(L, LUA_REGISTRYINDEX);
-    lua_pop(L, 3);
+    lua_pop(L, 3); /* The modules rule_runner, waiting_list and house_seats. */
     plugins_open(L);
     open_commands(L);
 }

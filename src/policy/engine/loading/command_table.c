@@ -14,16 +14,16 @@
 void command_table_push(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
-    /* A request for usher:NAME calls the built-in command even if the policy or a plugin overrides
-     * it. */
-    bool builtin = p->call != NULL && p->call->shadowed && name == p->call->def->name;
-    if (p->active.any_command && !builtin) {
+    /* A request for usher:NAME (`shadowed`) calls the built-in command even if the policy or a
+     * plugin overrides it. The pointer comparison checks that `name` is that request's command. */
+    bool builtin_only = p->call != NULL && p->call->shadowed && name == p->call->def->name;
+    if (p->active.any_command && !builtin_only) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.commands);
         if (lua_getfield(L, -1, name) == LUA_TTABLE) {
             return;
         }
     }
-    if (p->plugins.commands != LUA_NOREF && !builtin) {
+    if (p->plugins.commands != LUA_NOREF && !builtin_only) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->plugins.commands);
         if (lua_getfield(L, -1, name) == LUA_TTABLE) {
             return;
@@ -35,12 +35,12 @@ void command_table_push(lua_State *L, const char *name)
     }
 }
 
-/* Returns true if neither the policy nor a file in lua_dir can have overridden a built-in
- * command. */
+/* Returns true if the policy does not define the command `name`, and no lua_dir is set whose files
+ * could override the built-in command. */
 bool command_is_unmodified(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
-    bool own = false;
+    bool own = false; /* Whether the policy has its own command with this name. */
     if (p->active.any_command) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.commands);
         own = lua_getfield(L, -1, name) != LUA_TNIL;
@@ -59,14 +59,15 @@ static void add_command(lua_State *L, int to, const char *from)
     lua_rawset(L, to);
 }
 
-/* Pops a command or a nested list of commands, and adds them by name to the table at index `to`. */
+/* Pops a command or a nested list of commands, and adds them by name to the table at index `to`.
+ * `from` names their source in error messages, and `depth` limits the nesting. */
 void command_table_add(lua_State *L, int to, const char *from, int depth)
 {
     if (depth == 0 || lua_type(L, -1) != LUA_TTABLE) {
         luaL_error(L, "%s: expected command{...} or a list of commands", from);
     }
     lua_getfield(L, -1, "name");
-    bool single = !lua_isnil(L, -1);
+    bool single = !lua_isnil(L, -1); /* A command has a name, and a list does not. */
     lua_pop(L, 1);
     if (single) {
         add_command(L, to, from);
@@ -79,8 +80,9 @@ void command_table_add(lua_State *L, int to, const char *from, int depth)
     lua_settop(L, list - 1);
 }
 
-/* Pushes the `complete` function of the argument `name`, or returns false if it has none. The table
- * at `list` has the form {{"name", ...}, ...} or {name = {...}}. */
+/* Pushes the tab-completion function (`complete`) of a command's argument called `name`. Returns
+ * false if the argument has none. The command's arguments are declared in the table at stack index
+ * `list`, which has the form {{"name", ...}, ...} or {name = {...}}. */
 static bool push_completion(lua_State *L, int list, const char *name)
 {
     lua_pushnil(L);
@@ -88,12 +90,13 @@ static bool push_completion(lua_State *L, int list, const char *name)
         if (lua_type(L, -1) != LUA_TTABLE) {
             continue; /* An argument declared as in note = "string" has no completion. */
         }
-        bool named = lua_type(L, -2) == LUA_TSTRING;
-        if (!named) {
+        /* The argument's name is either the key or the first item of its declaration. */
+        bool key_is_name = lua_type(L, -2) == LUA_TSTRING;
+        if (!key_is_name) {
             (void)lua_rawgeti(L, -1, 1);
         }
-        bool found = strcmp(lua_tostring(L, named ? -2 : -1), name) == 0;
-        lua_pop(L, named ? 0 : 1);
+        bool found = strcmp(lua_tostring(L, key_is_name ? -2 : -1), name) == 0;
+        lua_pop(L, key_is_name ? 0 : 1);
         if (found) {
             return lua_getfield(L, -1, "complete") == LUA_TFUNCTION;
         }
@@ -101,8 +104,8 @@ static bool push_completion(lua_State *L, int list, const char *name)
     return false;
 }
 
-/* tx:completion(command, argument) returns the argument's function complete(tx, prefix), or nil.
- * Raises NOPERM if the user may not run the command. */
+/* tx:completion(command, argument) returns the tab-completion function complete(tx, prefix) of a
+ * command's argument or option, or nothing. Raises NOPERM if the user may not run the command. */
 int tx_completion(lua_State *L)
 {
     object_check_tx(L);

@@ -50,6 +50,7 @@ static int ref_function_field(lua_State *L, const char *name)
 void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
 {
     for (lua_Integer i = 1; lua_rawgeti(L, list, i) == LUA_TTABLE; i++) {
+        /* A rule's field `on` is the set of the verbs that it applies to. */
         if (lua_getfield(L, -1, "on") != LUA_TTABLE) {
             luaL_error(L, "policy: rule %d was not created with rule{...}", (int)i);
         }
@@ -63,7 +64,7 @@ void load_rule_flags(lua_State *L, int list, struct rule_flags *out)
         out->seat = out->seat || lua_isfunction(L, -1);
         lua_getfield(L, -2, "overbook");
         out->overbook = out->overbook || lua_toboolean(L, -1);
-        lua_pop(L, 3);
+        lua_pop(L, 3); /* The rule and its fields `seat` and `overbook`. */
     }
     lua_pop(L, 1);
 }
@@ -100,8 +101,8 @@ static void read_charges(lua_State *L, int table, struct ruleset *set)
 static void read_ruleset(lua_State *L, struct ruleset *set, struct span name)
 {
     int table = lua_gettop(L);
-    set->ref = set->price = set->zones = set->charges_function =
-        LUA_NOREF; /* From here on, load_free() can safely clean up after an error. */
+    /* Clear the references first, so that load_free() can safely clean up after an error. */
+    set->ref = set->price = set->zones = set->charges_function = LUA_NOREF;
     for (int i = 0; i < HOOKS; i++) {
         set->hooks[i] = LUA_NOREF;
     }
@@ -167,10 +168,12 @@ static void read_commands(lua_State *L, int policy, struct loaded_policy *out)
     if (lua_getfield(L, policy, "commands") == LUA_TTABLE) {
         int list = lua_gettop(L);
         for (lua_Integer i = 1; lua_rawgeti(L, list, i) != LUA_TNIL; i++) {
+            /* At most 3 levels of nested tables. */
             command_table_add(L, commands, "policy: commands", 3);
         }
     }
     lua_settop(L, commands);
+    /* Check whether the table has any entry. */
     lua_pushnil(L);
     out->any_command = lua_next(L, commands) != 0;
     lua_settop(L, commands);
@@ -187,6 +190,7 @@ static void read_policy(lua_State *L, int policy, struct loaded_policy *out)
     read_commands(L, policy, out);
 }
 
+/* Frees what a loaded policy owns, and leaves the struct empty. */
 void load_free(struct policy *p, struct loaded_policy *a)
 {
     lua_State *L = p->sb.L;
@@ -211,6 +215,8 @@ void load_free(struct policy *p, struct loaded_policy *a)
 
 /* ---- Bundles ---- */
 
+/* Pushes a table {file name = text} with the files of a policy bundle. Raises an error if the
+ * bundle is damaged. */
 void bundle_push_files(lua_State *L, struct span bundle)
 {
     struct reader r;
@@ -241,6 +247,7 @@ static void push_main_name(lua_State *L, int files)
     if (!lua_next(L, files)) {
         luaL_error(L, "the bundle is empty");
     }
+    /* Keep the first name as the result, and use a copy of it to look for a second file. */
     lua_copy(L, -2, -1);
     if (lua_next(L, files)) {
         luaL_error(L, "the bundle has no policy.lua");
@@ -254,6 +261,8 @@ static void run_bundle(lua_State *L, struct span bundle)
     int files = lua_gettop(L);
     modules_require(L, "engine.bundle");
     lua_getfield(L, -1, "run");
+    /* Call run({files=, chunks=, builtin=}, main file's name). `builtin` is the `require` function
+     * for built-in modules. */
     lua_createtable(L, 0, 3);
     lua_pushvalue(L, files);
     lua_setfield(L, -2, "files");
@@ -267,6 +276,8 @@ static void run_bundle(lua_State *L, struct span bundle)
     lua_call(L, 2, 1);
 }
 
+/* Runs a policy bundle and fills `out` from the policy table that it returns. A bundle whose data
+ * is NULL stands for the default policy. [-0, +0] */
 void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
 {
     int top = lua_gettop(L);
@@ -277,6 +288,8 @@ void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
     } else {
         run_bundle(L, bundle);
     }
+    /* policy{...} always sets the field `rulesets`, which distinguishes its result from other
+     * tables. */
     if (lua_type(L, -1) != LUA_TTABLE || lua_getfield(L, -1, "rulesets") != LUA_TTABLE) {
         luaL_error(L, "policy.lua must return policy{...}");
     }
@@ -301,6 +314,8 @@ void load_defs(lua_State *L, int commands, struct load_defs *out)
         if (out->count == LOAD_DEFS_MAX) {
             luaL_error(L, "the policy has more than %d commands", LOAD_DEFS_MAX);
         }
+        /* A command that overrides a built-in one may inherit that command's `guest`
+         * declaration. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(vm_of(L))->builtin_commands);
         builtins_inherit_guest(L, -2, -1);
         lua_pop(L, 1);

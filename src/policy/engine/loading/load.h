@@ -14,8 +14,8 @@
 void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out);
 /* Pushes the bundle's files as the table {file name = text}. [-0, +1] */
 void bundle_push_files(lua_State *L, struct span bundle);
-/* Sets the flags in `out` that say which kinds of rules the list at index `list` contains. [-0,
- * +0] */
+/* Sets the flags in `out` that say which kinds of rules occur in the Lua list at stack index
+ * `list`. [-0, +0] */
 void load_rule_flags(lua_State *L, int list, struct rule_flags *out);
 /* Frees a loaded policy. Does not raise. */
 void load_free(struct policy *p, struct loaded_policy *a);
@@ -38,9 +38,8 @@ void builtins_open(lua_State *L);
  * to a policy's copy of that command. `copy` is the stack index of the copy, and `originals` is the
  * stack index of a table of the built-in commands by name.
  *
- * Does nothing if the copy already has the field. This applies only to the built-in commands that
- * an older release shipped without the field, because stored policies may contain copies from that
- * release. [-0, +0] */
+ * The field is copied only if the copy lacks it, and only for built-in commands that an older
+ * release shipped without it. Stored policies may contain copies from that release. [-0, +0] */
 void builtins_inherit_guest(lua_State *L, int copy, int originals);
 /* Implements the Lua function where(f), which returns the location of the definition of the
  * function f, such as "policy.lua:5". */
@@ -48,14 +47,14 @@ int builtins_where(lua_State *L);
 
 /* ---- Plugins (plugin_load.c) ----------------------------------------------------------------- */
 
-/* Connects engine/plugin_runner.lua to the VM. [-0, +0] */
+/* Loads lua/engine/plugin_runner.lua and gives it the C functions that it needs. [-0, +0] */
 void plugins_open(lua_State *L);
 /* Pushes the function `name` of engine/plugin_runner.lua. [-0, +1] */
 void plugins_push_function(lua_State *L, const char *name);
 /* Loads the enabled plugins of `s` into p->plugins, replacing the previous ones. It fails only if
  * memory runs out or the store is damaged. Do not call it from inside engine_run(). */
 int plugins_load(struct policy *p, const struct store *s, struct error *e);
-/* Like load_defs(), for the commands of the loaded plugins. [-0, +0] */
+/* Appends the definitions of the loaded plugins' commands to `out`. [-0, +0] */
 void plugins_load_defs(lua_State *L, struct load_defs *out);
 
 /* ---- `require` (modules.c) ------------------------------------------------------------------- */
@@ -65,16 +64,16 @@ void modules_open(lua_State *L);
 /* Pushes a new `require` function for compiled-in modules. It has its own cache, so it loads a
  * separate instance of each module. [-0, +1] */
 void modules_push_require(lua_State *L);
-/* Calls the global `require` and pushes the module. [-0, +1] */
+/* Loads the module `name` with the Lua global `require`, and pushes the module. [-0, +1] */
 void modules_require(lua_State *L, const char *name);
-/* Compiles a compiled-in file, or its override in lua_dir, and pushes the chunk. `name` is a path
+/* Compiles a built-in Lua file, or its override in lua_dir, and pushes the chunk. `name` is a path
  * without ".lua". [-0, +1] */
 void modules_push_builtin(lua_State *L, const char *name);
 
 /* ---- Commands (command_table.c) -------------------------------------------------------------- */
 
-/* Looks up the Lua tables that define transaction commands. The policy's commands take
- * precedence over those of plugins, and both over the built-in ones. */
+/* The functions below look up the Lua tables that define transaction commands. The policy's
+ * commands take precedence over those of plugins, and both over the built-in ones. */
 
 /* Pushes the table that defines the command `name`, with temporary values below it. Raises NOTFOUND
  * if there is no such command. Never pass the table to a script, which could modify it.
@@ -88,7 +87,8 @@ bool command_is_unmodified(lua_State *L, const char *name);
  * nested up to `depth` levels. `from` names their source in error messages. [-1, +0] */
 void command_table_add(lua_State *L, int to, const char *from, int depth);
 
-/* tx:completion(command, argument) returns an argument's completion function, or nil. */
+/* tx:completion(command, argument) returns the tab-completion function of a command's argument, or
+ * nil. */
 int tx_completion(lua_State *L);
 
 #endif

@@ -96,13 +96,16 @@ static void check_module(lua_State *L, const char *name, const char *path)
         return;
     }
     const char *best = NULL;
-    unsigned least = TEXT_DISTANCE_MAX;
+    unsigned best_distance = TEXT_DISTANCE_MAX;
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
         const char *known[] = { f->name, NULL };
-        unsigned d = text_distance(span_of(path), span_of(f->name), TEXT_DISTANCE_MAX);
-        if (strncmp(f->name, "usher/", 6) == 0 && d < least && text_nearest(span_of(path), known)) {
+        unsigned distance = text_distance(span_of(path), span_of(f->name), TEXT_DISTANCE_MAX);
+        /* Suggest only public modules, which have the 6-byte prefix "usher/". text_nearest()
+         * returns NULL unless the name is similar enough. */
+        if (strncmp(f->name, "usher/", 6) == 0 && distance < best_distance &&
+            text_nearest(span_of(path), known)) {
             best = f->name + 6;
-            least = d;
+            best_distance = distance;
         }
     }
     if (best != NULL) {
@@ -116,19 +119,18 @@ static void check_module(lua_State *L, const char *name, const char *path)
  * cyclic require is detected. */
 static int require(lua_State *L)
 {
+    enum { NAME = 1, LOADED, KEY, CHUNK }; /* Stack indexes. KEY is the module's key in LOADED. */
     char path[ID_BYTES_MAX];
-    struct span name = vm_check_span(L, 1, "the module's name");
-    lua_settop(L, 1);
+    struct span name = vm_check_span(L, NAME, "the module's name");
+    lua_settop(L, NAME);
     if (!make_path(name, path, sizeof(path) - 4)) {
         return luaL_error(L, "require: invalid module name");
     }
     lua_pushvalue(L, lua_upvalueindex(1));
     /* If a module was renamed, its old and new names must load the same instance. */
     lua_pushstring(L, embed_present_name(path));
-    /* The stack now holds: 1 = the module's name, 2 = the table of loaded modules, 3 = the module's
-     * key in that table. */
-    lua_pushvalue(L, 3);
-    int found = lua_rawget(L, 2);
+    lua_pushvalue(L, KEY);
+    int found = lua_rawget(L, LOADED);
     if (found == LUA_TLIGHTUSERDATA) {
         return luaL_error(L, "module '%s' requires itself", name.data);
     }
@@ -138,31 +140,32 @@ static int require(lua_State *L)
     lua_pop(L, 1);
     check_module(L, name.data, embed_present_name(path));
     modules_push_builtin(L, embed_present_name(path));
-    lua_rawgeti(L, 2, 1);
-    sandbox_chunk_global(L, 4, "require");
-    lua_pushvalue(L, 3);
-    lua_pushlightuserdata(L, NULL);
-    lua_rawset(L, 2);
-    lua_pushvalue(L, 1);
+    lua_rawgeti(L, LOADED, 1); /* Give the module this same `require` function. */
+    sandbox_chunk_global(L, CHUNK, "require");
+    lua_pushvalue(L, KEY);
+    lua_pushlightuserdata(L, NULL); /* Mark the module as being loaded. */
+    lua_rawset(L, LOADED);
+    lua_pushvalue(L, NAME);
     if (lua_pcall(L, 1, 1, 0) != LUA_OK) {
-        lua_pushvalue(L, 3);
+        lua_pushvalue(L, KEY);
         lua_pushnil(L);
-        lua_rawset(L, 2);
+        lua_rawset(L, LOADED);
         return lua_error(L);
     }
-    if (lua_isnil(L, -1)) {
+    if (lua_isnil(L, -1)) { /* As in Lua, a module that returns nothing is stored as true. */
         lua_pushboolean(L, 1);
         lua_replace(L, -2);
     }
-    lua_pushvalue(L, 3);
+    lua_pushvalue(L, KEY);
     lua_pushvalue(L, -2);
-    lua_rawset(L, 2);
+    lua_rawset(L, LOADED);
     return 1;
 }
 
 /* Pushes a new `require` function for the built-in modules, with its own module cache. */
 void modules_push_require(lua_State *L)
 {
+    /* The cache starts with the modules that are written in C. */
     lua_newtable(L);
     lua_time_zone_open(L, vm_of(L)->venue_zone);
     lua_setfield(L, -2, "engine/tzdata");
@@ -171,7 +174,7 @@ void modules_push_require(lua_State *L)
     lua_pushvalue(L, -1);
     lua_pushcclosure(L, require, 1);
     lua_pushvalue(L, -1);
-    lua_rawseti(L, -3, 1);
+    lua_rawseti(L, -3, 1); /* cache[1] is the function itself. */
     lua_remove(L, -2);
 }
 
@@ -181,6 +184,7 @@ void modules_open(lua_State *L)
     sandbox_set_global(L, "require");
 }
 
+/* Loads the module `name` with the Lua global `require`, and pushes it. [-0, +1] */
 void modules_require(lua_State *L, const char *name)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->sb.globals);

@@ -20,7 +20,9 @@
 /* ---- Calling a plugin's functions ------------------------------------------------------------ */
 
 /* Rethrows the error on top of the stack, which a plugin's function raised, and adds the plugin's
- * name to it. It uses the upvalues of call_guarded(). Never returns. */
+ * name to it. It uses these upvalues of call_guarded(): 2 is the plugin's `tx`, whose ID is the
+ * plugin's name, 3 describes the function, and 4 says whether the function is a hook. Never
+ * returns. */
 static int raise_from_plugin(lua_State *L, int status)
 {
     struct policy *p = vm_of(L);
@@ -38,6 +40,7 @@ static int raise_from_plugin(lua_State *L, int status)
         lua_pop(L, 1);
         return lua_error(L);
     }
+    /* If calls of several plugins are nested, blame the innermost one. */
     bool innermost = p->plugins.failed[0] == 0;
     if (innermost) {
         memcpy(p->plugins.failed, tx->id, (size_t)tx->id_len + 1);
@@ -58,6 +61,7 @@ static int raise_from_plugin(lua_State *L, int status)
 static int call_guarded(lua_State *L)
 {
     int args = lua_gettop(L);
+    /* Replace each `tx` argument with the plugin's own `tx`. */
     for (int i = 1; i <= args; i++) {
         if (object_test(L, i, OBJECT_TX) != NULL) {
             lua_copy(L, lua_upvalueindex(2), i);
@@ -112,7 +116,7 @@ static int native_new_tx(lua_State *L)
 static int native_method(lua_State *L)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
-    (void)luaL_getmetafield(L, -1, "__index");
+    (void)luaL_getmetafield(L, -1, "__index"); /* The table of methods. */
     lua_pushvalue(L, 1);
     lua_rawget(L, -2);
     return 1;
@@ -214,6 +218,7 @@ void plugins_open(lua_State *L)
     lua_pop(L, 1);
 }
 
+/* Pushes the function `name` of lua/engine/plugin_runner.lua. [-0, +1] */
 void plugins_push_function(lua_State *L, const char *name)
 {
     modules_require(L, "engine.plugin_runner");
@@ -255,7 +260,8 @@ static int load_current(lua_State *L)
     plugins_push_function(L, "load");
     lua_pushinteger(L, loading_of(L)->current);
     lua_call(L, 1, 0);
-    /* Half of the memory must stay free for requests, including `plugin disable`. */
+    /* About half of the memory must stay free for requests, including `plugin disable`. Collect
+     * garbage before concluding that the limit is exceeded. */
     if (sb->memory_bytes > limit) {
         (void)lua_gc(L, LUA_GCCOLLECT);
     }
@@ -274,7 +280,7 @@ static int replace_current(lua_State *L)
     plugins_push_function(L, "replace_broken");
     lua_pushinteger(L, loading_of(L)->current);
     lua_pushstring(L, loading_of(L)->error.message);
-    lua_call(L, 2, 1);
+    lua_call(L, 2, 1); /* Returns the plugin's name. */
     if (plugins->broken[0] == 0) {
         (void)snprintf(plugins->broken, sizeof plugins->broken, "%s", lua_tostring(L, -1));
         plugins->load_error = loading_of(L)->error;
@@ -287,7 +293,8 @@ static int finish_loading(lua_State *L)
 {
     struct loaded_plugins *plugins = &vm_of(L)->plugins;
     plugins_push_function(L, "finish");
-    /* The call returns four values: the hooks, the rules, the commands and the price function. */
+    /* The results are at stack indexes 1 to 4: the hooks, the rules, the commands and the price
+     * function. Each luaL_ref() pops the value on top. */
     lua_call(L, 0, 4);
     bool has_price = lua_isfunction(L, -1);
     plugins->price = luaL_ref(L, LUA_REGISTRYINDEX);
@@ -321,13 +328,15 @@ static void unload(struct policy *p)
     *plugins = (struct loaded_plugins){ .commands = LUA_NOREF };
 }
 
+/* Unloads all plugins and loads the enabled ones from the store. A plugin that fails to load is
+ * replaced with a placeholder and does not cause an error here. */
 int plugins_load(struct policy *p, const struct store *s, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);
     struct plugins_loading l = { .store = s };
     engine->plugins_loading = &l;
     unload(p);
-    int rc = engine_run(p, begin_loading, UINT64_MAX / 2, e);
+    int rc = engine_run(p, begin_loading, UINT64_MAX / 2, e); /* No instruction limit. */
     for (l.current = 1; rc == 0 && l.current <= l.count; l.current++) {
         if (engine_run(p, load_current, engine->budget, &l.error) != 0) {
             rc = engine_run(p, replace_current, engine->budget, e);
