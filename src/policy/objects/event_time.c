@@ -16,7 +16,7 @@
 #define DURATION_MINUTES_DEFAULT 180
 
 struct time_attributes {
-    char start[128]; /* "" unless the attribute `start` is a string. */
+    char start[128]; /* The attribute `start` if it is a string, and "" otherwise. */
     char zone[TIME_ZONE_NAME_BYTES];
     bool numeric; /* The attribute `start` is an integer within the limits. */
     int64_t start_ms;
@@ -81,7 +81,8 @@ static void read_attributes(struct span json, struct time_attributes *out)
     json_scan_free(&s);
 }
 
-/* Computes an event's start, end and time zone from its JSON `attributes`. See event_time.h. */
+/* Computes an event's start, end and time zone from its JSON `attributes`. `venue_zone` is the time
+ * zone to use if the event has none, or NULL. */
 void event_time_read(struct span attributes, const char *venue_zone, struct event_time *out)
 {
     struct time_attributes given = { 0 };
@@ -89,6 +90,7 @@ void event_time_read(struct span attributes, const char *venue_zone, struct even
     struct parsed_time time = { .utc_ms = given.start_ms };
     int rc =
         given.numeric ? 0 : time_zone_parse(span_of(given.start), span_of(given.zone), &time, NULL);
+    /* The event's time zone is unknown, so parse the start without it. */
     if (rc == ERR_NOTFOUND) {
         rc = time_zone_parse(span_of(given.start), SPAN_EMPTY, &time, NULL);
     }
@@ -96,6 +98,8 @@ void event_time_read(struct span attributes, const char *venue_zone, struct even
     bool has_duration = given.minutes > 0 && given.minutes <= DURATION_MINUTES_MAX;
     out->end_ms =
         time.utc_ms + (int64_t)((has_duration ? given.minutes : DURATION_MINUTES_DEFAULT) * 60000);
+    /* Use the first known zone of these: the event's attribute, the zone in the start time, and the
+     * venue's zone. */
     const struct span zones[] = { span_of(given.zone), time.zone,
                                   span_of(venue_zone != NULL ? venue_zone : "") };
     for (size_t i = 0; out->known && i < sizeof zones / sizeof zones[0]; i++) {

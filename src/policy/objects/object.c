@@ -43,7 +43,7 @@ static struct object *push_object(lua_State *L, enum object_kind kind, size_t id
 static void push_cache(lua_State *L)
 {
     struct policy *p = vm_of(L);
-    (void)vm_store(L);
+    (void)vm_store(L); /* Raises an error if no call is running. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->objects.table);
     if (p->objects.count > OBJECTS_KEPT && p->objects.epoch != p->epoch) {
         lua_pop(L, 1);
@@ -60,6 +60,7 @@ static void push_cache(lua_State *L)
 static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, uint32_t number)
 {
     struct policy *p = vm_of(L);
+    /* The cache key has 8 bits for the kind, 32 for the event and 24 for the number. */
     lua_Integer key =
         (lua_Integer)((uint64_t)kind << 56 | (uint64_t)event << 24 | (number & 0xffffffu));
     push_cache(L);
@@ -74,6 +75,7 @@ static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, u
     o->event = event;
     o->number = number;
     o->count = 1;
+    /* Replacing an earlier call's object does not grow the cache. */
     p->objects.count += found == LUA_TNIL;
     lua_pushvalue(L, -1);
     lua_rawseti(L, -3, key);
@@ -104,6 +106,7 @@ void object_push_area(lua_State *L, uint32_t event, uint32_t area)
     push_interned(L, OBJECT_AREA, event, area);
 }
 
+/* Pushes a place object with this ticket type and custom JSON data. [-0, +1] */
 void object_push_place(lua_State *L, const struct place *place, struct span type, struct span data)
 {
     object_push_ticket(L, place, type, data, SPAN_EMPTY);
@@ -113,10 +116,10 @@ void object_push_place(lua_State *L, const struct place *place, struct span type
 void object_push_ticket(lua_State *L, const struct place *place, struct span type, struct span data,
                         struct span answers)
 {
-    (void)vm_store(L);
+    (void)vm_store(L); /* Raises an error if no call is running. */
     /* The userdata's user values are the ticket type (1), the custom data (2) and the checkout
      * answers (3). Allocate only as many as are needed. */
-    int values = type.len > 0;
+    int values = type.len > 0 ? 1 : 0;
     if (data.len > 0) {
         values = 2;
     }
@@ -146,12 +149,13 @@ void object_push_ticket(lua_State *L, const struct place *place, struct span typ
  * reuse, because a booking usually needs only one. */
 void object_push_order(lua_State *L, struct span id)
 {
-    (void)vm_store(L);
+    (void)vm_store(L); /* Raises an error if no call is running. */
     struct object *o = push_object(L, OBJECT_ORDER, id.len, 0);
     o->id_len = (uint8_t)id.len;
     memcpy(o->id, id.data, id.len);
 }
 
+/* Pushes an object that holds JSON text, which the JSON encoder writes unchanged. [-0, +1] */
 void object_push_json(lua_State *L, const struct buf *text)
 {
     (void)push_object(L, OBJECT_JSON, 0, 1);
@@ -176,6 +180,8 @@ struct object *object_test(lua_State *L, int index, enum object_kind kind)
     return o->kind == kind ? o : NULL;
 }
 
+/* Raises an error if the Lua object was created by an earlier call, or if no call is running. The
+ * `tx` object is shared by all calls. */
 void object_check_alive(lua_State *L, const struct object *o)
 {
     const struct policy *p = vm_of(L);
@@ -185,6 +191,8 @@ void object_check_alive(lua_State *L, const struct object *o)
     }
 }
 
+/* Returns the Lua object at `index`. Raises an error if it is of another kind, or if the call that
+ * created it has ended. */
 struct object *object_check(lua_State *L, int index, enum object_kind kind)
 {
     struct object *o = object_test(L, index, kind);
@@ -213,6 +221,8 @@ const struct event *object_event(lua_State *L, int index)
     return vm_event(L, object_check(L, index, OBJECT_EVENT)->event);
 }
 
+/* Returns whether the current user may know that the event exists. A draft event is visible only to
+ * operators and admins who are not acting for a guest, and to work that has no user. */
 bool vm_may_see_event(lua_State *L, const struct event *ev)
 {
     const struct policy_user *user = vm_of(L)->user;
@@ -220,6 +230,8 @@ bool vm_may_see_event(lua_State *L, const struct event *ev)
            !event_is_draft(ev);
 }
 
+/* Returns the event with this ID, or NULL if it does not exist or is hidden from the current
+ * user. */
 const struct event *vm_find_event(lua_State *L, struct span id)
 {
     const struct event *ev = store_event(vm_store(L), id);

@@ -17,8 +17,10 @@ struct object {
     uint64_t epoch; /* Identifies the call that created the object. */
     uint8_t kind;   /* An enum object_kind. */
     uint8_t id_len;
-    uint32_t event;  /* The event's number. */
-    uint32_t number; /* The seat, row or area number. Places mark areas with PLACE_AREA. */
+    uint32_t event; /* The event's number. */
+    /* The number of the seat, row or area. In a place object, an area's number has the flag
+     * PLACE_AREA. */
+    uint32_t number;
     /* For a place (a seat or part of a standing area in an order), the number of tickets. */
     uint32_t count;
     int64_t price; /* For a place, its total price. */
@@ -71,7 +73,8 @@ const struct order *vm_order(lua_State *L, struct span id);
 /* Gets the event and number of a seat, area (PLACE_AREA | area) or place object. Returns false for
  * any other value. */
 bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number);
-/* Like object_place(), but returns false for areas as well. */
+/* Gets the event and seat number of the Lua object at `index`. Returns false unless the object
+ * denotes a numbered seat. */
 bool object_seat(lua_State *L, int index, uint32_t *event, uint32_t *seat);
 
 /* Pushes an object that identifies nothing in the store, such as `tx`. [-0, +1] */

@@ -63,8 +63,8 @@ static int object_newindex(lua_State *L)
 }
 
 /* The __eq metamethod. Places are equal if they denote the same seats, and orders if they have the
- * same ID. Other kinds of object need no comparison, because a cache ensures that there is only one
- * object for each thing. */
+ * same ID. Events, rows, seats and areas need no such comparison, because a cache ensures that each
+ * has only one Lua object. */
 static int object_eq(lua_State *L)
 {
     const struct object *a = lua_touserdata(L, 1), *b = lua_touserdata(L, 2);
@@ -121,6 +121,7 @@ void object_add_methods(lua_State *L, const luaL_Reg *methods)
     }
 }
 
+/* Pushes a table that maps each field name of the Lua objects to its number in `enum field`. */
 void object_push_field_numbers(lua_State *L)
 {
     static const char *const names[] = { "",

@@ -14,8 +14,8 @@ void object_class_open(lua_State *L, enum object_kind kind);
 void object_push_field_numbers(lua_State *L);
 /* Adds the NULL-terminated list of methods to the table on top. [-0, +0] */
 void object_add_methods(lua_State *L, const luaL_Reg *methods);
-/* Raises an error because this kind of object has no field named by the value at index `key`. Never
- * returns. */
+/* Raises the error for reading an unknown field of an object. The field's name is at stack index
+ * `key`. Never returns. */
 int object_no_field(lua_State *L, int kind, int key);
 
 /* All kinds of object (seats, areas, orders and so on) share one list of field names. Reading a

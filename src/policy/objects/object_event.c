@@ -31,6 +31,7 @@ static void push_attributes(lua_State *L, const struct event *ev)
 static void push_time_field(lua_State *L, const struct event *ev, int field)
 {
     struct event_time time;
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, ev->attributes.len / 16 + 1);
     event_time_read(ev->attributes, vm_of(L)->venue_zone, &time);
     if (!time.known || (field != FIELD_starts_at && time.zone[0] == 0)) {
@@ -227,6 +228,7 @@ static void add_run(lua_State *L, int list, const struct event *ev, uint32_t fir
  * aisle. */
 static int event_runs(lua_State *L)
 {
+    enum { OPTION_MIN, OPTION_CATEGORY };
     static const char *const names[] = { "min", "category", NULL };
     const struct event *ev = object_event(L, 1);
     lua_Integer min = 1;
@@ -236,7 +238,7 @@ static int event_runs(lua_State *L)
         luaL_checktype(L, 2, LUA_TTABLE);
         lua_pushnil(L);
         for (int i; (i = vm_fields_next(L, 2, names, "event:runs")) >= 0; lua_pop(L, 1)) {
-            if (i == 0) {
+            if (i == OPTION_MIN) {
                 min = vm_check_integer(L, -1, "min");
             } else {
                 category = chart_find_category(ev->chart, vm_check_span(L, -1, "category"));
@@ -253,13 +255,17 @@ static int event_runs(lua_State *L)
     for (uint32_t r = 0; r < rows; r++) {
         struct chart_row row = chart_row(ev->chart, r);
         uint32_t end = row.first + row.count, start = row.first;
+        /* Count the estimated work toward the script's instruction budget. */
         sandbox_charge(L, row.count / 4 + 1);
         for (uint32_t i = row.first; i < end; i++) {
-            bool fits = store_seat(s, ev, i) == SEAT_FREE &&
-                        (category < 0 || chart_seat_category(ev->chart, i) == category);
-            bool last = i + 1 == end || (chart_seat_flags(ev->chart, i) & CHART_AISLE_AFTER);
-            uint32_t run_end = fits ? i + 1 : i;
-            if (!fits || last) {
+            bool matches = store_seat(s, ev, i) == SEAT_FREE &&
+                           (category < 0 || chart_seat_category(ev->chart, i) == category);
+            bool ends_segment =
+                i + 1 == end || (chart_seat_flags(ev->chart, i) & CHART_AISLE_AFTER);
+            /* The current run is [start, run_end). It ends at a seat that does not match, at an
+             * aisle or at the end of the row. */
+            uint32_t run_end = matches ? i + 1 : i;
+            if (!matches || ends_segment) {
                 if (run_end > start && (lua_Integer)(run_end - start) >= min) {
                     add_run(L, list, ev, start, run_end);
                 }

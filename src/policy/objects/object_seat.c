@@ -53,7 +53,8 @@ static bool layout_field(lua_State *L, const struct event *ev, uint32_t number, 
     }
 }
 
-/* Pushes a field of the Lua object for a seat. Returns false if seats lack that field. */
+/* Pushes a field of the Lua object for a seat. Returns false if the field is unknown or has no
+ * value. */
 bool seat_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);
@@ -98,12 +99,12 @@ static int seat_next(lua_State *L)
     luaL_argcheck(L, step == 1 || step == -1, 2, "1 or -1 expected");
     const struct chart *chart = vm_event(L, event)->chart;
     struct chart_row row = chart_row(chart, chart_seat_row(chart, seat));
-    bool end = step == 1 ? seat + 1 == row.first + row.count : seat == row.first;
-    if (!end && !lua_toboolean(L, 3)) {
+    bool blocked = step == 1 ? seat + 1 == row.first + row.count : seat == row.first;
+    if (!blocked && !lua_toboolean(L, 3)) {
         uint32_t left = step == 1 ? seat : seat - 1;
-        end = (chart_seat_flags(chart, left) & CHART_AISLE_AFTER) != 0;
+        blocked = (chart_seat_flags(chart, left) & CHART_AISLE_AFTER) != 0;
     }
-    if (end) {
+    if (blocked) {
         lua_pushnil(L);
     } else {
         object_push_seat(L, event, step == 1 ? seat + 1 : seat - 1);
@@ -119,26 +120,27 @@ const luaL_Reg seat_methods[] = { { "next", seat_next }, { NULL, NULL } };
  * Returns false if the field is nil. */
 bool place_field(lua_State *L, int index, const struct object *o, int field)
 {
-    bool area = (o->number & PLACE_AREA) != 0;
+    bool is_area = (o->number & PLACE_AREA) != 0;
     /* Make a temporary object for the place's seat or area. Copying the struct omits the flexible
      * member `id`, which seats and areas do not use. */
     struct object base = *o;
     base.number = o->number & ~PLACE_AREA;
     switch (field) {
     case FIELD_seat:
-        if (area) {
+        if (is_area) {
             return false;
         }
         object_push_seat(L, o->event, o->number);
         return true;
     case FIELD_area:
-        if (!area) {
+        if (!is_area) {
             return false;
         }
         object_push_area(L, o->event, base.number);
         return true;
     case FIELD_count: lua_pushinteger(L, o->count); return true;
     case FIELD_price: lua_pushinteger(L, o->price); return true;
+    /* The object's user values 1, 2 and 3 are its type, its data and its answers. */
     case FIELD_type: lua_getiuservalue(L, index, 1); return true;
     case FIELD_data:
     case FIELD_answers:
@@ -146,6 +148,6 @@ bool place_field(lua_State *L, int index, const struct object *o, int field)
             lua_json_decode(L, vm_to_span(L, -1));
         }
         return true;
-    default: return area ? area_field(L, &base, field) : seat_field(L, &base, field);
+    default: return is_area ? area_field(L, &base, field) : seat_field(L, &base, field);
     }
 }

@@ -5,13 +5,15 @@
 #include "policy/objects/object_class.h"
 #include "policy/vm/vm_values.h"
 
-/* event:table(name) returns the table's seats in chart order, or nil if there is no such table. */
+/* event:table(name) returns the seats at the seating table `name` in chart order, or nil if the
+ * chart has no such table. */
 int event_table(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
     struct span name = vm_check_span(L, 2, "the table's name");
     uint32_t n = chart_seats(ev->chart);
     lua_Integer found = 0;
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, n / 8 + 1);
     lua_newtable(L);
     for (uint32_t i = 0; i < n; i++) {
@@ -33,7 +35,8 @@ struct table_use {
     bool taken; /* At least one seat is not free. */
 };
 
-/* Sorts tables by their number of seats, smallest first, and then in chart order. */
+/* Compares seating tables for sorting: by their number of seats, smallest first, and then in chart
+ * order. */
 static int by_size(const void *a, const void *b)
 {
     const struct table_use *x = a, *y = b;
@@ -51,6 +54,7 @@ static uint32_t *rank_tables(lua_State *L, const struct event *ev, bool free_onl
                              int *found)
 {
     uint32_t tables = chart_tables(ev->chart), seats = chart_seats(ev->chart);
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, tables + seats / 4 + 1);
     struct table_use *uses = lua_newuserdatauv(L, (tables + 1) * sizeof *uses, 0);
     uint32_t *ranks = lua_newuserdatauv(L, (tables + 1) * sizeof *ranks, 0);
@@ -69,15 +73,16 @@ static uint32_t *rank_tables(lua_State *L, const struct event *ev, bool free_onl
     *found = 0;
     for (uint32_t t = 0; t < tables; t++) {
         bool wanted = uses[t].seats > 0 && uses[t].seats >= min && !(free_only && uses[t].taken);
-        ranks[uses[t].table] = wanted ? (uint32_t)++ * found : 0;
+        ranks[uses[t].table] = wanted ? (uint32_t)(++(*found)) : 0;
     }
     return ranks;
 }
 
-/* event:tables{free=, min=} returns the seats of each table, smallest table first. `free` selects
- * completely free tables, and `min` those with at least that many seats. */
+/* event:tables{free=, min=} returns a list of seats for each seating table, smallest table first.
+ * `free` selects completely free tables, and `min` those with at least that many seats. */
 int event_tables(lua_State *L)
 {
+    enum { OPTION_FREE, OPTION_MIN };
     static const char *const names[] = { "free", "min", NULL };
     const struct event *ev = object_event(L, 1);
     bool free_only = false;
@@ -87,13 +92,14 @@ int event_tables(lua_State *L)
         luaL_checktype(L, 2, LUA_TTABLE);
         lua_pushnil(L);
         for (int i; (i = vm_fields_next(L, 2, names, "event:tables")) >= 0; lua_pop(L, 1)) {
-            if (i == 0) {
+            if (i == OPTION_FREE) {
                 free_only = lua_toboolean(L, -1);
             } else {
                 min = vm_check_integer(L, -1, "min");
             }
         }
     }
+    /* ranks[t] is the position of the seating table t in the result, or 0 if it is not selected. */
     int found;
     const uint32_t *ranks = rank_tables(L, ev, free_only, min, &found);
     lua_createtable(L, found, 0);
@@ -126,13 +132,16 @@ int event_sections(lua_State *L)
     for (uint32_t r = 0; r < rows;) {
         struct chart_row row = chart_row(ev->chart, r);
         uint32_t section = row.section, first = row.first, counts[SEAT_STATUS_COUNT] = { 0 };
+        /* Count the seats of all consecutive rows of this section. */
         for (; r < rows && (row = chart_row(ev->chart, r)).section == section; r++) {
+            /* Count the estimated work toward the script's instruction budget. */
             sandbox_charge(L, row.count / 8 + 1);
             for (uint32_t i = row.first; i < row.first + row.count; i++) {
                 counts[store_seat(s, ev, i)]++;
             }
         }
-        if (counts[0] + counts[1] + counts[2] + counts[3] == 0) {
+        if (counts[SEAT_FREE] + counts[SEAT_HELD] + counts[SEAT_BOOKED] + counts[SEAT_BLOCKED] ==
+            0) {
             continue;
         }
         lua_createtable(L, 0, 6);
@@ -156,32 +165,35 @@ int event_samples(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
     const struct store *s = vm_store(L);
-    uint32_t n = chart_categories(ev->chart), seats = chart_seats(ev->chart), free = 0;
-    /* For each category, the number of its example seat plus 1, or 0 if there is none yet. */
-    uint32_t *first = lua_newuserdatauv(L, (n + 1) * sizeof(*first), 0);
-    bool *is_free = lua_newuserdatauv(L, (n + 1) * sizeof(*is_free), 0);
-    memset(first, 0, (n + 1) * sizeof(*first));
-    memset(is_free, 0, (n + 1) * sizeof(*is_free));
+    uint32_t categories = chart_categories(ev->chart), seats = chart_seats(ev->chart),
+             free_examples = 0;
+    /* For each category: the number of its example seat plus 1, or PLACE_AREA | area for a standing
+     * area, or 0 if there is no example yet. */
+    uint32_t *example = lua_newuserdatauv(L, (categories + 1) * sizeof(*example), 0);
+    bool *is_free = lua_newuserdatauv(L, (categories + 1) * sizeof(*is_free), 0);
+    memset(example, 0, (categories + 1) * sizeof(*example));
+    memset(is_free, 0, (categories + 1) * sizeof(*is_free));
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, seats / 8 + 1);
-    for (uint32_t i = 0; i < seats && free < n; i++) {
+    for (uint32_t i = 0; i < seats && free_examples < categories; i++) {
         uint32_t category = chart_seat_category(ev->chart, i);
-        if (!is_free[category] && (first[category] == 0 || store_seat(s, ev, i) == SEAT_FREE)) {
-            first[category] = i + 1;
+        if (!is_free[category] && (example[category] == 0 || store_seat(s, ev, i) == SEAT_FREE)) {
+            example[category] = i + 1;
             is_free[category] = store_seat(s, ev, i) == SEAT_FREE;
-            free += is_free[category];
+            free_examples += is_free[category];
         }
     }
     for (uint32_t i = 0; i < chart_areas(ev->chart); i++) {
         uint32_t category = chart_area(ev->chart, i).category;
-        first[category] = first[category] == 0 ? PLACE_AREA | i : first[category];
+        example[category] = example[category] == 0 ? PLACE_AREA | i : example[category];
     }
     lua_newtable(L);
     lua_Integer found = 0;
-    for (uint32_t i = 0; i < n; i++) {
-        if (first[i] & PLACE_AREA) {
-            object_push_area(L, ev->number, first[i] & ~PLACE_AREA);
-        } else if (first[i] > 0) {
-            object_push_seat(L, ev->number, first[i] - 1);
+    for (uint32_t i = 0; i < categories; i++) {
+        if (example[i] & PLACE_AREA) {
+            object_push_area(L, ev->number, example[i] & ~PLACE_AREA);
+        } else if (example[i] > 0) {
+            object_push_seat(L, ev->number, example[i] - 1);
         } else {
             continue;
         }

@@ -14,6 +14,8 @@
 
 #define TRUNCATED_ARG(s) (int)((s).len < 64 ? (s).len : 64), (s).data != NULL ? (s).data : ""
 
+/* Returns the label of a seat, or the name of a standing area if `number` has the flag
+ * PLACE_AREA. */
 struct span place_label(const struct event *ev, uint32_t number)
 {
     return number & PLACE_AREA ? chart_area(ev->chart, number & ~PLACE_AREA).name
@@ -43,6 +45,8 @@ static int reject_unknown_label(lua_State *L, const struct event *ev, struct spa
     return vm_reject_seat(L, &e, label);
 }
 
+/* Raises NOTFOUND for the unknown category `name`, with a hint that lists the event's
+ * categories. */
 int vm_reject_category(lua_State *L, const struct event *ev, struct span name)
 {
     struct error e;
@@ -151,9 +155,9 @@ static void append_place(lua_State *L, struct place_list *list, const struct pla
     if (list->n >= ORDER_SEATS_MAX) {
         vm_rejectf(L, ERR_TOOBIG, "a request can have at most %d places", ORDER_SEATS_MAX);
     }
-    uint64_t at = (uint64_t)p->event << 32 | p->number;
-    list->ascending = list->n == 0 || (list->ascending && at > list->last);
-    list->last = at;
+    uint64_t sort_key = (uint64_t)p->event << 32 | p->number;
+    list->ascending = list->n == 0 || (list->ascending && sort_key > list->last);
+    list->last = sort_key;
     object_push_place(L, p, type, data);
     lua_rawseti(L, list->index, (lua_Integer)++list->n);
 }
@@ -175,45 +179,52 @@ static void append_range(lua_State *L, struct place_list *list, const struct eve
     uint32_t low = first < (uint32_t)last ? first : (uint32_t)last;
     uint32_t high = first < (uint32_t)last ? (uint32_t)last : first;
     for (uint32_t i = low; i <= high; i++) {
-        struct place p = { ev->number, i, 1, 0, 0 };
+        struct place p = { .event = ev->number, .number = i, .count = 1, .type = 0, .price = 0 };
         append_place(L, list, &p, w->type, w->data);
     }
 }
 
-/* Appends to `list` the places that the parsed seat argument `w` denotes. If the argument names no
- * event, its label is looked up in the event `ev` or, if `ev` is NULL, in the order `o`. */
-static void append_seat_argument(lua_State *L, struct place_list *list, const struct seat_word *w,
-                                 const struct event *ev, const struct order *o)
+/* Appends to `list` the places that the parsed seat argument `word` denotes. If the argument names
+ * no event, its label is looked up in the event `ev` or, if `ev` is NULL, in the order `o`. */
+static void append_seat_argument(lua_State *L, struct place_list *list,
+                                 const struct seat_word *word, const struct event *ev,
+                                 const struct order *o)
 {
     uint32_t number = 0;
-    if (w->event.len > 0) {
-        ev = vm_find_event(L, w->event);
+    if (word->event.len > 0) {
+        ev = vm_find_event(L, word->event);
         if (ev == NULL) {
-            vm_rejectf(L, ERR_NOTFOUND, "there is no event '%.*s'", TRUNCATED_ARG(w->event));
+            vm_rejectf(L, ERR_NOTFOUND, "there is no event '%.*s'", TRUNCATED_ARG(word->event));
         }
     }
-    ev = find_place(L, w->label, ev, o, list->script, &number);
-    if (w->to.len > 0) {
-        append_range(L, list, ev, number, w);
+    ev = find_place(L, word->label, ev, o, list->script, &number);
+    if (word->to.len > 0) { /* The argument is a range of seats. */
+        append_range(L, list, ev, number, word);
         return;
     }
-    if (w->count > 1 && !(number & PLACE_AREA)) {
+    if (word->count > 1 && !(number & PLACE_AREA)) {
         vm_rejectf(L, ERR_BADARG, "'%.*s' is a seat, and only areas accept a count",
-                   TRUNCATED_ARG(w->label));
+                   TRUNCATED_ARG(word->label));
     }
-    struct place p = { ev->number, number, w->count > 0 ? w->count : 1, 0, 0 };
-    append_place(L, list, &p, w->type, w->data);
+    struct place p = { .event = ev->number,
+                       .number = number,
+                       .count = word->count > 0 ? word->count : 1,
+                       .type = 0,
+                       .price = 0 };
+    append_place(L, list, &p, word->type, word->data);
 }
 
 /* Appends to `list` the places that the seat argument `word` denotes in the event `ev` or the order
- * `o`. `plain` means that `word` is a bare label. */
+ * `o`. If `plain` is true, `word` is a single label and needs no parsing. */
 void places_resolve(lua_State *L, struct place_list *list, struct span word, bool plain,
                     const struct event *ev, const struct order *o)
 {
     if (plain) {
         uint32_t number = 0;
         ev = find_place(L, word, ev, o, list->script, &number);
-        struct place p = { ev->number, number, 1, 0, 0 };
+        struct place p = {
+            .event = ev->number, .number = number, .count = 1, .type = 0, .price = 0
+        };
         append_place(L, list, &p, span_make(NULL, 0), span_make(NULL, 0));
         return;
     }
@@ -234,14 +245,18 @@ void places_resolve(lua_State *L, struct place_list *list, struct span word, boo
 static struct places *places_init(struct places *p, uint32_t count, struct place *place,
                                   struct span *type)
 {
-    *p = (struct places){ count, false, place, type, NULL };
+    *p = (struct places){
+        .count = count, .typed = false, .place = place, .type = type, .data = NULL
+    };
     memset(place, 0, count * sizeof(*place));
     memset(type, 0, count * sizeof(*type));
     return p;
 }
 
+/* Allocates a list of `count` zeroed places, and pushes the userdata that owns it. [-0, +1] */
 struct places *places_new(lua_State *L, uint32_t count)
 {
+    /* One allocation holds the struct, then the places, and then their ticket types. */
     size_t bytes = sizeof(struct places) + count * (sizeof(struct place) + sizeof(struct span));
     struct places *p = lua_newuserdatauv(L, bytes, 1);
     struct place *place = (struct place *)(p + 1);
@@ -279,6 +294,7 @@ static void set_place_data(lua_State *L, struct places *out, uint32_t i, int anc
         memset(out->data, 0, out->count * sizeof(*out->data));
         lua_rawseti(L, anchors, 0);
     }
+    /* In the table, key 0 holds the array, and the negative keys hold the places' data. */
     out->data[i] = vm_to_span(L, -1);
     lua_rawseti(L, anchors, -(lua_Integer)i - 1);
 }
@@ -303,6 +319,7 @@ static void place_of_object(lua_State *L, struct places *out, uint32_t i, int an
         return;
     }
     int top = lua_gettop(L);
+    /* A place object's user values, if it has any, are 1: its ticket type and 2: its data. */
     int type = lua_getiuservalue(L, top, 1);
     if (type == LUA_TSTRING) {
         set_place_type(L, out, i, anchors);
@@ -327,11 +344,12 @@ static struct span push_json_text(lua_State *L)
  * object. */
 static void place_of_table(lua_State *L, const struct event *ev)
 {
+    enum { OPTION_SEAT, OPTION_AREA, OPTION_EVENT, OPTION_TYPE, OPTION_COUNT, OPTION_DATA };
     static const char *const names[] = { "seat", "area", "event", "type", "count", "data", NULL };
     int table = lua_gettop(L);
-    struct place p = { 0, 0, 1, 0, 0 };
+    struct place p = { .event = 0, .number = 0, .count = 1, .type = 0, .price = 0 };
     struct span label = { NULL, 0 }, type = { NULL, 0 }, data = { NULL, 0 };
-    bool known = false;
+    bool has_object = false;
     lua_getfield(L, table, "event");
     if (!lua_isnil(L, -1)) {
         ev = vm_check_event(L, -1);
@@ -342,23 +360,23 @@ static void place_of_table(lua_State *L, const struct event *ev)
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, table, names, "a seat")) >= 0; lua_pop(L, 1)) {
         const struct object *o = lua_touserdata(L, -1);
-        /* `i` is the field's position in `names`, so 0 and 1 are `seat` and `area`. */
-        if (i <= 1 && o != NULL && (o->kind == OBJECT_SEAT || o->kind == OBJECT_AREA)) {
+        /* The first two options, `seat` and `area`, accept an object or a label. */
+        if (i <= OPTION_AREA && o != NULL && (o->kind == OBJECT_SEAT || o->kind == OBJECT_AREA)) {
             (void)object_check(L, -1, (enum object_kind)o->kind);
             p.event = o->event;
             p.number = o->kind == OBJECT_AREA ? o->number | PLACE_AREA : o->number;
-            known = true;
-        } else if (i <= 1 && object_test(L, -1, OBJECT_PLACE) != NULL) {
+            has_object = true;
+        } else if (i <= OPTION_AREA && object_test(L, -1, OBJECT_PLACE) != NULL) {
             o = object_check(L, -1, OBJECT_PLACE);
             p.event = o->event;
             p.number = o->number;
             p.count = o->count;
-            known = true;
-        } else if (i <= 1) {
+            has_object = true;
+        } else if (i <= OPTION_AREA) {
             label = vm_check_span(L, -1, "seat");
-        } else if (i == 3) {
+        } else if (i == OPTION_TYPE) {
             type = vm_check_span(L, -1, "type");
-        } else if (i == 4) {
+        } else if (i == OPTION_COUNT) {
             lua_Integer n = vm_check_integer(L, -1, "count");
             if (n < 1 || n > ORDER_SEATS_MAX) {
                 vm_rejectf(L, ERR_BADARG, "a count must be between 1 and %d", ORDER_SEATS_MAX);
@@ -366,7 +384,7 @@ static void place_of_table(lua_State *L, const struct event *ev)
             p.count = (uint32_t)n;
         }
     }
-    if (!known) {
+    if (!has_object) {
         if (label.len == 0) {
             luaL_error(L, "a seat needs 'seat' or 'area'");
         }
@@ -385,6 +403,7 @@ static void resolve_to_objects(lua_State *L, int index, const struct event *ev)
     lua_Integer total = (lua_Integer)lua_rawlen(L, index);
     for (lua_Integer i = 1; i <= total; i++) {
         int type = lua_rawgeti(L, index, i);
+        /* A string may denote several seats, which places_resolve() appends to the list itself. */
         if (type == LUA_TSTRING) {
             places_resolve(L, &list, vm_to_span(L, -1), false, ev, NULL);
             lua_pop(L, 1);
@@ -412,13 +431,16 @@ static bool contains_only_objects(lua_State *L, int index, lua_Integer n)
     return objects;
 }
 
+/* Reads the seat or the list of seats at stack index `index`. Labels are looked up in `ev`, which
+ * may be NULL. [-0, +1] */
 struct places *places_read(lua_State *L, int index, const struct event *ev)
 {
     return places_read_into(L, index, ev, NULL);
 }
 
-/* Reads the seat or the list of seats at stack index `index` into a struct places. Rejects the
- * request if the list is empty. */
+/* Reads the seat or the list of seats at stack index `index` into a struct places. Uses `storage`
+ * if it is not NULL and the places fit into it. Rejects the request if the list is empty. Pushes
+ * one value, which keeps the result alive. */
 struct places *places_read_into(lua_State *L, int index, const struct event *ev,
                                 struct places_storage *storage)
 {
@@ -443,10 +465,12 @@ struct places *places_read_into(lua_State *L, int index, const struct event *ev,
     if (n > ORDER_SEATS_MAX) {
         vm_rejectf(L, ERR_TOOBIG, "a request can have at most %d places", ORDER_SEATS_MAX);
     }
-    bool own = storage == NULL || n > PLACES_INLINE_MAX;
+    bool allocates = storage == NULL || n > PLACES_INLINE_MAX;
     struct places *p =
-        own ? places_new(L, (uint32_t)n)
-            : places_init(&storage->places, (uint32_t)n, storage->place, storage->type);
+        allocates ? places_new(L, (uint32_t)n)
+                  : places_init(&storage->places, (uint32_t)n, storage->place, storage->type);
+    /* Reserve a stack slot for the table that keeps the places' strings alive. It is created only
+     * when needed. */
     lua_pushnil(L);
     int anchors = lua_gettop(L);
     for (uint32_t i = 0; i < (uint32_t)n; i++) {
@@ -454,12 +478,13 @@ struct places *places_read_into(lua_State *L, int index, const struct event *ev,
         place_of_object(L, p, i, anchors);
         lua_pop(L, 1);
     }
-    if (own) {
-        lua_setiuservalue(L, -2, 1);
+    if (allocates) {
+        lua_setiuservalue(L, -2, 1); /* Attach that table to the userdata. */
     }
     return p;
 }
 
+/* Pushes a Lua list with one place object for each place in `p`. [-0, +1] */
 void places_push(lua_State *L, const struct places *p)
 {
     lua_createtable(L, (int)p->count, 0);
@@ -485,6 +510,8 @@ void places_push_order(lua_State *L, const struct order *o)
     struct span data = store_order_field(s, o, ORDER_TICKET_DATA);
     struct span answers = store_order_field(s, o, ORDER_TICKET_ANSWERS);
     lua_createtable(L, o->places_count, 0);
+    /* `ticket` is the position of the place's first ticket in the order. A place with several
+     * tickets gets no answers, because each ticket has its own. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         struct span type = { NULL, 0 };
         if (o->places[i].type != 0) {
@@ -498,6 +525,7 @@ void places_push_order(lua_State *L, const struct order *o)
     }
 }
 
+/* Returns a copy of the order's places, and pushes the userdata that owns it. [-0, +1] */
 struct places *places_of_order(lua_State *L, const struct order *o)
 {
     if (o->places_count == 0) {
@@ -505,7 +533,7 @@ struct places *places_of_order(lua_State *L, const struct order *o)
     }
     places_push_order(L, o);
     struct places *p = places_read(L, -1, NULL);
-    lua_remove(L, -2);
+    lua_remove(L, -2); /* Drop the intermediate Lua list. */
     return p;
 }
 
@@ -530,20 +558,20 @@ static bool same_type(const struct places *a, uint32_t i, const struct places *b
     return span_eq(a->type[i], b->type[k]);
 }
 
-/* Subtracts the matching places of `other` from place `i` of `out`. left[k] is the number of
+/* Subtracts the matching places of `other` from place `i` of `out`. unmatched[k] is the number of
  * tickets in place k of `other` that are still unmatched. If `typed` is true, the ticket types must
  * match too. */
 static void subtract_matches(struct places *out, uint32_t i, const struct places *other,
-                             uint32_t *left, bool typed)
+                             uint32_t *unmatched, bool typed)
 {
     struct place *p = &out->place[i];
     for (uint32_t k = 0; k < other->count && p->count > 0; k++) {
-        if (left[k] > 0 && same_place(p, &other->place[k]) &&
+        if (unmatched[k] > 0 && same_place(p, &other->place[k]) &&
             (!typed || same_type(out, i, other, k))) {
-            uint32_t n = p->count < left[k] ? p->count : left[k];
+            uint32_t n = p->count < unmatched[k] ? p->count : unmatched[k];
             p->price -= p->price / p->count * n;
             p->count -= n;
-            left[k] -= n;
+            unmatched[k] -= n;
         }
     }
 }
@@ -568,7 +596,7 @@ static void drop_empty(struct places *out)
 struct places *places_minus(lua_State *L, const struct places *all, const struct places *other)
 {
     struct places *out = places_new(L, all->count);
-    uint32_t *left = lua_newuserdatauv(L, (other->count + 1) * sizeof(*left), 0);
+    uint32_t *unmatched = lua_newuserdatauv(L, (other->count + 1) * sizeof(*unmatched), 0);
     memcpy(out->place, all->place, all->count * sizeof(*out->place));
     memcpy(out->type, all->type, all->count * sizeof(*out->type));
     if (all->data != NULL) {
@@ -576,13 +604,14 @@ struct places *places_minus(lua_State *L, const struct places *all, const struct
         memcpy(out->data, all->data, all->count * sizeof(*out->data));
         lua_setiuservalue(L, -2, 1);
     }
+    /* unmatched[k] is the number of tickets of other->place[k] that are still to be subtracted. */
     for (uint32_t k = 0; k < other->count; k++) {
-        left[k] = other->place[k].count;
+        unmatched[k] = other->place[k].count;
     }
     /* First subtract places with the same ticket type, and then those with any type. */
     for (int typed = 1; typed >= 0; typed--) {
         for (uint32_t i = 0; i < out->count; i++) {
-            subtract_matches(out, i, other, left, typed != 0);
+            subtract_matches(out, i, other, unmatched, typed != 0);
         }
     }
     lua_pop(L, 1);

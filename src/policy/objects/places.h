@@ -12,8 +12,10 @@ struct places {
     uint32_t count;
     bool typed; /* At least one place has a ticket type. */
     struct place *place;
-    struct span *type; /* Each place's ticket type. The userdata keeps the strings alive. */
-    /* Each place's JSON data, or NULL if no place has any. The userdata keeps the strings alive. */
+    /* Each place's ticket type. The Lua userdata that owns this struct keeps the strings alive. */
+    struct span *type;
+    /* Each place's custom JSON data, or NULL if no place has any. The Lua userdata that owns this
+     * struct keeps the strings alive. */
     struct span *data;
 };
 static inline struct span place_data(const struct places *p, uint32_t i)
@@ -79,8 +81,9 @@ int vm_reject_category(lua_State *L, const struct event *ev, struct span name)
 
 /* ---- A command's `req` table (request_table.c) ----------------------------------------------- */
 
-/* Pushes a table of the current call's arguments by name, resolved against the store. Raises
- * NOTFOUND if an argument names something that does not exist. [-0, +1] */
+/* Pushes a table of the current command's arguments by name. IDs and labels are converted to event,
+ * order and seat objects. Raises NOTFOUND if an argument names something that does not exist.
+ * [-0, +1] */
 void request_table_push(lua_State *L);
 
 #endif

@@ -27,7 +27,7 @@ static bool has_category(const struct event *ev, struct span name)
 
 /* Raises NOTFOUND unless the seat category `name` exists. The category is looked up in the event
  * that an earlier argument of the request names, or in the events of the order that an earlier
- * argument names. */
+ * argument names. If there is no such event, nothing is checked. */
 static void check_category(lua_State *L, struct span name, const struct context *c)
 {
     const struct event *ev = c->ev;
@@ -41,7 +41,8 @@ static void check_category(lua_State *L, struct span name, const struct context 
     }
 }
 
-/* Pushes one argument as a Lua value, resolving events and orders to objects. [-0, +1] */
+/* Pushes one of a command's arguments as a Lua value, resolving events and orders to objects.
+ * Remembers such an event or order in `c`, for looking up later seat arguments. [-0, +1] */
 static void push_value(lua_State *L, const struct call_value *v, struct context *c)
 {
     struct store *s = vm_of(L)->store;
@@ -93,7 +94,7 @@ static bool same_type(lua_State *L, int list, uint32_t i, uint32_t k)
     const uint32_t at[] = { i, k };
     for (int n = 0; n < 2; n++) {
         lua_rawgeti(L, list, (lua_Integer)at[n] + 1);
-        (void)lua_getiuservalue(L, -1, 1);
+        (void)lua_getiuservalue(L, -1, 1); /* The place object's ticket type. */
     }
     bool same = lua_rawequal(L, -3, -1) != 0;
     lua_pop(L, 4);
@@ -119,8 +120,8 @@ static void reject_duplicate(lua_State *L, const struct object *o)
  * then appear once as a source and once as a destination, and an area any number of times. */
 static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
 {
-    const struct object *few[16];
-    const struct object **seen = few;
+    const struct object *small_buffer[16];
+    const struct object **seen = small_buffer;
     uint32_t step = pairs ? 2 : 1;
     if (n > 16) {
         seen = lua_newuserdatauv(L, n * sizeof(const struct object *), 0);
@@ -129,10 +130,12 @@ static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
         lua_rawgeti(L, list, (lua_Integer)i + 1);
         const struct object *o = seen[i] = lua_touserdata(L, -1);
         lua_pop(L, 1);
-        bool area = (o->number & PLACE_AREA) != 0;
-        for (uint32_t k = i % step; k < i && !(area && pairs); k += step) {
+        bool is_area = (o->number & PLACE_AREA) != 0;
+        /* Compare with the earlier places. With `pairs`, compare only with those in the same
+         * role. */
+        for (uint32_t k = i % step; k < i && !(is_area && pairs); k += step) {
             if (seen[k]->number == o->number && seen[k]->event == o->event &&
-                (!area || same_type(L, list, i, k))) {
+                (!is_area || same_type(L, list, i, k))) {
                 reject_duplicate(L, o);
             }
         }
@@ -152,6 +155,7 @@ static void push_seats(lua_State *L, const struct call *call, size_t i, size_t e
         const struct call_value *v = &call->values[k];
         places_resolve(L, &list, v->text, v->plain, c->ev, c->order);
     }
+    /* A strictly ascending list cannot have duplicates. */
     if (!list.ascending) {
         check_duplicates(L, list.index, list.n, def->pairs);
     }
@@ -164,7 +168,7 @@ static void push_seats(lua_State *L, const struct call *call, size_t i, size_t e
     }
 }
 
-/* Pushes an argument's name with hyphens replaced by underscores. */
+/* Pushes the name of a command's argument, with hyphens replaced by underscores. */
 static void push_name(lua_State *L, const char *name)
 {
     if (strchr(name, '-') == NULL) {
@@ -178,17 +182,19 @@ static void push_name(lua_State *L, const char *name)
  * `req` table on top of the stack. */
 static void push_empty_lists(lua_State *L, const struct call *call)
 {
-    const struct arg_def *many = NULL;
+    /* Find the last positional argument, if it is repeatable (`many`). Then clear it if the call
+     * has a value for it. */
+    const struct arg_def *omitted = NULL;
     for (size_t i = 0; i < call->def->args_count && !call->def->args[i].option; i++) {
-        many = call->def->args[i].many ? &call->def->args[i] : NULL;
+        omitted = call->def->args[i].many ? &call->def->args[i] : NULL;
     }
-    for (size_t i = 0; many != NULL && i < call->values_count; i++) {
-        if (call->values[i].def == many) {
-            many = NULL;
+    for (size_t i = 0; omitted != NULL && i < call->values_count; i++) {
+        if (call->values[i].def == omitted) {
+            omitted = NULL;
         }
     }
-    if (many != NULL) {
-        push_name(L, many->name);
+    if (omitted != NULL) {
+        push_name(L, omitted->name);
         lua_newtable(L);
         lua_rawset(L, -3);
     }
@@ -199,6 +205,7 @@ static int count_names(const struct call *call)
 {
     int n = 0;
     for (size_t i = 0; i < call->values_count; i++) {
+        /* The values of a repeated argument are adjacent, and share one field. */
         n += i == 0 || call->values[i].def != call->values[i - 1].def;
     }
     return n;
@@ -213,6 +220,7 @@ void request_table_push(lua_State *L)
     lua_createtable(L, 0, count_names(call));
     for (size_t i = 0; i < call->values_count;) {
         const struct arg_def *def = call->values[i].def;
+        /* The values [i, end) all belong to the argument `def`. */
         size_t end = i + 1;
         while (end < call->values_count && call->values[end].def == def) {
             end++;

@@ -12,6 +12,7 @@ uint32_t charge_tickets(const struct charge *c, const struct place *places, uint
 {
     uint32_t n = 0;
     for (uint32_t i = 0; i < count; i++) {
+        /* Event 0 means all events, and `skip_free` exempts tickets that cost nothing. */
         if ((c->event == 0 || places[i].event == c->event) &&
             !(c->skip_free && places[i].price == 0)) {
             n += places[i].count;
@@ -23,13 +24,16 @@ uint32_t charge_tickets(const struct charge *c, const struct place *places, uint
 /* Returns price * rate / whole for a nonnegative price, rounding halves away from zero. */
 static int64_t share_of(int64_t price, int64_t rate, int64_t whole)
 {
-    int64_t size = rate < 0 ? -rate : rate;
-    int64_t share = price / whole * size + (price % whole * size * 2 + whole) / (whole * 2);
+    int64_t magnitude = rate < 0 ? -rate : rate;
+    /* Divide the price first, so that the product cannot overflow. Only the remainder needs
+     * rounding. */
+    int64_t share =
+        price / whole * magnitude + (price % whole * magnitude * 2 + whole) / (whole * 2);
     return rate < 0 ? -share : share;
 }
 
-/* Returns the combined rate of charge `i` and of its neighbors in the list that are also included
- * in the price, such as several taxes on one net amount. */
+/* Returns the sum of the rates of charge `i`, which is included in the price, and of the adjacent
+ * included charges of the same event. An example is several taxes on one net amount. */
 static int64_t included_rate(const struct charges *c, uint32_t i)
 {
     uint32_t event = c->list[i].event;
@@ -52,24 +56,30 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
      * the current percentage applies to. */
     int64_t sum = 0, base = 0, percent_base = 0;
     for (uint32_t i = 0; i < c->count; i++) {
-        const struct charge *one = &c->list[i];
-        if (i == 0 || one->event != one[-1].event) {
+        const struct charge *charge = &c->list[i];
+        /* The charges are grouped by event. Each group starts from the price of that event's
+         * places. */
+        if (i == 0 || charge->event != charge[-1].event) {
             base = 0;
             for (uint32_t k = 0; k < count; k++) {
-                base += one->event == 0 || places[k].event == one->event ? places[k].price : 0;
+                base +=
+                    charge->event == 0 || places[k].event == charge->event ? places[k].price : 0;
             }
             base = base < 0 ? 0 : base; /* Older releases could leave negative prices. */
             percent_base = base;
         }
-        percent_base = one->same_base ? percent_base : base;
-        uint32_t tickets = charge_tickets(one, places, count);
-        int64_t amount = one->price * (one->per_ticket ? tickets : tickets > 0);
-        if (one->rate != 0) {
-            amount = share_of(percent_base, one->rate,
-                              FULL_RATE + (one->included ? included_rate(c, i) : 0));
+        percent_base = charge->same_base ? percent_base : base;
+        uint32_t tickets = charge_tickets(charge, places, count);
+        /* A fixed charge is due per ticket, or once if it applies to any ticket. */
+        int64_t amount = charge->price * (charge->per_ticket ? tickets : tickets > 0);
+        if (charge->rate != 0) {
+            /* An included percentage, such as VAT, is extracted from an amount that contains it. */
+            amount = share_of(percent_base, charge->rate,
+                              FULL_RATE + (charge->included ? included_rate(c, i) : 0));
         }
         out[i] = amount;
-        if (!one->included) {
+        if (!charge->included) {
+            /* A discount cannot make the price negative. */
             out[i] = amount < -base ? -base : amount;
             base += out[i];
             sum += out[i];
@@ -107,6 +117,7 @@ void charges_put(struct buf *out, const struct charges *c)
     }
 }
 
+/* Decodes the charges (fees, taxes and discounts) that are stored in an order into `out`. */
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out)
 {
     struct span rows = store_order_field(s, o, ORDER_CHARGES);
@@ -115,21 +126,21 @@ void charges_of_order(const struct store *s, const struct order *o, struct charg
     while (rows.len > 0 && out->count < ORDER_CHARGES_MAX &&
            order_row_next(ORDER_CHARGES, &rows, &row) &&
            row.text[CHARGE_TEXT].len <= CHARGE_TEXT_BYTES_MAX) {
-        struct charge *one = &out->list[out->count++];
+        struct charge *charge = &out->list[out->count++];
         int64_t flags = row.number[CHARGE_FLAGS];
-        one->text_len = (uint8_t)row.text[CHARGE_TEXT].len;
-        if (one->text_len > 0) {
-            memcpy(one->text, row.text[CHARGE_TEXT].data, one->text_len);
+        charge->text_len = (uint8_t)row.text[CHARGE_TEXT].len;
+        if (charge->text_len > 0) {
+            memcpy(charge->text, row.text[CHARGE_TEXT].data, charge->text_len);
         }
-        one->price = row.number[CHARGE_PRICE];
-        one->rate = (int32_t)row.number[CHARGE_RATE];
-        one->event = (uint32_t)row.number[CHARGE_EVENT];
-        one->per_ticket = (flags & PER_TICKET) != 0;
-        one->included = (flags & INCLUDED) != 0;
-        one->kept = (flags & KEPT) != 0;
-        one->same_base = (flags & SAME_BASE) != 0;
-        one->skip_free = (flags & SKIP_FREE) != 0;
-        one->split_off = (flags & SPLIT_OFF) != 0;
+        charge->price = row.number[CHARGE_PRICE];
+        charge->rate = (int32_t)row.number[CHARGE_RATE];
+        charge->event = (uint32_t)row.number[CHARGE_EVENT];
+        charge->per_ticket = (flags & PER_TICKET) != 0;
+        charge->included = (flags & INCLUDED) != 0;
+        charge->kept = (flags & KEPT) != 0;
+        charge->same_base = (flags & SAME_BASE) != 0;
+        charge->skip_free = (flags & SKIP_FREE) != 0;
+        charge->split_off = (flags & SPLIT_OFF) != 0;
     }
 }
 
@@ -146,11 +157,12 @@ static bool have_same_text(const struct charge *a, const struct charge *b)
 void charges_keep_split_off(struct charges *computed, const struct charges *stored)
 {
     for (uint32_t i = 0; i < computed->count; i++) {
-        struct charge *one = &computed->list[i];
-        for (uint32_t k = 0; k < stored->count && one->rate == 0 && !one->per_ticket; k++) {
-            if (stored->list[k].split_off && have_same_text(one, &stored->list[k])) {
-                one->split_off = true;
-                one->price = 0;
+        struct charge *charge = &computed->list[i];
+        /* Only a fixed per-order charge can be marked. */
+        for (uint32_t k = 0; k < stored->count && charge->rate == 0 && !charge->per_ticket; k++) {
+            if (stored->list[k].split_off && have_same_text(charge, &stored->list[k])) {
+                charge->split_off = true;
+                charge->price = 0;
             }
         }
     }
@@ -174,6 +186,7 @@ static uint32_t find_charge(const struct charges *c, const struct charge *like)
 static void insert_charge(struct charges *stored, const struct charges *after, uint32_t i)
 {
     uint32_t at = stored->count;
+    /* Find the first of the following charges that `stored` has. If there is none, append. */
     for (uint32_t k = i + 1; k < after->count && at == stored->count; k++) {
         at = find_charge(stored, &after->list[k]);
     }
@@ -189,6 +202,8 @@ bool charges_apply_difference(struct charges *stored, const struct charges *prev
                               const struct charges *after)
 {
     bool changed = false;
+    /* Remove the charges that no longer apply. find_charge() returns the list's count if the list
+     * lacks the charge. */
     for (uint32_t i = 0; i < previous->count; i++) {
         uint32_t k = find_charge(stored, &previous->list[i]);
         if (k < stored->count && find_charge(after, &previous->list[i]) == after->count) {
@@ -198,6 +213,7 @@ bool charges_apply_difference(struct charges *stored, const struct charges *prev
                     (stored->count - k) * sizeof stored->list[k]);
         }
     }
+    /* Adjust the charges that are in all three lists, and add those that are only in `after`. */
     for (uint32_t i = 0; i < after->count; i++) {
         const struct charge *now = &after->list[i];
         uint32_t before = find_charge(previous, now), k = find_charge(stored, now);

@@ -10,9 +10,13 @@
 #include "store/store.h"
 
 struct charge {
-    int64_t price;  /* In minor units; negative for a discount, 0 for a percentage. */
-    int32_t rate;   /* In thousandths of a percent; 0 for a fixed price. */
-    uint32_t event; /* Number of the event that it applies to, or 0 for all. */
+    /* The charge's fixed amount in minor currency units. It is negative for a discount, and 0 if
+     * the charge is a percentage. */
+    int64_t price;
+    /* The charge's percentage in thousandths of a percent, or 0 if the charge has a fixed price. */
+    int32_t rate;
+    /* The number of the event that the charge applies to, or 0 for all of the order's events. */
+    uint32_t event;
     bool per_ticket;
     bool included;  /* The charge is already part of the price, like VAT, and adds nothing. */
     bool kept;      /* The charge is not refundable. */

@@ -22,7 +22,7 @@ static void push_line(lua_State *L, const struct order_line *line)
         vm_push_span(L, line->event_id);
         lua_setfield(L, -2, "event");
     }
-    if (line->text.len > 0) {
+    if (line->text.len > 0) { /* Only the line of a charge has a text. */
         vm_push_span(L, line->text);
         lua_setfield(L, -2, "text");
     } else if (line->event_id.len > 0) {
@@ -39,7 +39,7 @@ static void push_line(lua_State *L, const struct order_line *line)
     if (line->included != 0) {
         set_integer(L, "included", line->included);
     }
-    if (line->kept) {
+    if (line->kept) { /* The venue keeps this amount if the order is cancelled. */
         lua_pushboolean(L, 0);
         lua_setfield(L, -2, "refundable");
     }
@@ -78,8 +78,8 @@ static bool push_ms(lua_State *L, uint64_t ms)
     return true;
 }
 
-/* Pushes a field of the Lua object for an order. Returns false if orders lack that field. Only `id`
- * can be read after the order has been dropped from the store. */
+/* Pushes a field of the Lua object for an order. Returns false if the field is unknown or has no
+ * value. Only `id` can be read after the order has been dropped from the store. */
 bool order_field(lua_State *L, const struct object *o, int field)
 {
     struct store *s = vm_store(L);

@@ -41,13 +41,14 @@ static uint32_t only_event_number(const struct order *o)
     return event;
 }
 
-/* Merges `line` into a matching line, or appends it if there is none. */
+/* Merges the price line `line` into a matching line of `out`, or appends it if there is none. */
 static void add_place(struct order_lines *out, const struct order_line *line)
 {
     uint32_t k = 0;
     while (k < out->count && !same_line(&out->line[k], line)) {
         k++;
     }
+    /* If the list is full, merge into its last line, which then has no single ticket price. */
     if (k == out->count && k == PLACE_LINES_MAX) {
         k--;
         out->line[k].each = 0;
@@ -60,7 +61,8 @@ static void add_place(struct order_lines *out, const struct order_line *line)
     }
 }
 
-/* Appends a line for each charge with a nonzero amount, and returns their total. */
+/* Appends a price line for each charge (fee, tax or discount) with a nonzero amount, and returns
+ * the sum that the charges add to the order's price. */
 static int64_t add_charges(const struct store *s, const struct order *o, struct order_lines *out)
 {
     int64_t amounts[ORDER_CHARGES_MAX];
@@ -71,8 +73,9 @@ static int64_t add_charges(const struct store *s, const struct order *o, struct 
     int64_t sum = charges_amounts(&out->charges, o->places, o->places_count, amounts);
     for (uint32_t i = 0; i < out->charges.count; i++) {
         const struct charge *c = &out->charges.list[i];
-        int64_t total = c->included ? 0 : amounts[i];
+        int64_t total = c->included ? 0 : amounts[i]; /* An included charge adds nothing. */
         uint32_t tickets = c->per_ticket ? charge_tickets(c, o->places, o->places_count) : 1;
+        /* Show "tickets x price" only if that product equals the total, and otherwise one item. */
         uint32_t count = tickets > 0 && total == c->price * tickets ? tickets : 1;
         if (amounts[i] != 0) {
             out->line[out->count++] =
@@ -106,7 +109,7 @@ static struct span find_event_id(const struct store *s, const struct order_lines
 /* Breaks an order's price down into lines, as on a receipt. */
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out)
 {
-    int64_t left = o->price;
+    int64_t unexplained = o->price;
     const struct event *ev = NULL;
     out->count = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
@@ -123,21 +126,22 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
         if (ev != NULL) {
             line.event_id = ev->id;
             line.category = chart_category_name(ev->chart, place_category(ev, p->number));
-        } else {
+        } else { /* The event has been removed. */
             struct place_names names = removed_place_names(s, o, i);
             line.event_id = names.event;
             line.category = names.category;
         }
-        left -= p->price;
+        unexplained -= p->price;
         add_place(out, &line);
     }
     uint32_t ticket_lines = out->count;
-    left -= add_charges(s, o, out);
-    if (left != 0) {
+    unexplained -= add_charges(s, o, out);
+    /* Whatever the places and charges do not account for is a manual adjustment. */
+    if (unexplained != 0) {
         out->line[out->count++] = (struct order_line){ .event = only_event_number(o),
                                                        .count = 1,
-                                                       .each = left,
-                                                       .total = left,
+                                                       .each = unexplained,
+                                                       .total = unexplained,
                                                        .text = span_of("adjustment") };
     }
     for (uint32_t i = ticket_lines; i < out->count; i++) {
@@ -149,16 +153,20 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
 int64_t order_refund(const struct store *s, const struct order *o)
 {
     struct charges charges;
-    int64_t amounts[ORDER_CHARGES_MAX], kept = 0;
+    int64_t amounts[ORDER_CHARGES_MAX], non_refundable = 0;
     charges_of_order(s, o, &charges);
     (void)charges_amounts(&charges, o->places, o->places_count, amounts);
     for (uint32_t i = 0; i < charges.count; i++) {
         const struct charge *c = &charges.list[i];
-        kept += c->kept && !c->included && amounts[i] > 0 ? amounts[i] : 0;
+        /* `kept` marks a non-refundable charge. Discounts and charges that are included in the
+         * ticket prices never reduce the refund. */
+        non_refundable += c->kept && !c->included && amounts[i] > 0 ? amounts[i] : 0;
     }
-    return o->price > kept ? o->price - kept : 0;
+    return o->price > non_refundable ? o->price - non_refundable : 0;
 }
 
+/* Returns the currency of the order's first event, even if that event has been removed. Returns an
+ * empty span if there is none. */
 struct span order_currency(const struct store *s, const struct order *o)
 {
     if (o->places_count == 0) {

@@ -18,7 +18,8 @@ static const uint8_t *cluster_key(const struct store *s)
     return key.len == TICKET_KEY_BYTES ? (const uint8_t *)key.data : NULL;
 }
 
-/* Returns whether the cluster issues ticket codes and the order `o` can have them. */
+/* Returns whether the order `o` can have ticket codes. That requires the cluster's ticket key, and
+ * an order ID of the standard length, because the ID is part of each code. */
 bool tickets_enabled(const struct store *s, const struct order *o)
 {
     return o->id_len == ORDER_ID_BYTES && cluster_key(s) != NULL;
@@ -28,7 +29,7 @@ bool tickets_enabled(const struct store *s, const struct order *o)
 static bool tickets_id_admits(const struct store *s, const struct order *o)
 {
     struct order_row state;
-    if (!order_typed(o) || !tickets_enabled(s, o)) {
+    if (!order_typed(o) || !tickets_enabled(s, o)) { /* An older order has no ticket codes. */
         return true;
     }
     (void)store_order_row(s, o, ORDER_TICKET_STATE, &state);
@@ -68,10 +69,10 @@ struct tickets *tickets_read(lua_State *L, const struct order *o)
     for (uint32_t i = 0; i < o->places_count; i++) {
         for (uint32_t k = 0; k < o->places[i].count; k++) {
             all->ticket[all->count].place = o->places[i];
-            read_ticket(o, rows[all->count], all);
+            read_ticket(o, rows[all->count], all); /* This increments all->count. */
         }
     }
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Drop `rows`. */
     return all;
 }
 
@@ -175,8 +176,10 @@ static const struct order *next_holder(const struct store *s, const char *issuer
     }
 }
 
-/* Implements tx:ticket(code), which returns the order that has a ticket and the ticket's position
- * in it, or nil and the reason why there is none. See order_tickets.h. */
+/* Implements tx:ticket(code), which returns the order that has the ticket with this code, and the
+ * ticket's position in that order. If `code` is an order ID that admits the whole order, or the ID
+ * of an order that is not booked, it returns only the order. Otherwise it returns nil and the
+ * reason: "order_id", "unknown" or "void". */
 int tx_ticket(lua_State *L)
 {
     object_check_tx(L);
@@ -194,6 +197,8 @@ int tx_ticket(lua_State *L)
         o = store_order(s, span_make(id.order, ORDER_ID_BYTES));
         o = o != NULL ? o : next_holder(s, id.order, &key);
     }
+    /* Look in the order that issued the ticket, and then in the orders that received its
+     * tickets. */
     for (; o != NULL; o = next_holder(s, id.order, &key)) {
         problem = "void";
         uint32_t position = position_in(L, o, &id);

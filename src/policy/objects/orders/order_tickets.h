@@ -32,7 +32,8 @@ struct tickets {
     /* True if the order stores every ticket's ID. False if some ticket's ID had to be derived from
      * the ticket's position. */
     bool stored;
-    bool id_admits; /* The order's ID is accepted as a ticket for all of its places. */
+    bool id_admits; /* The order's ID can be scanned as a ticket, and admits everyone in the order.
+                     */
     uint32_t count;
     struct ticket ticket[];
 };
