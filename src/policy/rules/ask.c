@@ -4,7 +4,8 @@
 #include "policy/rules/request_answers.h"
 #include "policy/vm/vm_values.h"
 
-/* Returns whether there are places and all belong to one event, which is the usual case. */
+/* Returns whether the list is not empty and all its places belong to one event, which is the usual
+ * case. */
 static bool at_one_event(const struct places *p)
 {
     for (uint32_t i = 1; i < p->count; i++) {
@@ -34,11 +35,11 @@ static void push_events(lua_State *L, const struct ask *ask)
     }
 }
 
-/* Sets `size` (the number of places) and `event` in the table on top. A request that spans several
- * events gets `events` instead of `event`. */
+/* Sets the fields `size` (the number of tickets) and `event` of the `ask` table on top of the
+ * stack. A request that spans several events gets `events` instead of `event`. */
 static void set_events(lua_State *L, const struct ask *ask)
 {
-    lua_Integer size = ask->size;
+    lua_Integer size = ask->size; /* The size of a request to join a waiting list. */
     for (uint32_t i = 0; i < ask->seats->count; i++) {
         size += ask->seats->place[i].count;
     }
@@ -54,13 +55,14 @@ static void set_events(lua_State *L, const struct ask *ask)
     lua_setfield(L, -2, "event");
 }
 
-/* Sets the field `name` of the table on top of the stack to a list of places, if there are any. */
+/* Sets the field `name` of the `ask` table on top of the stack to a list of places. If there are no
+ * places, the field stays unset, and the table creates an empty list when a rule first reads it. */
 static void set_places(lua_State *L, const struct places *p, const char *name)
 {
     if (p != NULL && p->count > 0) {
         places_push(L, p);
         lua_setfield(L, -2, name);
-    } /* Otherwise, the `ask` table creates an empty list when a rule first reads the field. */
+    }
 }
 
 /* Pushes the Lua table that describes the request `ask` to rules and price functions. */
@@ -70,6 +72,7 @@ void rules_push_ask(lua_State *L, const struct ask *ask)
     lua_createtable(L, 0, 15);
     lua_pushstring(L, rule_verbs[ask->verb]);
     lua_setfield(L, -2, "verb");
+    /* Without a call, a hold is expiring or a waiting list is being served. */
     lua_pushstring(L, p->call != NULL ? p->call->def->name : "expire");
     lua_setfield(L, -2, "command");
     if (ask->after != NULL) {
@@ -77,6 +80,7 @@ void rules_push_ask(lua_State *L, const struct ask *ask)
         lua_setfield(L, -2, "after");
     }
     set_places(L, ask->seats, "seats");
+    /* For a new order, `gains` and `seats` are the same list, so build it only once. */
     if (ask->gains == ask->seats && ask->seats->count > 0) {
         lua_getfield(L, -1, "seats");
         lua_setfield(L, -2, "gains");
@@ -112,6 +116,7 @@ void rules_push_ask(lua_State *L, const struct ask *ask)
         lua_pushboolean(L, 1);
         lua_setfield(L, -2, "exchange");
     }
+    /* For a customer on a waiting list, `waiting` is the time at which they joined it. */
     if (p->with_codes && p->waiting_ms >= 0) {
         lua_pushinteger(L, p->waiting_ms);
         lua_setfield(L, -2, "waiting");

@@ -53,6 +53,7 @@ void freed_record_effect(struct policy *p, const struct effect *f)
         record_places(p, f->places, f->places_count);
     } else if (f->kind == EFFECT_EVENT_RECHART ||
                (f->kind == EFFECT_EVENT_SET && (f->set & (SET_OPEN | SET_CHART | SET_RULESET)))) {
+        /* Reopening an event, or changing its chart or ruleset, may make seats available. */
         const struct event *ev = store_event(p->store, f->id);
         if (ev != NULL) {
             record_event(p, ev->number);
@@ -98,6 +99,7 @@ static void migrate_order(lua_State *L, struct span id)
  * change an order in the old format. */
 static void migrate_changed_orders(lua_State *L, const struct effect *f)
 {
+    /* These effects change an existing order. `late` marks the confirmation of an expired hold. */
     bool changes_order = (f->kind >= EFFECT_CONFIRM && f->kind <= EFFECT_AMEND) || f->late ||
                          f->kind == EFFECT_GIVE || f->kind == EFFECT_ORDER_FIELDS;
     if (changes_order && store_untyped_orders(vm_store(L)) > 0 &&
@@ -112,11 +114,14 @@ static void migrate_changed_orders(lua_State *L, const struct effect *f)
  * only in the metadata. */
 static int copy_guest_contact(struct store *s, const struct effect *f, struct error *e)
 {
+    /* The confirmation of an expired hold (`late`) writes the whole order again. */
     bool sets_metadata = f->late || (f->kind == EFFECT_AMEND && (f->set & SET_METADATA) != 0);
     const struct order *o = sets_metadata ? store_order(s, f->id) : NULL;
     if (o == NULL || !order_typed(o)) {
         return 0;
     }
+    /* Encode the contact details from the old and the new metadata. Where there are none, encode an
+     * empty field, which deletes the contact. */
     struct buf before = BUF_INIT, after = BUF_INIT;
     if (!order_put_guest_contact(&before, order_customer(o), order_metadata(o))) {
         order_field_end(&before, order_field_begin(&before, ORDER_CONTACT));
@@ -143,6 +148,7 @@ static void apply_effect(lua_State *L, const struct effect *f)
     struct store *s = vm_store(L);
     struct error e;
     error_clear(&e);
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, POLICY_INSTRUCTIONS_PER_EFFECT + (f->text.len + f->fields.len) / 16);
     if (f->kind != EFFECT_TAKE) { /* Creating an order never releases seats. */
         freed_record_effect(p, f);

@@ -14,6 +14,7 @@
 int hooks_atomic(lua_State *L, lua_CFunction f)
 {
     struct policy *p = vm_of(L);
+    /* There is nothing to guard against if no hook exists, or if the call cannot write. */
     if (!p->active.hooks || p->store == NULL || p->read_only) {
         return f(L);
     }
@@ -61,6 +62,8 @@ static int push_remaining_order(lua_State *L, int order)
     const struct policy *p = vm_of(L);
     const struct unhooked_split *split = &p->unhooked_split;
     const struct order *o = object_order(L, order);
+    /* If this order was split off only to be released, the remaining places are in the original
+     * order. */
     if (!order_live(o) && split->epoch == p->epoch &&
         span_eq(order_id(o), span_make(split->to, split->to_len))) {
         o = store_order(p->store, span_make(split->from, split->from_len));
@@ -73,7 +76,8 @@ static int push_remaining_order(lua_State *L, int order)
 }
 
 /* Pops a hook's function and calls it with `tx` and the values at the stack indexes `order`,
- * `removed` and `other`. The last two are omitted if their index is 0. [-1, +0] */
+ * `removed` (the places that the order lost) and `other` (see hooks_run()). The last two are
+ * omitted if their index is 0. [-1, +0] */
 static void call_hook(lua_State *L, int order, int removed, int other)
 {
     struct policy *p = vm_of(L);
@@ -155,44 +159,48 @@ bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
 }
 
 /* Runs an order hook for the participants numbered `first` to `last`. Participant 0 is the policy,
- * and the plugins that have the hook are numbered from 1. hooks_run() describes the other
- * arguments. */
+ * and the plugins that have the hook are numbered from 1. `order` is the order's stack index,
+ * `removed` lists the places that it lost, and `other` is the stack index of an extra argument for
+ * the hook, or 0. */
 static void run_turns(lua_State *L, enum hook hook, int order, const struct places *removed,
                       int other, size_t first, size_t last)
 {
     /* Collect the rulesets first, because a hook may change or delete the order. */
     const struct ruleset *sets[ORDER_HOOKS_MAX];
-    size_t n = first == 0
-                   ? collect_rulesets(vm_of(L), vm_store(L), hook, object_order(L, order), sets)
+    size_t rulesets =
+        first == 0 ? collect_rulesets(vm_of(L), vm_store(L), hook, object_order(L, order), sets)
                    : 0;
-    if (n == 0 && last == 0) {
+    if (rulesets == 0 && last == 0) { /* Neither the policy nor a plugin has the hook. */
         return;
     }
-    int top = lua_gettop(L), list = 0;
+    int top = lua_gettop(L), removed_list = 0;
     luaL_checkstack(L, 10, NULL);
     if (hook == HOOK_RELEASE || hook == HOOK_CANCEL) {
         other = push_remaining_order(L, order);
     }
+    /* All other hooks receive the list of removed places. */
     if (hook != HOOK_BOOKED && hook != HOOK_PAY && hook != HOOK_REFUND) {
         push_removed_places(L, order, removed);
-        list = lua_gettop(L);
+        removed_list = lua_gettop(L);
     }
-    /* Start with the policy (number 0), unless none of its rulesets has the hook. */
-    for (size_t turn = n > 0 ? 0 : first + (first == 0); turn <= last; turn++) {
+    /* Skip the policy (number 0) if none of its rulesets has the hook. */
+    size_t start = first == 0 && rulesets == 0 ? 1 : first;
+    for (size_t turn = start; turn <= last; turn++) {
         /* Every hook but the last gets a copy of the list, because it may modify the list. */
-        if (list != 0 && turn < last) {
-            push_copy(L, list);
+        if (removed_list != 0 && turn < last) {
+            push_copy(L, removed_list);
         }
-        int own = list != 0 ? lua_gettop(L) : 0;
-        for (size_t i = 0; i < (turn == 0 ? n : 1); i++) {
+        int removed_arg = removed_list != 0 ? lua_gettop(L) : 0;
+        /* The policy has one function per ruleset, and a plugin has only one. */
+        for (size_t i = 0; i < (turn == 0 ? rulesets : 1); i++) {
             if (turn == 0) {
                 lua_rawgeti(L, LUA_REGISTRYINDEX, sets[i]->hooks[hook]);
             } else {
                 push_plugin_hook(L, hook, turn);
             }
-            call_hook(L, order, own, other);
+            call_hook(L, order, removed_arg, other);
         }
-        lua_settop(L, list != 0 ? list : top);
+        lua_settop(L, removed_list != 0 ? removed_list : top);
     }
     lua_settop(L, top);
 }
@@ -206,6 +214,7 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *rem
         return;
     }
     order = lua_absindex(L, order);
+    /* Turn 0 is the policy's hook, and the following turns are the plugins' hooks. */
     run_turns(L, hook, order, removed, other, 0, p->plugins.hooks_count[hook]);
 }
 
@@ -222,6 +231,7 @@ void hooks_free_codes(lua_State *L, int order)
 {
     const struct policy *p = vm_of(L);
     int top = lua_gettop(L);
+    /* Call free_codes(tx, order) of the default ruleset, if it has that function. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.sets[0].ref);
     if (lua_getfield(L, -1, "free_codes") == LUA_TFUNCTION) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
@@ -243,6 +253,7 @@ struct hook_participant {
 static int run_one_participant(lua_State *L)
 {
     const struct hook_participant *one = lua_touserdata(L, 1);
+    /* Runs only the participant `one->turn`. */
     run_turns(L, one->hook, 2, one->removed, 0, one->turn, one->turn);
     return 0;
 }
@@ -252,15 +263,17 @@ static int run_one_participant(lua_State *L)
 void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struct places *removed)
 {
     struct policy *p = vm_of(L);
-    struct hook_participant one = { hook, removed, 0 };
+    struct hook_participant participant = { .hook = hook, .removed = removed, .turn = 0 };
     if (!hooks_apply(p, p->store, hook, object_order(L, order))) {
         return;
     }
     hooks_free_codes(L, order);
-    for (; p->active.hooks && one.turn <= p->plugins.hooks_count[hook]; one.turn++) {
+    /* Turn 0 is the policy's hook, and turn n is the nth plugin's. */
+    for (; p->active.hooks && participant.turn <= p->plugins.hooks_count[hook];
+         participant.turn++) {
         size_t mark = store_tx_mark(p->store);
         lua_pushcfunction(L, run_one_participant);
-        lua_pushlightuserdata(L, &one);
+        lua_pushlightuserdata(L, &participant);
         lua_pushvalue(L, order);
         if (lua_pcall(L, 2, 0, 0) != LUA_OK) {
             store_tx_undo_to(p->store, mark);
@@ -273,11 +286,11 @@ void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struc
  * policy's function and n for the nth plugin's. Returns false if there is no such function. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn)
 {
-    int own = vm_of(L)->active.sets[0].hooks[hook];
+    int policy_hook = vm_of(L)->active.sets[0].hooks[hook];
     if (turn > 0) {
         push_plugin_hook(L, hook, turn);
-    } else if (own != LUA_NOREF) {
-        lua_rawgeti(L, LUA_REGISTRYINDEX, own);
+    } else if (policy_hook != LUA_NOREF) {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, policy_hook);
     }
-    return turn > 0 || own != LUA_NOREF;
+    return turn > 0 || policy_hook != LUA_NOREF;
 }

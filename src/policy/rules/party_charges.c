@@ -17,7 +17,8 @@ static lua_Integer integer_field(lua_State *L, const char *name)
     return value;
 }
 
-/* Appends the charges (fees, taxes and discounts) in the Lua list at `index` to `out`. */
+/* Appends the charges (fees, taxes and discounts) in the Lua list at `index` to `out`. They apply
+ * to the event with the number `event`, or to the whole order if that is 0. */
 void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
 {
     index = lua_absindex(L, index);
@@ -25,21 +26,22 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
         if (out->count == ORDER_CHARGES_MAX) {
             vm_rejectf(L, ERR_TOOBIG, "an order can have at most %d charges", ORDER_CHARGES_MAX);
         }
-        struct charge *one = &out->list[out->count++];
+        struct charge *charge = &out->list[out->count++];
         lua_getfield(L, -1, "text");
         struct span text = vm_to_span(L, -1);
-        one->text_len = (uint8_t)(text.len < sizeof one->text ? text.len : sizeof one->text);
-        memcpy(one->text, text.data, one->text_len);
+        charge->text_len =
+            (uint8_t)(text.len < sizeof charge->text ? text.len : sizeof charge->text);
+        memcpy(charge->text, text.data, charge->text_len);
         lua_pop(L, 1);
-        one->price = integer_field(L, "price");
-        one->rate = (int32_t)integer_field(L, "rate");
-        one->event = event;
-        one->per_ticket = integer_field(L, "per_ticket") != 0;
-        one->included = integer_field(L, "included") != 0;
-        one->kept = integer_field(L, "kept") != 0;
-        one->same_base = integer_field(L, "same_base") != 0;
-        one->skip_free = integer_field(L, "skip_free") != 0;
-        one->split_off = false;
+        charge->price = integer_field(L, "price");
+        charge->rate = (int32_t)integer_field(L, "rate");
+        charge->event = event;
+        charge->per_ticket = integer_field(L, "per_ticket") != 0;
+        charge->included = integer_field(L, "included") != 0;
+        charge->kept = integer_field(L, "kept") != 0;
+        charge->same_base = integer_field(L, "same_base") != 0;
+        charge->skip_free = integer_field(L, "skip_free") != 0;
+        charge->split_off = false;
         lua_pop(L, 1);
     }
     lua_pop(L, 1);
@@ -89,6 +91,7 @@ int charges_order_total(lua_State *L)
         lua_rawgeti(L, 2, (lua_Integer)i + 1);
         int64_t price = lua_tointeger(L, -1);
         lua_pop(L, 1);
+        /* The upper limit prevents overflow when a percentage is applied. */
         luaL_argcheck(L, price >= 0 && price <= INT64_MAX / 1000000, 2, "invalid price");
         tickets->place[i] = (struct place){ .count = 1, .price = price };
         total += price;
@@ -118,6 +121,7 @@ bool charges_apply(lua_State *L, const struct places *seats)
 {
     bool any = false;
     for (uint32_t i = 0; i < seats->count && !any; i++) {
+        /* Look up the ruleset only when the event changes. */
         any = (i == 0 || seats->place[i].event != seats->place[i - 1].event) &&
               has_charges(ruleset_at(L, seats, i));
     }
@@ -175,8 +179,8 @@ static void call_charges_directly(lua_State *L, const struct ruleset *set, const
     rules_call(L, 3, 1);
 }
 
-/* Calls the ruleset's `charges` function and appends the result to `out`. `event` is 0 if the
- * charges apply to the whole order. */
+/* Calls the ruleset's `charges` function and appends the charges that it returns to `out`. They are
+ * computed for the seats of the event `event`, or for the whole order if `event` is 0. */
 static void call_charges_function(lua_State *L, const struct ask *ask, const struct ruleset *set,
                                   uint32_t event, struct charges *out)
 {
@@ -195,14 +199,15 @@ static void call_charges_function(lua_State *L, const struct ask *ask, const str
             lua_settop(L, top);
             return;
         }
+        /* C could not validate the returned list, so pass it to the Lua validator. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.read_charges);
         lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
-        lua_pushvalue(L, -3);
+        lua_pushvalue(L, -3); /* The returned list. */
         rules_call(L, 2, 1);
     } else {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.charges);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
-        lua_pushvalue(L, top + 1);
+        lua_pushvalue(L, top + 1); /* The `ask` table. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
         object_push_event(L, ev);
         lua_pushinteger(L, price);
@@ -212,8 +217,8 @@ static void call_charges_function(lua_State *L, const struct ask *ask, const str
     lua_settop(L, top);
 }
 
-/* Appends a ruleset's charges for `event` to `out`. They come from the ruleset's fixed list, or
- * from calling its `charges` function. */
+/* Appends a ruleset's charges for the event `event` (0 for the whole order) to `out`. They come
+ * from the ruleset's fixed list, or from calling its `charges` function. */
 static void add_charges(lua_State *L, const struct ask *ask, const struct ruleset *set,
                         uint32_t event, struct charges *out)
 {
@@ -262,20 +267,21 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
     if (seats->count == 0 || !charges_apply(L, seats)) {
         return;
     }
-    const struct ruleset *only = shared_ruleset(L, ask);
-    if (only != NULL) {
-        add_charges(L, ask, only, 0, out);
+    const struct ruleset *shared = shared_ruleset(L, ask);
+    if (shared != NULL) {
+        add_charges(L, ask, shared, 0, out); /* Event 0 means the whole order. */
     }
-    for (uint32_t i = 0; only == NULL && i < seats->count; i++) {
+    for (uint32_t i = 0; shared == NULL && i < seats->count; i++) {
         if (is_first_of_event(seats, i)) {
             add_charges(L, ask, ruleset_at(L, seats, i), seats->place[i].event, out);
         }
     }
     check_feature_level(L, out);
+    /* An order that was split off must not get the original order's per-order fees again. */
     if (ask->order != 0 && order_live(object_order(L, ask->order))) {
-        struct charges own;
-        charges_of_order(vm_store(L), object_order(L, ask->order), &own);
-        charges_keep_split_off(out, &own);
+        struct charges stored;
+        charges_of_order(vm_store(L), object_order(L, ask->order), &stored);
+        charges_keep_split_off(out, &stored);
     }
 }
 
@@ -302,9 +308,8 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out)
     }
     if (lua_pcall(L, lua_gettop(L) - top - 1, 0, 0) == LUA_OK) {
         lua_pushnil(L);
-        /* Rejections are tables. Any other error value is a script error or an exhausted
-         * instruction budget, so raise it again. */
     } else if (lua_type(L, -1) != LUA_TTABLE) {
+        /* Rejections are tables, so this is a script error or an exhausted budget. */
         lua_error(L);
     }
 }

@@ -55,6 +55,7 @@ void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes)
             "the plugin %.*s may store at most %d MiB; it must delete keys before it adds more",
             SPAN_ARG(name), PLUGIN_DATA_BYTES_MAX >> 20);
     }
+    /* Store the new size. If the plugin has no data left, the empty value deletes the key. */
     if (used > -growth) {
         (void)snprintf(text, sizeof text, "%lld", (long long)(used + growth));
         f.text = span_of(text);

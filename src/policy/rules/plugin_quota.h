@@ -1,4 +1,4 @@
-/* The quota on a plugin's own keys. */
+/* Limits how much data each plugin may store under its own keys. */
 #ifndef USHER_POLICY_PLUGIN_QUOTA_H
 #define USHER_POLICY_PLUGIN_QUOTA_H
 

@@ -17,6 +17,7 @@ static bool acts_for_request(const struct policy *p)
 struct span answers_of_request(const struct policy *p)
 {
     const struct call_value *v = acts_for_request(p) ? call_value(p->call, "answers") : NULL;
+    /* A policy's own command may have an unrelated argument called `answers`. */
     return v != NULL && v->def->type == ARG_JSON && !v->def->many ? v->text : SPAN_EMPTY;
 }
 
@@ -26,6 +27,8 @@ void answers_save(lua_State *L, int order)
 {
     const struct policy *p = vm_of(L);
     struct span text = answers_of_request(p);
+    /* A booking by a guest of the shop is checked even without answers, because some questions may
+     * be required. */
     bool guest_books = acts_for_request(p) && p->user != NULL && p->user->guest != NULL &&
                        p->call->def->guest != NULL && p->call->def->guest->books;
     if (text.len == 0 && !guest_books) {

@@ -37,6 +37,7 @@ static void charge_running_rule(struct policy *p)
         }
         cheapest = c->list[i].instructions < c->list[cheapest].instructions ? i : cheapest;
     }
+    /* The rule is not in the list yet. */
     if (c->count < RULE_COSTS_MAX || c->list[cheapest].instructions < used) {
         struct rule_cost *cost = &c->list[c->count < RULE_COSTS_MAX ? c->count++ : cheapest];
         *cost = c->running;
@@ -61,7 +62,8 @@ static void set_running_rule(lua_State *L, int index)
     running->name[len] = 0;
 }
 
-/* Implements begin_rule(name). */
+/* Implements begin_rule(name), which counts the instructions that run from now on as the cost of
+ * the rule `name`. */
 static int begin_rule(lua_State *L)
 {
     set_running_rule(L, 1);
@@ -73,12 +75,14 @@ static int begin_rule(lua_State *L)
 const struct rule_cost *rules_costliest(struct policy *p)
 {
     const struct rule_costs *c = &p->rule_state.costs;
-    const struct rule_cost *most = NULL;
+    const struct rule_cost *costliest = NULL;
     charge_running_rule(p);
     for (size_t i = 0; i < c->count; i++) {
-        most = most == NULL || c->list[i].instructions > most->instructions ? &c->list[i] : most;
+        costliest = costliest == NULL || c->list[i].instructions > costliest->instructions
+                        ? &c->list[i]
+                        : costliest;
     }
-    return most != NULL && most->instructions >= p->sb.spent / 4 ? most : NULL;
+    return costliest != NULL && costliest->instructions >= p->sb.spent / 4 ? costliest : NULL;
 }
 
 /* ---- Calling Lua ---- */
@@ -103,7 +107,9 @@ static int ref_function(lua_State *L, const char *name)
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* Connects the C code to engine/rule_runner.lua, whose module table is on top of the stack. */
+/* Connects the C code to engine/rule_runner.lua, whose module table is on top of the stack.
+ * `is_builtin` is true if no file in lua_dir can replace built-in Lua code, so that C may take
+ * shortcuts around that code. */
 void rules_open(lua_State *L, bool is_builtin)
 {
     struct rule_state *rule_state = &vm_of(L)->rule_state;
@@ -159,6 +165,7 @@ static int try_call(lua_State *L, int args, int results, int name)
     int status = diagnostics_pcall(L, args, results);
     p->rule_state.depth--;
     charge_running_rule(p);
+    /* Further costs count for the calling rule again. */
     memcpy(running->name, caller.name, sizeof caller.name);
     return status;
 }
@@ -171,6 +178,8 @@ void rules_call(lua_State *L, int args, int results)
     }
 }
 
+/* Adds the methods and the lazily computed fields to the request table at stack index `ask`, unless
+ * it has them already. [-0, +0] */
 void rules_complete_ask(lua_State *L, int ask)
 {
     struct policy *p = vm_of(L);
@@ -179,6 +188,8 @@ void rules_complete_ask(lua_State *L, int ask)
         lua_pop(L, 1);
         return;
     }
+    /* If the field `after` is set, only the metatable is missing. Otherwise Lua completes the
+     * table. */
     if (shortcuts_allowed(p) && lua_getfield(L, ask, "after") != LUA_TNIL) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.ask_metatable);
         lua_setmetatable(L, ask);
@@ -191,20 +202,20 @@ void rules_complete_ask(lua_State *L, int ask)
     lua_settop(L, top);
 }
 
-/* Sets `*judge` to whether any of the places' events has rules for requests of the kind `verb`, and
- * `*price` to whether any has a price function or charges. */
-void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *judge,
-                      bool *price)
+/* Sets `*has_rules` to whether any of the places' events has rules for requests of the kind `verb`.
+ * Sets `*has_prices` to whether any of those events has a price function or charges. */
+void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *has_rules,
+                      bool *has_prices)
 {
     uint32_t last = 0;
-    *judge = *price = false;
+    *has_rules = *has_prices = false;
     for (uint32_t i = 0; i < seats->count; i++) {
         if (i == 0 || seats->place[i].event != last) {
             last = seats->place[i].event;
             const struct ruleset *set = ruleset_of(L, vm_event(L, last));
-            *judge = *judge || set->has_rules[verb];
-            *price = *price || set->price != LUA_NOREF || set->charges != NULL ||
-                     set->charges_function != LUA_NOREF;
+            *has_rules = *has_rules || set->has_rules[verb];
+            *has_prices = *has_prices || set->price != LUA_NOREF || set->charges != NULL ||
+                          set->charges_function != LUA_NOREF;
         }
     }
 }
@@ -212,30 +223,31 @@ void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, 
 /* Returns true if the places include a standing area, and all such areas may be overbooked. */
 bool rules_overbook(lua_State *L, const struct places *seats)
 {
-    bool any = false;
+    bool has_area = false;
     for (uint32_t i = 0; i < seats->count; i++) {
         if (seats->place[i].number & PLACE_AREA) {
             if (!ruleset_of(L, vm_event(L, seats->place[i].event))->overbook) {
                 return false;
             }
-            any = true;
+            has_area = true;
         }
     }
-    return any;
+    return has_area;
 }
 
 /* ---- Evaluating rules ------------------------------------------------------------------------ */
 
-/* Returns whether the rule at stack index `rule` needs more than a call of its `check` function: it
- * has a `seat` function, or the user may be exempt from it. */
+/* Returns whether the rule at stack index `rule` must be run by engine/rule_runner.lua, and not
+ * just by a call of its `check` function. That is the case if it has a `seat` function, or the user
+ * may be exempt from it. */
 static bool needs_runner(lua_State *L, int ask, int rule)
 {
     const struct policy *p = vm_of(L);
     int top = lua_gettop(L);
     bool needs = lua_getfield(L, rule, "seat") != LUA_TNIL;
     if (!needs && lua_getfield(L, rule, "exempts") != LUA_TNIL) {
-        /* The user may have an exempting role. This includes the case that a script has read or set
-         * `ask.user`, because the script may have added roles. */
+        /* The user may have an exempting role if they have any role at all. A script that has
+         * accessed `ask.user` or `tx.user` may also have added roles. */
         lua_pushliteral(L, "user");
         needs = lua_rawget(L, ask) != LUA_TNIL || p->user_table.epoch == p->epoch ||
                 (p->user != NULL && p->user->roles != NULL && p->user->roles[0] != NULL);
@@ -254,15 +266,17 @@ static bool passes_check(lua_State *L, int ask)
     lua_getfield(L, rule, "check");
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, ask);
-    bool ok = try_call(L, 2, LUA_MULTRET, name) == LUA_OK;
-    bool passes = ok && lua_type(L, results) == LUA_TBOOLEAN && lua_toboolean(L, results);
+    bool returned = try_call(L, 2, LUA_MULTRET, name) == LUA_OK;
+    bool passes = returned && lua_type(L, results) == LUA_TBOOLEAN && lua_toboolean(L, results);
+    /* Any outcome other than `true` goes to the Lua function denial_of(tx, rule, returned, results
+     * or error...), which returns the rejection, or nil if the request is allowed. */
     if (!passes) {
         luaL_checkstack(L, LUA_MINSTACK, NULL);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.denial_of);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
         lua_pushvalue(L, rule);
-        lua_pushboolean(L, ok);
-        lua_rotate(L, results, 4);
+        lua_pushboolean(L, returned);
+        lua_rotate(L, results, 4); /* Move these four values below the results of `check`. */
         if (try_call(L, lua_gettop(L) - results, 1, name) != LUA_OK) {
             lua_error(L);
         }
@@ -273,6 +287,7 @@ static bool passes_check(lua_State *L, int ask)
     return passes;
 }
 
+/* Returns whether any plugin has a rule for any kind of request. */
 static bool plugins_have_rules(const struct policy *p)
 {
     return memchr(p->plugins.rules.verbs, true, VERBS) != NULL;
@@ -284,6 +299,8 @@ static bool plugins_have_rules(const struct policy *p)
  * true. Otherwise updates `*passed`, pushes nothing and returns false. */
 static bool run_plain_rules(lua_State *L, int ask, int *passed)
 {
+    /* Five values are pushed: the event, the verb, the event's ruleset, the ruleset's table
+     * `judges`, and the list of rules judges[verb]. */
     int top = lua_gettop(L), list = top + 5;
     luaL_checkstack(L, LUA_MINSTACK, NULL);
     if (lua_getfield(L, ask, "event") != LUA_TUSERDATA) { /* The request has several events. */
@@ -302,13 +319,17 @@ static bool run_plain_rules(lua_State *L, int ask, int *passed)
         rejected = !passes_check(L, ask);
         ++*passed;
     }
+    /* The top of the stack is now the rejection, or nil at the end of the list. Even then, the
+     * request is undecided if plugins have further rules. */
     bool decided = rejected || (lua_isnil(L, -1) && !plugins_have_rules(vm_of(L)));
     lua_copy(L, -1, top + 1);
     lua_settop(L, decided ? top + 1 : top);
     return decided;
 }
 
-/* Like rules_try(), but skips the first `passed` rules. */
+/* Evaluates the rules for the request table at stack index `ask`, and pushes the rejection or nil.
+ * Skips the first `passed` rules, which are known to allow the request. If `traced` is true, a dry
+ * run records each rule's result. */
 static void try_after(lua_State *L, int ask, bool traced, int passed)
 {
     struct policy *p = vm_of(L);
@@ -336,6 +357,8 @@ void rules_try(lua_State *L, int ask, bool traced) { try_after(L, ask, traced, 0
  * looks for alternative seats and raises the rejection. */
 void rules_enforce(lua_State *L, int ask) { rules_enforce_after(L, ask, 0); }
 
+/* Evaluates the rules for the request table at stack index `ask`, except the first `passed` ones.
+ * If a rule rejects the request, adds alternative seats to the rejection and raises it. */
 void rules_enforce_after(lua_State *L, int ask, int passed)
 {
     struct policy *p = vm_of(L);
@@ -371,14 +394,14 @@ void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat)
 static void raise_invalid_price(lua_State *L, const struct ruleset *set)
 {
     char where[SANDBOX_WHERE_BYTES];
-    bool text = lua_type(L, -1) == LUA_TSTRING;
+    bool is_string = lua_type(L, -1) == LUA_TSTRING;
     const char *value = sandbox_tostring(L, -1, NULL);
     lua_rawgeti(L, LUA_REGISTRYINDEX, set->price);
     vm_where_defined(L, -1, where);
     luaL_error(L,
                "a price function must return a nonnegative integer in minor units, but the one at "
                "%s returned %s%s%s",
-               where, text ? "the string '" : "", value, text ? "'" : "");
+               where, is_string ? "the string '" : "", value, is_string ? "'" : "");
 }
 
 /* Calls the ruleset's price function for place `i`, and returns the price of one ticket. */
@@ -391,13 +414,13 @@ static int64_t call_price(lua_State *L, int ask, const struct ruleset *set,
     object_push_place(L, &all->place[i], all->type[i], place_data(all, i));
     rules_call(L, 3, 1);
     /* Numeric strings such as "5" are not accepted as prices. */
-    int exact = lua_type(L, -1) == LUA_TNUMBER;
-    lua_Integer each = exact ? lua_tointegerx(L, -1, &exact) : 0;
-    if (!exact || each < 0 || each > TICKET_PRICE_MAX) {
+    int is_integer = lua_type(L, -1) == LUA_TNUMBER;
+    lua_Integer ticket_price = is_integer ? lua_tointegerx(L, -1, &is_integer) : 0;
+    if (!is_integer || ticket_price < 0 || ticket_price > TICKET_PRICE_MAX) {
         raise_invalid_price(L, set);
     }
     lua_pop(L, 1);
-    return each;
+    return ticket_price;
 }
 
 /* Returns the price that the policy and the plugins set for place `i`, multiplied by its count. */
@@ -405,34 +428,39 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
                            const struct places *all, uint32_t i)
 {
     struct policy *p = vm_of(L);
-    int64_t each = shortcuts_price(L, set, &all->place[i], all->type[i]);
-    if (each < 0 || each > TICKET_PRICE_MAX) {
-        each = call_price(L, ask, set, all, i);
+    int64_t ticket_price = shortcuts_price(L, set, &all->place[i], all->type[i]);
+    /* The price list gave no usable price. */
+    if (ticket_price < 0 || ticket_price > TICKET_PRICE_MAX) {
+        ticket_price = call_price(L, ask, set, all, i);
     }
     if (p->plugins.has_price) { /* engine/plugin_runner.lua validates the plugins' results. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->plugins.price);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
         lua_pushvalue(L, ask);
         object_push_place(L, &all->place[i], all->type[i], place_data(all, i));
-        lua_pushinteger(L, each);
+        lua_pushinteger(L, ticket_price);
         rules_call(L, 4, 1);
-        each = lua_tointeger(L, -1);
+        ticket_price = lua_tointeger(L, -1);
         lua_pop(L, 1);
     }
-    return each * all->place[i].count;
+    return ticket_price * all->place[i].count;
 }
 
 /* Returns whether the ruleset has a price function that can read its argument `ask`. */
 static bool price_reads_ask(const struct policy *p, const struct ruleset *set)
 {
+    /* A price list (`zones`) is looked up in C without `ask`, unless a plugin adjusts prices or
+     * this call must not take shortcuts. */
     return set->price != LUA_NOREF &&
            (set->zones == LUA_NOREF || p->plugins.has_price || !shortcuts_allowed(p));
 }
 
+/* Returns whether the price function of any of the places' events may read its argument `ask`. */
 bool rules_price_reads_ask(lua_State *L, const struct places *seats)
 {
     bool reads = false;
     for (uint32_t i = 0; i < seats->count && !reads; i++) {
+        /* Look up the ruleset only when the event changes. */
         reads = (i == 0 || seats->place[i].event != seats->place[i - 1].event) &&
                 price_reads_ask(vm_of(L), ruleset_of(L, vm_event(L, seats->place[i].event)));
     }
@@ -481,9 +509,8 @@ void rules_try_price(lua_State *L, int ask, struct places *seats)
     lua_pushlightuserdata(L, seats);
     if (lua_pcall(L, 2, 0, 0) == LUA_OK) {
         lua_pushnil(L);
-        /* Rejections are tables. Any other error value is a script error or an exhausted
-         * instruction budget. */
     } else if (lua_type(L, -1) != LUA_TTABLE) {
+        /* Rejections are tables, so this is a script error or an exhausted budget. */
         lua_error(L);
     }
 }

@@ -13,7 +13,8 @@
 
 struct ask {
     enum verb verb;
-    /* The resulting status, "held" or "booked", or NULL if the status does not change. */
+    /* The order's status after the request, "held" or "booked", or NULL if the status does not
+     * change. */
     const char *after;
     struct span customer, metadata;
     int order;                   /* Stack index of the order, or 0 if there is none yet. */
@@ -40,8 +41,8 @@ void rules_push_ask(lua_State *L, const struct ask *ask);
  * Rules and price functions may only read; attempting an effect raises an error. In this section,
  * `ask` is always the stack index of the table that describes the request to the rules. */
 
-/* Stores references to the functions of engine/rule_runner.lua, whose table is on top.
- * `is_builtin` says that no file in lua_dir can replace the built-in Lua code. [-0, +0] */
+/* Stores references to the functions of engine/rule_runner.lua, whose table is on top. `is_builtin`
+ * is true if no file in lua_dir can replace the built-in Lua code. [-0, +0] */
 void rules_open(lua_State *L, bool is_builtin);
 /* Adds the methods and the lazily computed fields to `ask`, unless it has them. [-0, +0] */
 void rules_complete_ask(lua_State *L, int ask);
@@ -57,10 +58,10 @@ static inline void rules_reset_costs(struct policy *p)
  * least a quarter of the run's instructions. */
 const struct rule_cost *rules_costliest(struct policy *p);
 
-/* Sets `*judge` to whether any of the places' events has rules for requests of the kind `verb`.
- * Sets `*price` to whether any of those events has a price function or charges. */
-void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *judge,
-                      bool *price);
+/* Sets `*has_rules` to whether any of the places' events has rules for requests of the kind `verb`.
+ * Sets `*has_prices` to whether any of those events has a price function or charges. */
+void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *has_rules,
+                      bool *has_prices);
 /* Returns true if the places include at least one standing area, and every such area belongs to an
  * event whose ruleset allows overbooking. */
 bool rules_overbook(lua_State *L, const struct places *seats);
@@ -71,7 +72,8 @@ void rules_try(lua_State *L, int ask, bool traced);
 /* Evaluates the rules. If one rejects the request, raises that rejection and includes alternative
  * seats if any are found. [-0, +0] */
 void rules_enforce(lua_State *L, int ask);
-/* Like rules_enforce(), but skips the first `passed` rules. See shortcuts_passed_rules(). */
+/* Like rules_enforce(), but skips the first `passed` rules, which shortcuts_passed_rules() has
+ * found to allow the request. */
 void rules_enforce_after(lua_State *L, int ask, int passed);
 /* Evaluates the `seat` rules for one candidate seat of a search. Pushes whether the seat is allowed
  * and, if it is not, the name of the rule that rejects it. [-0, +2] */
@@ -86,10 +88,10 @@ int64_t rules_price(lua_State *L, int ask, struct places *seats);
  * errors propagate. [-0, +1] */
 void rules_try_price(lua_State *L, int ask, struct places *seats);
 
-/* Like lua_call(), but effects are forbidden during the call. [-(args + 1), +results] */
+/* Like lua_call(), but the called function may not change the store. [-(args + 1), +results] */
 void rules_call(lua_State *L, int args, int results);
-/* Like lua_call(), but increments `*depth` for the duration of the call, even if it raises an
- * error. [-(args + 1), +results] */
+/* Like lua_call(), but `*depth` is one higher during the call. It is restored even if the call
+ * raises an error. [-(args + 1), +results] */
 void rules_call_nested(lua_State *L, int args, int results, int *depth);
 
 /* ---- Fees, taxes and discounts (party_charges.c) --------------------------------------------- */
@@ -101,11 +103,12 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out);
 /* Pushes the charges as a Lua list in the form that charges_read() accepts. [-0, +1] */
 void charges_push(lua_State *L, const struct charges *c);
 
-/* The Lua function behind `total` in lua/engine/charges.lua. It takes a list of charges and a list
- * of ticket prices, and returns the order's total and a list with the amount of each charge. */
+/* Implements `total` of lua/engine/charges.lua. It takes a list of charges and a list of ticket
+ * prices, and returns the order's total and a list with the amount of each charge. */
 int charges_order_total(lua_State *L);
 
-/* Returns whether any of the places belongs to an event with charges. */
+/* Returns whether any of the places belongs to an event that has charges (fees, taxes or
+ * discounts). */
 bool charges_apply(lua_State *L, const struct places *seats);
 /* Finds the charges for a request whose seats are already priced. The charges apply to the whole
  * order if all of the request's events use the same ruleset and the same price list (if any).
@@ -127,7 +130,9 @@ static inline bool shortcuts_allowed(const struct policy *p)
 }
 /* Adds the C functions to engine/shortcuts.lua, whose table is on top. [-0, +0] */
 void shortcuts_open(lua_State *L);
-/* Sets `bounds` and `zones` in `set` from the ruleset's table at index `table`. [-0, +0] */
+/* Reads the data for the C shortcuts from the ruleset's table at index `table`: the limits within
+ * which the rules certainly allow an order (`set->bounds`), and the price list (`set->zones`).
+ * [-0, +0] */
 void shortcuts_read(lua_State *L, int table, struct ruleset *set);
 /* Returns how many rules at the start of the ruleset certainly allow the request, and so need not
  * run. Returns ALL_RULES if no rule needs to run. [-0, +0] */
@@ -143,8 +148,7 @@ bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out);
 /* ---- Hooks that run after an order changes (order_hooks.c) ----------------------------------- */
 
 /* Runs `hook` for each ruleset that applies to the order at stack index `order`, and then for each
- * plugin. If the order has just been booked, directly or by confirming a hold, HOOK_BOOKED runs
- * next. Errors propagate.
+ * plugin. Errors propagate.
  *
  * `removed` lists the places that were removed from the order. NULL means all places if the order
  * has ended, and no places otherwise. `other` is the stack index of an extra argument for the hook
@@ -173,10 +177,10 @@ static inline bool hooks_exist(const struct policy *p, enum hook hook)
  * not, the caller can skip all Lua code. Returns false if `o` is NULL. Does not raise. */
 bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
                  const struct order *o);
-/* Makes the uses of limited discount and presale codes available again when an order has lost the
- * places that they were used for (lua/engine/code_uses.lua). Normally the order's hook does this,
- * so it is undone if the hook fails. If the places are removed even when the hook fails, call this
- * function before running the hook. [-0, +0] */
+/* Makes the uses of limited discount and presale codes available again after an order has lost the
+ * places that they were used for (lua/engine/code_uses.lua). Normally this happens as part of the
+ * order's hook, and is undone if that hook fails. Call this function before the hook if the places
+ * stay removed even when the hook fails. [-0, +0] */
 void hooks_free_codes(lua_State *L, int order);
 /* Records that the order `to` was split off the order `from` without running the split hook. If the
  * same call then releases or cancels `to`, the release or cancel hook receives `from` as the order
@@ -189,8 +193,9 @@ int hooks_atomic(lua_State *L, lua_CFunction f);
 
 /* ---- Effects (do_effect.c) ------------------------------------------------------------------- */
 
-/* Applies an effect, or raises the store's rejection. Raises an error inside rules and read-only
- * commands. Invalidates all pointers to events and orders, because they may move. [-0, +0] */
+/* Applies an effect (one change to the store), or raises the store's rejection. Raises an error
+ * inside rules and read-only commands. Invalidates all pointers to events and orders, because they
+ * may move in memory. [-0, +0] */
 void do_effect(lua_State *L, const struct effect *f);
 
 /* Records the events at which the effect will release seats. Call it before applying the effect,

@@ -5,6 +5,7 @@
  *
  * A shortcut never rejects a request. If it does not apply, the Lua function runs.
  *
+ * These invariants hold:
  * SC1: Responses and effects equal those of the Lua functions (see test_direct_take.c).
  * SC2: Dry runs, the debugger, profiles and the requests sampled for the metrics use no shortcut,
  *      so they see every rule run. */
@@ -21,9 +22,10 @@
 
 /* ---- Shared JSON values ---- */
 
-/* Pushes the decoded JSON `text`, and may leave other values below it. Upvalue 1 of the running
- * function is a table with weak values that maps the hash of a text to {text, decoded value}. An
- * entry is found by its text, so it is never out of date. */
+/* Pushes the decoded JSON `text`, from a cache if possible, and may leave other values below it.
+ * The cache is upvalue 1 of the running function: a table with weak values that maps the hash of a
+ * text to {text, decoded value}. The text itself is compared too, so an entry is never out of
+ * date. */
 static void push_shared(lua_State *L, struct span text)
 {
     if (!shortcuts_allowed(vm_of(L))) {
@@ -45,7 +47,8 @@ static void push_shared(lua_State *L, struct span text)
     lua_rawseti(L, lua_upvalueindex(1), key);
 }
 
-/* Implements get(tx, key) of engine/shortcuts.lua. */
+/* Implements get(tx, key) of engine/shortcuts.lua. It works like tx:get, but returns a cached value
+ * that all callers share. */
 static int shared_get(lua_State *L)
 {
     struct span value;
@@ -57,7 +60,8 @@ static int shared_get(lua_State *L)
     return 1;
 }
 
-/* Implements attributes(event) of engine/shortcuts.lua. */
+/* Implements attributes(event) of engine/shortcuts.lua. It returns the event's attributes as a
+ * cached table that all callers share. */
 static int shared_attributes(lua_State *L)
 {
     const struct object *o = object_test(L, 1, OBJECT_EVENT);
@@ -70,11 +74,14 @@ static int shared_attributes(lua_State *L)
     return 1;
 }
 
+/* Adds the C functions `get` and `attributes` to engine/shortcuts.lua, whose table is on top of the
+ * stack. [-0, +0] */
 void shortcuts_open(lua_State *L)
 {
     static const luaL_Reg functions[] = { { "get", shared_get },
                                           { "attributes", shared_attributes },
                                           { NULL, NULL } };
+    /* Their shared upvalue is the cache of decoded JSON, a table with weak values. */
     lua_newtable(L);
     lua_createtable(L, 0, 1);
     lua_pushliteral(L, "v");
@@ -100,58 +107,71 @@ static void lower_to_field(lua_State *L, const char *name, lua_Integer *max)
     *max = value < *max ? value : *max;
 }
 
-/* Tightens the limits in `b` so that they also satisfy one more rule. That rule's limits are in the
- * table on top of the stack. */
-static void add_bounds(lua_State *L, struct take_bounds *b)
+/* Tightens the limits in `bounds` so that they also satisfy one more rule. That rule's limits are
+ * in the table on top of the stack. */
+static void add_bounds(lua_State *L, struct take_bounds *bounds)
 {
     lua_Integer size_min = integer_or(L, "size_min", 0);
-    b->size_min = size_min > b->size_min ? size_min : b->size_min;
-    lower_to_field(L, "size_max", &b->size_max);
-    lower_to_field(L, "customer_max", &b->customer_max);
-    lower_to_field(L, "held_max", &b->held_max);
-    b->untyped |= lua_getfield(L, -1, "untyped") != LUA_TNIL;
+    bounds->size_min = size_min > bounds->size_min ? size_min : bounds->size_min;
+    lower_to_field(L, "size_max", &bounds->size_max);
+    lower_to_field(L, "customer_max", &bounds->customer_max);
+    lower_to_field(L, "held_max", &bounds->held_max);
+    bounds->untyped |= lua_getfield(L, -1, "untyped") != LUA_TNIL;
     lua_pop(L, 1);
-    b->rules++;
+    bounds->rules++;
 }
 
+/* Reads from the ruleset's Lua table at index `table` what C needs in order to skip Lua code: the
+ * limits within which the rules certainly allow an order (`set->bounds`), and the price list
+ * (`set->zones`). */
 void shortcuts_read(lua_State *L, int table, struct ruleset *set)
 {
     if (!vm_of(L)->rule_state.has_shortcuts) {
         return;
     }
-    int list = lua_gettop(L) + 1;
+    int bounds_list = lua_gettop(L) + 1;
     vm_push_builtin_function(L, "engine.shortcuts", "of_ruleset");
     lua_pushvalue(L, table);
+    /* The results are a list of bounds, whether they cover all rules for new orders, and the price
+     * list or nil. */
     lua_call(L, 1, 3);
     set->zones = lua_istable(L, -1) ? luaL_ref(L, LUA_REGISTRYINDEX) : LUA_NOREF;
-    set->bounds = (struct take_bounds){ .complete = lua_toboolean(L, list + 1),
+    set->bounds = (struct take_bounds){ .complete = lua_toboolean(L, bounds_list + 1),
                                         .size_max = LUA_MAXINTEGER,
                                         .customer_max = LUA_MAXINTEGER,
                                         .held_max = LUA_MAXINTEGER };
-    for (lua_Integer i = 1; lua_rawgeti(L, list, i) == LUA_TTABLE; i++) {
+    for (lua_Integer i = 1; lua_rawgeti(L, bounds_list, i) == LUA_TTABLE; i++) {
         add_bounds(L, &set->bounds);
         lua_pop(L, 1);
     }
-    lua_settop(L, list - 1);
+    lua_settop(L, bounds_list - 1);
 }
 
 /* ---- Rules ---- */
 
-/* Returns whether a new order of `size` places at the event `ev` is within the bounds `b`. */
-static bool is_within(const struct store *s, const struct take_bounds *b, const struct ask *ask,
-                      const struct event *ev, lua_Integer size)
+/* Returns whether a new order of `size` places at the event `ev` is within the bounds `bounds`. */
+static bool is_within(const struct store *s, const struct take_bounds *bounds,
+                      const struct ask *ask, const struct event *ev, lua_Integer size)
 {
-    if (size < b->size_min || size > b->size_max || (b->untyped && ask->seats->typed)) {
+    /* `untyped` means that the bounds hold only for seats without ticket types. */
+    if (size < bounds->size_min || size > bounds->size_max ||
+        (bounds->untyped && ask->seats->typed)) {
         return false;
     }
-    if (b->customer_max == LUA_MAXINTEGER && b->held_max == LUA_MAXINTEGER) {
+    /* There is no limit per customer. */
+    if (bounds->customer_max == LUA_MAXINTEGER && bounds->held_max == LUA_MAXINTEGER) {
         return true;
     }
+    /* The customer's places in all categories (-1). `held_max` applies only if the order is a
+     * hold. */
     struct customer_use use = store_customer(s, ev, ask->customer, -1);
-    return size + use.held + use.booked <= b->customer_max &&
-           (ask->until_ms == 0 || size + use.held <= b->held_max);
+    return size + use.held + use.booked <= bounds->customer_max &&
+           (ask->until_ms == 0 || size + use.held <= bounds->held_max);
 }
 
+/* Returns how many rules at the start of the ruleset certainly allow the request, and so need not
+ * run. Returns ALL_RULES if no rule needs to run. Only a new order at a single event can skip
+ * rules. [-0, +0] */
 int shortcuts_passed_rules(lua_State *L, const struct ask *ask)
 {
     const struct policy *p = vm_of(L);
@@ -160,7 +180,7 @@ int shortcuts_passed_rules(lua_State *L, const struct ask *ask)
         return 0;
     }
     const struct event *ev = vm_event(L, seats->place[0].event);
-    const struct take_bounds *b = &ruleset_of(L, ev)->bounds;
+    const struct take_bounds *bounds = &ruleset_of(L, ev)->bounds;
     lua_Integer size = 0;
     for (uint32_t i = 0; i < seats->count; i++) {
         if (seats->place[i].event != ev->number) {
@@ -168,10 +188,10 @@ int shortcuts_passed_rules(lua_State *L, const struct ask *ask)
         }
         size += seats->place[i].count;
     }
-    if (b->rules == 0 || !is_within(p->store, b, ask, ev, size)) {
+    if (bounds->rules == 0 || !is_within(p->store, bounds, ask, ev, size)) {
         return 0;
     }
-    return b->complete && !p->plugins.rules.verbs[VERB_TAKE] ? ALL_RULES : b->rules;
+    return bounds->complete && !p->plugins.rules.verbs[VERB_TAKE] ? ALL_RULES : bounds->rules;
 }
 
 /* ---- Prices ---- */
@@ -191,6 +211,9 @@ static int push_entry(lua_State *L, struct span key)
     return lua_rawget(L, -2);
 }
 
+/* Looks up the price of one ticket in the ruleset's price list. The list maps a category, or
+ * "default", to a price or to a table of prices by ticket type. Returns a negative number if the
+ * price function must run instead. [-0, +0] */
 int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct place *place,
                         struct span type)
 {
@@ -216,8 +239,8 @@ int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct pl
 
 /* ---- Charges ---- */
 
-/* The first two values repeat the limits in lua/engine/charges.lua. PERCENT is the value of a
- * charge's `rate` that means 1%. */
+/* CHARGES_MAX and CHARGE_PRICE_MAX repeat the limits in lua/engine/charges.lua. PERCENT is the
+ * value of a charge's `rate` that means 1%. */
 #define CHARGES_MAX      8
 #define CHARGE_PRICE_MAX 1000000000000
 #define PERCENT          1000
@@ -233,6 +256,8 @@ static int read_amount(lua_State *L, struct span key, struct charge *c)
         c->price = lua_tointeger(L, -1);
         return c->price >= -CHARGE_PRICE_MAX && c->price <= CHARGE_PRICE_MAX ? HAS_PRICE : -1;
     }
+    /* A percentage is stored as an integer rate, in units of 1/PERCENT percent. It is valid if that
+     * conversion loses nothing and the rate is not 0. */
     double percent = lua_tonumber(L, -1), rate = floor(percent * PERCENT + 0.5);
     bool valid = fabs(percent) <= 100 && fabs(rate - percent * PERCENT) < 1e-7 && rate != 0;
     c->rate = valid ? (int32_t)rate : 0;
@@ -291,9 +316,11 @@ static bool read_charge(lua_State *L, struct charge *c)
             return false;
         }
     }
-    bool fits_amount =
+    /* A charge has either a price or a percentage. Only a price can use the per-ticket flags. */
+    bool amount_is_valid =
         amounts == HAS_PRICE || (amounts == HAS_PERCENT && !c->per_ticket && !c->skip_free);
-    return fits_amount && c->text_len > 0 && !(c->included && (c->price < 0 || c->rate < 0));
+    /* It also needs a text, and a charge that is included in the price cannot be negative. */
+    return amount_is_valid && c->text_len > 0 && !(c->included && (c->price < 0 || c->rate < 0));
 }
 
 /* Returns whether the last of `count` charges has the same text as an earlier one. */
@@ -308,6 +335,9 @@ static bool repeats_text(const struct charge *list, uint32_t count)
     return false;
 }
 
+/* Validates the list of charges on top of the stack in C, and appends it to `out`. nil counts as an
+ * empty list. Returns false, with out->count unchanged, if engine/charges.lua must validate the
+ * value instead. [-0, +0] */
 bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out)
 {
     int table = lua_gettop(L);
@@ -319,6 +349,7 @@ bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out)
     uint32_t count = 0;
     bool valid = !lua_getmetatable(L, table);
     for (lua_pushnil(L); valid && lua_next(L, table); lua_pop(L, 1)) {
+        /* There must be space for the charge, and the keys must arrive as 1, 2, 3 and so on. */
         valid = count < CHARGES_MAX && out->count + count < ORDER_CHARGES_MAX &&
                 lua_isinteger(L, -2) && lua_tointeger(L, -2) == count + 1;
         if (valid) {

@@ -1,6 +1,7 @@
 /* Stores the identity of each ticket (its issuing order and serial number), from which its code is
  * derived.
  *
+ * These invariants hold:
  * T1: Each ticket of a booked order has exactly one identity, and no other ticket has it.
  * T2: Once an identity is removed from a ticket, it is never used again.
  * T3: If a booked order holds a ticket that another order issued, a key with the prefix
@@ -26,10 +27,12 @@ static const struct order *booked_order(const struct store *s, struct span id)
 /* Returns whether the effect `f` may change the tickets of a booked order that has ticket codes. */
 bool tickets_affected_by(const struct store *s, const struct effect *f)
 {
-    bool changes = f->kind == EFFECT_RESEAT || f->kind == EFFECT_FINISH ||
-                   f->kind == EFFECT_SPLIT || f->kind == EFFECT_GIVE;
+    bool changes_orders = f->kind == EFFECT_RESEAT || f->kind == EFFECT_FINISH ||
+                          f->kind == EFFECT_SPLIT || f->kind == EFFECT_GIVE;
+    /* Reinstating an order makes it booked again. The other effects matter only if one of their
+     * orders is booked now. */
     return f->kind == EFFECT_REINSTATE ||
-           (changes && (booked_order(s, f->id) != NULL || booked_order(s, f->id2) != NULL));
+           (changes_orders && (booked_order(s, f->id) != NULL || booked_order(s, f->id2) != NULL));
 }
 
 /* Returns a buffer that Lua owns. The caller must not exceed its capacity. [-0, +1] */
@@ -69,7 +72,7 @@ static void save_tickets(lua_State *L, struct span id, const struct tickets *all
     order_field_end(&patch, start);
     struct effect f = { .kind = EFFECT_ORDER_FIELDS, .id = id, .fields = buf_span(&patch) };
     do_effect(L, &f);
-    lua_pop(L, 3);
+    lua_pop(L, 3); /* The userdata behind `encoded`, `patch` and `rows`. */
 }
 
 /* Creates the index keys for the booked order `id`, or deletes them if `present` is false. There is
@@ -83,6 +86,7 @@ static void set_holder_keys(lua_State *L, struct span id, bool present)
     }
     const struct tickets *all = tickets_read(L, o);
     const size_t prefix = sizeof TICKET_HOLDER_PREFIX - 1;
+    /* The key is the prefix, the issuing order's ID, and this order's ID. */
     char key[sizeof TICKET_HOLDER_PREFIX - 1 + ORDER_ID_BYTES + ORDER_ID_BYTES];
     memcpy(key, TICKET_HOLDER_PREFIX, prefix);
     memcpy(key + prefix + ORDER_ID_BYTES, id.data, ORDER_ID_BYTES);
@@ -93,6 +97,7 @@ static void set_holder_keys(lua_State *L, struct span id, bool present)
                             .id = span_make(key, sizeof key),
                             .text = present ? span_of("true") : SPAN_EMPTY };
         struct span value;
+        /* Skip the order's own tickets, and keys that are already in the wanted state. */
         if (memcmp(issuer, id.data, ORDER_ID_BYTES) != 0 &&
             store_kv(vm_store(L), f.id, &value) != present) {
             do_effect(L, &f);
@@ -114,6 +119,7 @@ static bool put_scanned_last(struct tickets *all)
     bool moved = false;
     for (uint32_t i = 0; i < all->count; i++) {
         struct ticket *early = &all->ticket[i];
+        /* If ticket i is scanned, swap it with the last unused ticket of the same area and type. */
         for (uint32_t k = all->count - 1; k > i && early->scanned_ms != 0; k--) {
             struct ticket late = all->ticket[k];
             if (late.scanned_ms == 0 && same_place(&early->place, &late.place)) {
@@ -126,20 +132,22 @@ static bool put_scanned_last(struct tickets *all)
     return moved;
 }
 
-/* Prepares a booked order for the effect `f`. It stores each ticket's issuing order and serial
- * number, so that their codes stay valid when the places change. It also deletes the order's index
- * keys (see set_holder_keys()), which the caller creates again afterwards. [-0, +0] */
+/* Prepares a booked order for the effect `f`, which changes its tickets. Deletes the order's index
+ * keys (see set_holder_keys()), which the caller creates again afterwards. Does nothing unless the
+ * order is booked. [-0, +0] */
 static void prepare_order(lua_State *L, struct span id, const struct effect *f)
 {
     const struct order *o = booked_order(vm_store(L), id);
-    bool ends = f->kind == EFFECT_FINISH && f->places_count == 0;
+    bool ends_whole_order = f->kind == EFFECT_FINISH && f->places_count == 0;
     if (o == NULL) {
         return;
     }
-    if (!ends && f->kind != EFFECT_GIVE) {
+    /* Store each ticket's issuing order and serial number, so that its code stays valid when the
+     * places change. That is unnecessary if the order ends, or is given to another customer. */
+    if (!ends_whole_order && f->kind != EFFECT_GIVE) {
         struct tickets *all = tickets_read(L, o);
-        bool moved = f->kind == EFFECT_FINISH && put_scanned_last(all);
-        if (moved || !all->stored) {
+        bool reordered = f->kind == EFFECT_FINISH && put_scanned_last(all);
+        if (reordered || !all->stored) {
             save_tickets(L, id, all);
         }
         lua_pop(L, 1);
@@ -159,14 +167,15 @@ static void reissue(lua_State *L, struct span id)
         memcpy(all->ticket[i].id.order, id.data, ORDER_ID_BYTES);
         all->ticket[i].id.serial = ++all->last_serial;
     }
-    all->id_admits = false;
+    all->id_admits = false; /* The order's ID no longer works as a ticket either. */
     save_tickets(L, id, all);
     lua_pop(L, 1);
 }
 
 struct ticket_change {
     const struct effect *f;
-    void (*apply)(lua_State *L, const struct effect *f); /* NULL for a reissue. */
+    /* The function that applies the effect, or NULL if the tickets only get new codes. */
+    void (*apply)(lua_State *L, const struct effect *f);
 };
 
 /* Applies the struct ticket_change that stack index 1 points to, for use with pcall. */
