@@ -73,6 +73,7 @@ static void read_events(struct search *s, int index)
     }
     ASSERT(s->events > 0);
     s->chart = s->event[0]->chart;
+    /* By default, tx:best returns the seats at all events of the search. */
     s->returned_events = s->events;
 }
 
@@ -84,9 +85,11 @@ static void read_seats(struct search *s, int64_t category)
     lua_State *L = s->L;
     struct store *store = vm_store(L);
     uint32_t n = chart_seats(s->chart);
+    /* One allocation holds two arrays of n bytes: the flags, and the seat statuses of one event. */
     s->seat = lua_newuserdatauv(L, 2 * (size_t)n + 1, 0);
     uint8_t *status = s->seat + n;
     memset(s->seat, SEAT_OPEN | SEAT_OK, n);
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)n / 16 * s->events);
     for (uint32_t e = 0; e < s->events; e++) {
         store_seats(store, s->event[e], status);
@@ -105,7 +108,7 @@ static void read_seats(struct search *s, int64_t category)
     }
     for (uint32_t i = 0; category >= 0 && i < n; i++) {
         if (chart_seat_category(s->chart, i) != category) {
-            s->seat[i] &= SEAT_OPEN;
+            s->seat[i] &= SEAT_OPEN; /* Clears SEAT_OK. */
         }
     }
 }
@@ -116,13 +119,14 @@ static void read_avoided(struct search *s)
     lua_State *L = s->L;
     int top = lua_gettop(L);
     lua_pushliteral(L, "avoid");
+    /* Skip a missing option or an empty list, which places_read() would reject. */
     if (lua_rawget(L, 2) != LUA_TNIL && (!lua_istable(L, -1) || lua_rawlen(L, -1) > 0)) {
         const struct places *avoided = places_read(L, top + 1, s->event[0]);
         for (uint32_t i = 0; i < avoided->count; i++) {
             const struct place *p = &avoided->place[i];
             for (uint32_t e = 0; e < s->events && !(p->number & PLACE_AREA); e++) {
                 if (p->event == s->event[e]->number) {
-                    s->seat[p->number] &= SEAT_OPEN;
+                    s->seat[p->number] &= SEAT_OPEN; /* Clears SEAT_OK. */
                 }
             }
         }
@@ -130,8 +134,9 @@ static void read_avoided(struct search *s)
     lua_settop(L, top);
 }
 
-/* Determines which kinds of rules apply to the search. If some rule has a `seat` function, this
- * also pushes the table that describes the request to that function. */
+/* Determines which kinds of rules apply to the search. If some rule has a `seat` function, which
+ * filters single seats, this also pushes the `ask` table that describes the request to such
+ * functions. */
 static void read_rules(struct search *s)
 {
     lua_State *L = s->L;
@@ -142,6 +147,7 @@ static void read_rules(struct search *s)
         s->seat_rules = s->seat_rules || (set->has_rules[s->verb] && set->seat_rules);
     }
     if (s->seat_rules) {
+        /* No seats are chosen yet, so the request has only a party size. */
         struct places *none = places_new(L, 0);
         struct ask ask = best_ask(s, none, none);
         ask.count = s->count;
@@ -149,6 +155,19 @@ static void read_rules(struct search *s)
         s->ask = lua_gettop(L);
     }
 }
+
+/* The stack indexes to which read_arguments() copies options of tx:best. */
+enum {
+    SLOT_EVENTS = 3,
+    SLOT_LEAVES,
+    SLOT_SCORE,
+    SLOT_CATEGORY,
+    SLOT_ALSO,
+    SLOT_CUSTOMER,
+    SLOT_ORDER,
+    SLOT_TYPES,
+    SLOT_LAST = SLOT_TYPES
+};
 
 enum best_field {
     BEST_EVENT,
@@ -178,33 +197,32 @@ static void read_tries(struct search *s, lua_Integer tries)
     s->seats_checked_max = s->tries_max * BEST_SEATS_PER_TRY;
 }
 
-/* Reads the list of ticket types at stack index 10, one per person and "" for none. Replaces it
- * with a private copy, because a rule could modify the list. */
+/* Reads the list of ticket types at stack index SLOT_TYPES, one per person and "" for none.
+ * Replaces it with a private copy, because a rule could modify the list. */
 static void read_types(struct search *s)
 {
     lua_State *L = s->L;
-    if (lua_isnil(L, 10)) {
+    if (lua_isnil(L, SLOT_TYPES)) {
         return;
     }
-    if (lua_rawlen(L, 10) != s->count) {
+    if (lua_rawlen(L, SLOT_TYPES) != s->count) {
         vm_script_error(L, "tx:best: types must have one string per seat; use \"\" for no type");
     }
     struct span *types = lua_newuserdatauv(L, s->count * sizeof(*types), 1);
     lua_createtable(L, (int)s->count, 0);
     for (uint32_t i = 0; i < s->count; i++) {
-        lua_rawgeti(L, 10, (lua_Integer)i + 1);
+        lua_rawgeti(L, SLOT_TYPES, (lua_Integer)i + 1);
         types[i] = vm_check_span(L, -1, "a ticket type");
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
     lua_setiuservalue(L, -2, 1);
-    lua_replace(L, 10);
+    lua_replace(L, SLOT_TYPES);
     s->types = types;
 }
 
 /* Reads the argument table of tx:best, at stack index 2, into the search. Returns the option
  * `orphans` (whether single free seats may be left), or -1 if it is not set. A rule could modify
- * the table, so these options are copied to stack indexes 3 to 10: `events`, `leaves`, `score`,
- * `category`, `also`, `customer`, `order` and `types`. */
+ * the table, so the options that are used later are copied to the SLOT_ stack indexes. */
 static int read_arguments(struct search *s)
 {
     static const char *const names[] = { "event", "customer", "count", "category", "leaves",
@@ -215,14 +233,14 @@ static int read_arguments(struct search *s)
     int orphans = -1;
     bool counted = false;
     luaL_checktype(L, 2, LUA_TTABLE);
-    lua_settop(L, 10);
+    lua_settop(L, SLOT_LAST);
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, 2, names, "tx:best")) >= 0; lua_pop(L, 1)) {
         switch ((enum best_field)i) {
-        case BEST_EVENT: lua_copy(L, -1, 3); break;
+        case BEST_EVENT: lua_copy(L, -1, SLOT_EVENTS); break;
         case BEST_CUSTOMER:
             s->customer = vm_check_span(L, -1, "customer");
-            lua_copy(L, -1, 8);
+            lua_copy(L, -1, SLOT_CUSTOMER);
             break;
         case BEST_COUNT:
             count = vm_check_integer(L, -1, "count");
@@ -230,28 +248,28 @@ static int read_arguments(struct search *s)
             break;
         case BEST_CATEGORY:
             (void)vm_check_span(L, -1, "category");
-            lua_copy(L, -1, 6);
+            lua_copy(L, -1, SLOT_CATEGORY);
             break;
-        case BEST_LEAVES: lua_copy(L, -1, 4); break;
+        case BEST_LEAVES: lua_copy(L, -1, SLOT_LEAVES); break;
         case BEST_SCORE:
             if (lua_type(L, -1) == LUA_TTABLE) {
                 best_order_read(L, lua_gettop(L), &s->order);
                 break;
             }
             vm_check_type(L, -1, LUA_TFUNCTION, "score");
-            lua_copy(L, -1, 5);
-            s->score = 5;
+            lua_copy(L, -1, SLOT_SCORE);
+            s->score = SLOT_SCORE;
             break;
         case BEST_SPLIT: s->split = lua_toboolean(L, -1); break;
-        case BEST_ALSO: lua_copy(L, -1, 7); break;
+        case BEST_ALSO: lua_copy(L, -1, SLOT_ALSO); break;
         case BEST_HOLD: s->until_ms = vm_of(L)->now_ms + vm_check_duration(L, -1, "hold"); break;
-        case BEST_ORDER: lua_copy(L, -1, 9); break;
+        case BEST_ORDER: lua_copy(L, -1, SLOT_ORDER); break;
         case BEST_TRIES: read_tries(s, vm_check_integer(L, -1, "tries")); break;
         case BEST_AVOID: break; /* See read_avoided(). */
         case BEST_ORPHANS: orphans = lua_toboolean(L, -1); break;
         case BEST_TYPES:
             luaL_checktype(L, -1, LUA_TTABLE);
-            lua_copy(L, -1, 10);
+            lua_copy(L, -1, SLOT_TYPES);
             break;
         }
     }
@@ -283,22 +301,23 @@ static const struct order *order_of_leaves(const struct search *s)
 
 /* Determines whether the search is for a new order (VERB_TAKE) or moves an existing one
  * (VERB_RESEAT). For a move, also finds the places that the order keeps, because the rules evaluate
- * them together with each candidate block. Stores the order at stack index 9 and its customer at
- * index 8. */
+ * them together with each candidate block. Stores the order and its customer on the stack. */
 static void read_order(struct search *s)
 {
     lua_State *L = s->L;
-    const struct order *o = lua_isnil(L, 9) ? order_of_leaves(s) : object_order(L, 9);
+    /* If the caller passed no order, use the order that owns the places to give up, if any. */
+    const struct order *o =
+        lua_isnil(L, SLOT_ORDER) ? order_of_leaves(s) : object_order(L, SLOT_ORDER);
     s->verb = s->leaves != NULL || o != NULL ? VERB_RESEAT : VERB_TAKE;
     if (o == NULL) {
         return;
     }
-    s->order_index = 9;
+    s->order_index = SLOT_ORDER;
     vm_push_span(L, order_customer(o));
-    lua_replace(L, 8);
-    s->customer = vm_to_span(L, 8);
+    lua_replace(L, SLOT_CUSTOMER);
+    s->customer = vm_to_span(L, SLOT_CUSTOMER);
     object_push_order(L, order_id(o));
-    lua_replace(L, 9);
+    lua_replace(L, SLOT_ORDER);
     s->before = places_of_order(L, o);
     s->kept_places = s->leaves != NULL ? places_minus(L, s->before, s->leaves) : s->before;
 }
@@ -307,18 +326,18 @@ static void read_order(struct search *s)
  * if the table is empty. [-0, +1] */
 static lua_Integer push_most_frequent(lua_State *L, int table)
 {
-    lua_Integer most = 0;
+    lua_Integer highest = 0;
     lua_pushliteral(L, "");
     int name = lua_gettop(L);
     lua_pushnil(L);
     while (lua_next(L, table)) {
-        if (lua_tointeger(L, -1) > most) {
-            most = lua_tointeger(L, -1);
+        if (lua_tointeger(L, -1) > highest) {
+            highest = lua_tointeger(L, -1);
             lua_copy(L, -2, name);
         }
         lua_pop(L, 1);
     }
-    return most;
+    return highest;
 }
 
 /* Pushes the name of the rule that rejected the most blocks of seats, and returns how many it
@@ -326,12 +345,12 @@ static lua_Integer push_most_frequent(lua_State *L, int table)
  * [-0, +1] */
 static lua_Integer push_strictest_rule(const struct search *s)
 {
-    lua_Integer most = push_most_frequent(s->L, s->block_rejections);
-    if (most == 0) {
+    lua_Integer rejections = push_most_frequent(s->L, s->block_rejections);
+    if (rejections == 0) {
         lua_pop(s->L, 1);
-        most = push_most_frequent(s->L, s->seat_rejections);
+        rejections = push_most_frequent(s->L, s->seat_rejections);
     }
-    return most;
+    return rejections;
 }
 
 /* Pushes the results of a failed search: nil, reason[, {rule=, refused=, tried=[, denial=]}]. The
@@ -340,14 +359,14 @@ static lua_Integer push_strictest_rule(const struct search *s)
 static int push_failure(const struct search *s, int orphans)
 {
     lua_State *L = s->L;
-    bool singles = orphans == 0 && s->single_seen;
+    bool blame_singles = orphans == 0 && s->single_seen;
     lua_pushnil(L);
-    lua_Integer most = push_strictest_rule(s);
-    if (most == 0) {
+    lua_Integer rejections = push_strictest_rule(s); /* Pushes the rule's name. */
+    if (rejections == 0) {
         lua_pushfstring(L, "there are no %d free seats %s%s", (int)s->count,
                         s->split ? "for a party" : "next to each other",
-                        singles ? " that leave no single seat" : "");
-        lua_remove(L, -2);
+                        blame_singles ? " that leave no single seat" : "");
+        lua_remove(L, -2); /* The rule's name is not a result. */
         return 2;
     }
     if (s->limit_reached) {
@@ -359,13 +378,13 @@ static int push_failure(const struct search *s, int orphans)
                         (int)s->count, lua_tostring(L, -1));
     }
     lua_createtable(L, 0, 4);
-    lua_pushvalue(L, -3);
+    lua_pushvalue(L, -3); /* The rule's name. */
     lua_setfield(L, -2, "rule");
-    lua_pushinteger(L, most);
+    lua_pushinteger(L, rejections);
     lua_setfield(L, -2, "refused");
     lua_pushinteger(L, s->tried);
     lua_setfield(L, -2, "tried");
-    if (s->rejected > 0 && most == s->rejected) {
+    if (s->rejected > 0 && rejections == s->rejected) {
         lua_pushvalue(L, s->denial);
         lua_setfield(L, -2, "denial");
     }
@@ -377,10 +396,15 @@ static int push_failure(const struct search *s, int orphans)
  * a type was requested is replaced with a place object of that type. [-0, +0] */
 static void add_ticket_types(const struct search *s)
 {
+    /* The list has the party's s->count seats for each event in turn. */
     for (uint32_t n = 0; s->types != NULL && n < s->count * s->returned_events; n++) {
         uint32_t i = n % s->count;
         if (s->types[i].len > 0) {
-            struct place p = { s->event[n / s->count]->number, s->block[i], 1, 0, 0 };
+            struct place p = { .event = s->event[n / s->count]->number,
+                               .number = s->block[i],
+                               .count = 1,
+                               .type = 0,
+                               .price = 0 };
             object_push_place(s->L, &p, s->types[i], SPAN_EMPTY);
             lua_rawseti(s->L, -2, (lua_Integer)n + 1);
         }
@@ -397,27 +421,28 @@ int tx_best(lua_State *L)
     s.seats_checked_max = UINT_MAX;
     object_check_tx(L);
     int orphans = read_arguments(&s);
-    read_events(&s, 3);
-    if (!lua_isnil(L, 7)) {
+    read_events(&s, SLOT_EVENTS);
+    if (!lua_isnil(L, SLOT_ALSO)) {
+        /* The seats must also be free at the events in `also`, but are not returned for them. */
         uint32_t returned_events = s.returned_events;
-        read_events(&s, 7);
+        read_events(&s, SLOT_ALSO);
         s.returned_events = returned_events;
     }
     int64_t category = -1;
-    if (!lua_isnil(L, 6)) {
-        category = chart_find_category(s.chart, vm_to_span(L, 6));
+    if (!lua_isnil(L, SLOT_CATEGORY)) {
+        category = chart_find_category(s.chart, vm_to_span(L, SLOT_CATEGORY));
         if (category < 0) {
-            return vm_reject_category(L, s.event[0], vm_to_span(L, 6));
+            return vm_reject_category(L, s.event[0], vm_to_span(L, SLOT_CATEGORY));
         }
     }
-    if (!lua_isnil(L, 4)) {
-        s.leaves = places_read(L, 4, s.event[0]);
+    if (!lua_isnil(L, SLOT_LEAVES)) {
+        s.leaves = places_read(L, SLOT_LEAVES, s.event[0]);
     }
     read_order(&s);
     read_seats(&s, category);
     read_avoided(&s);
     s.block = lua_newuserdatauv(L, s.count * sizeof(*s.block), 0);
-    if (s.order.by != BEST_FRONT) {
+    if (s.order.by != BEST_FRONT) { /* The default ranking needs no heap. */
         s.heap = lua_newuserdatauv(L, (size_t)chart_seats(s.chart) * sizeof(*s.heap), 0);
     }
     lua_newtable(L);
@@ -432,6 +457,7 @@ int tx_best(lua_State *L)
         s.scored = lua_gettop(L);
     }
     bool done = best_search(&s, orphans);
+    /* As a last resort, search again with the wheelchair and companion seats. */
     if (!done && s.accessible_seen) {
         s.use_accessible = true;
         (void)best_search(&s, orphans);

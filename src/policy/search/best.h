@@ -19,19 +19,21 @@ struct search {
     const struct chart *chart;
     const struct event *event[BEST_EVENTS_MAX];
     uint32_t events, count;
-    uint32_t returned_events; /* Number of events whose seats are returned, which excludes those in
-                                 `also`. */
-    uint8_t *seat;            /* The SEAT_ flags of each seat. */
-    bool seat_rules;          /* Some ruleset has `seat` functions. */
-    bool verb_has_rules;      /* Some ruleset has rules for `verb`. */
-    bool priced;              /* Some ruleset has a price function, which may reject a block. */
-    bool use_accessible;      /* This pass includes wheelchair and companion seats. */
-    bool accessible_seen;     /* A wheelchair or companion seat was skipped. */
-    bool split;               /* The party may be split into groups. */
-    bool single_seen;         /* Some block would have left an isolated free seat. */
+    /* The number of events whose seats tx:best returns. The events in its option `also` are
+     * searched too, but are not counted here. */
+    uint32_t returned_events;
+    uint8_t *seat;        /* The SEAT_ flags of each seat. */
+    bool seat_rules;      /* Some ruleset has `seat` functions. */
+    bool verb_has_rules;  /* Some ruleset has rules for `verb`. */
+    bool priced;          /* Some ruleset has a price function, which may reject a block. */
+    bool use_accessible;  /* This pass includes wheelchair and companion seats. */
+    bool accessible_seen; /* A wheelchair or companion seat was skipped. */
+    bool split;           /* The party may be split into groups. */
+    bool single_seen;     /* Some block would have left an isolated free seat. */
     int ask; /* Stack index of the table that describes the request to the `seat` rules. */
-    /* Two stack indexes: `score` for the score function, and `scored` for the list of scored
-     * blocks, each {score, block bytes}. Both are 0 if there is no score function. */
+    /* `score` is the stack index of the score function. `scored` is the stack index of the list of
+     * scored blocks, in which each item is {score, the block's seat numbers packed in a string}.
+     * Both are 0 if there is no score function. */
     int score, scored;
     struct span customer;
     uint64_t until_ms; /* The hold's expiry time, or 0 for a booking. */
@@ -61,15 +63,15 @@ struct search {
 /* Returns the description of a request for these seats (struct ask), exactly as tx:take or
  * tx:reseat would pass it to the rules. */
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains);
-/* Pushes the current candidate as a list of seats. [-0, +1] */
+/* Pushes the search's current candidate block as a Lua list of seats. [-0, +1] */
 void best_push_block(const struct search *s);
 /* Evaluates the candidate block of seats in s->block. If the search has a score function, it only
  * computes the block's score and saves the block for later. Returns true if the search is over. */
 bool best_try(struct search *s);
 /* Finishes one tier (stage) of the search. If there is a score function, this evaluates the
- * collected candidates from the highest score down. The caller sets `ended` if the search is
- * already over. Returns true in that case, or if a block was found. */
-bool best_finish_tier(struct search *s, bool ended);
+ * collected candidates from the highest score down. Returns true if a block was found, or if
+ * `search_over` was already true. */
+bool best_finish_tier(struct search *s, bool search_over);
 /* Counts one rejected seat for the rule whose name is on top of the stack. [-0, +0] */
 void best_count_rejected_seat(const struct search *s);
 /* Runs the stages of the seat search in order (see best.c), and returns true if a block was found

@@ -51,7 +51,7 @@ struct ask best_ask(const struct search *s, const struct places *seats, const st
                        .seats = seats,
                        .gains = gains,
                        .leaves = s->leaves };
-    if (s->order_index != 0) {
+    if (s->order_index != 0) { /* An existing order is being moved. */
         ask.metadata = order_metadata(object_order(s->L, s->order_index));
     } else {
         ask.after = s->until_ms != 0 ? "held" : "booked";
@@ -60,8 +60,8 @@ struct ask best_ask(const struct search *s, const struct places *seats, const st
     return ask;
 }
 
-/* If the value on top is a string, increments its counter in the table at index `table`. [-0,
- * +0] */
+/* If the value on top of the stack is a string, increments its counter in the table at stack index
+ * `table`. [-0, +0] */
 static void count_name(lua_State *L, int table)
 {
     if (lua_type(L, -1) == LUA_TSTRING) {
@@ -94,8 +94,7 @@ static void count_rejection(struct search *s)
         lua_replace(L, s->denial);
     }
     push_member(L, "rule");
-    /* A rule's rejection always includes the rule's name, so this rejection came from the price
-     * function. */
+    /* A rejection without a rule name came from the price function. */
     if (lua_isnil(L, -1)) {
         lua_pushliteral(L, "price");
     }
@@ -108,9 +107,9 @@ static void count_rejection(struct search *s)
 static bool is_ticket_type_error(lua_State *L)
 {
     push_member(L, "code");
-    bool type = lua_type(L, -1) == LUA_TSTRING && span_is(vm_to_span(L, -1), "BADARG");
+    bool is_badarg = lua_type(L, -1) == LUA_TSTRING && span_is(vm_to_span(L, -1), "BADARG");
     lua_pop(L, 1);
-    return type;
+    return is_badarg;
 }
 
 /* Runs the rules and price functions on the request table on top of the stack, and pushes the
@@ -119,12 +118,14 @@ static void push_rejection(const struct search *s, struct places *seats)
 {
     lua_State *L = s->L;
     int ask = lua_gettop(L);
+    /* The top of the stack is always the result so far. */
     lua_pushnil(L);
     if (s->verb_has_rules) {
         rules_try(L, ask, false);
     }
     if (s->priced && lua_isnil(L, -1)) {
         rules_try_price(L, ask, seats);
+        /* Ignore a complaint about ticket types if the seats have none yet. */
         if (!lua_isnil(L, -1) && s->types == NULL && is_ticket_type_error(L)) {
             lua_pushnil(L);
         }
@@ -193,6 +194,7 @@ static void score_block(struct search *s)
          * call, which is usually in a built-in command. */
         lua_error(L);
     }
+    /* Append {score, seats} to the list of scored blocks. */
     lua_rawseti(L, -3, 1);
     lua_rawseti(L, -2, 2);
     lua_rawseti(L, s->scored, (lua_Integer)lua_rawlen(L, s->scored) + 1);
@@ -207,6 +209,7 @@ bool best_try(struct search *s)
         return true;
     }
     s->tried++;
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(s->L, 16);
     if (s->score != 0) {
         score_block(s);
@@ -216,7 +219,8 @@ bool best_try(struct search *s)
     return s->found;
 }
 
-/* Orders candidates by descending score. The sort is stable, so ties stay in search order. */
+/* A Lua comparison function that orders candidates, each {score, block}, by descending score. The
+ * sort is stable, so ties stay in search order. */
 static int by_score(lua_State *L)
 {
     lua_rawgeti(L, 1, 1);
@@ -229,18 +233,19 @@ static int by_score(lua_State *L)
 static void read_block(const struct search *s)
 {
     lua_State *L = s->L;
-    lua_rawgeti(L, -1, 2);
+    lua_rawgeti(L, -1, 2); /* The candidate is {score, seats}. */
     memcpy(s->block, lua_tostring(L, -1), s->count * sizeof(*s->block));
     lua_pop(L, 1);
 }
 
 /* Finishes one stage of the seat search. With a score function, it evaluates the stage's candidates
- * from the highest score down. Returns true if a block was found or `ended` is true. */
-bool best_finish_tier(struct search *s, bool ended)
+ * from the highest score down. Returns whether the search is over, which is the case if a block is
+ * accepted here or `search_over` was already true. */
+bool best_finish_tier(struct search *s, bool search_over)
 {
     lua_State *L = s->L;
-    if (s->scored == 0) {
-        return ended;
+    if (s->scored == 0) { /* There is no score function. */
+        return search_over;
     }
     int top = lua_gettop(L);
     lua_pushcfunction(L, sandbox_sort);
@@ -255,5 +260,5 @@ bool best_finish_tier(struct search *s, bool ended)
     lua_settop(L, top);
     lua_newtable(L); /* Start an empty list for the next search stage. */
     lua_replace(L, s->scored);
-    return s->found || ended;
+    return s->found || search_over;
 }

@@ -13,23 +13,26 @@ uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
     /* The position of the row's middle, doubled so that it is an integer. */
     int64_t middle = (int64_t)row->count - 1;
     uint64_t sum = 0, nearest = UINT64_MAX;
-    uint32_t at = 0;
+    uint32_t central_position = 0;
     for (uint32_t i = 0; i < n; i++) {
         int64_t d = 2 * (int64_t)(start - row->first + i) - middle;
         uint64_t distance = (uint64_t)(d < 0 ? -d : d);
         sum += distance;
         if (distance < nearest) {
             nearest = distance;
-            at = start - row->first + i;
+            central_position = start - row->first + i;
         }
     }
     /* Pack three sort keys into one integer: the total distance from the middle, the position of
      * the most central seat, and the start position, which is inverted so that blocks further right
      * sort first. */
-    uint64_t right = 0xffff - ((start - row->first) & 0xffff);
-    return (sum < 0xffffffff ? sum : 0xffffffff) << 32 | (uint64_t)(at & 0xffff) << 16 | right;
+    uint64_t inverted_start = 0xffff - ((start - row->first) & 0xffff);
+    return (sum < 0xffffffff ? sum : 0xffffffff) << 32 |
+           (uint64_t)(central_position & 0xffff) << 16 | inverted_start;
 }
 
+/* Gets a seat's coordinates. If the chart has none, x is the position in the row and y is the row's
+ * number, both counted from 1. */
 void seat_coordinates(const struct chart *c, uint32_t number, double *x, double *y)
 {
     struct chart_seat seat;
@@ -39,22 +42,24 @@ void seat_coordinates(const struct chart *c, uint32_t number, double *x, double 
     *y = given ? (double)seat.y : (double)seat.row + 1;
 }
 
-/* Returns the sum of the squared distances from the block's seats to the focal point. */
+/* Returns the sum of the squared distances from the block's seats to the focal point. The block is
+ * the `n` seats from `start` in row `r`. If `o->any_x` is set, the point's x is the row's
+ * middle. */
 static double focal_key(const struct best_order *o, const struct chart *c, uint32_t r,
                         uint32_t start, uint32_t n)
 {
-    double middle = o->x, sum = 0;
+    double focal_x = o->x, sum = 0;
     if (o->any_x) {
         struct chart_row row = chart_row(c, r);
         double left, right, y;
         seat_coordinates(c, row.first, &left, &y);
         seat_coordinates(c, row.first + row.count - 1, &right, &y);
-        middle = (left + right) / 2;
+        focal_x = (left + right) / 2;
     }
     for (uint32_t i = 0; i < n; i++) {
         double x, y;
         seat_coordinates(c, start + i, &x, &y);
-        sum += (x - middle) * (x - middle) + (y - o->y) * (y - o->y);
+        sum += (x - focal_x) * (x - focal_x) + (y - o->y) * (y - o->y);
     }
     return sum;
 }
@@ -90,12 +95,14 @@ static bool comes_before(const void *context, const void *left, const void *righ
 
 static const struct heap_rules block_heap = { sizeof(struct best_block), comes_before, NULL };
 
+/* Adds a block to the heap, which has `*n` elements and space for one more. */
 void best_heap_push(struct best_block *heap, size_t *n, const struct best_block *block)
 {
     size_t last = (*n)++;
     heap_put(&block_heap, NULL, heap, *n, last, block);
 }
 
+/* Removes the best block from the heap, which has `*n` > 0 elements, and returns its first seat. */
 uint32_t best_heap_pop(struct best_block *heap, size_t *n)
 {
     uint32_t seat = heap[0].seat;
@@ -123,16 +130,17 @@ static enum best_by read_by(lua_State *L)
 /* Reads a built-in ranking of seats, {by=, x=, y=}, from the Lua table at `index`. */
 void best_order_read(lua_State *L, int index, struct best_order *out)
 {
+    enum { OPTION_BY, OPTION_X, OPTION_Y };
     static const char *const names[] = { "by", "x", "y", NULL };
     *out = (struct best_order){ .any_x = true };
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, index, names, "tx:best: score")) >= 0; lua_pop(L, 1)) {
-        if (i == 0) {
+        if (i == OPTION_BY) {
             out->by = read_by(L);
             continue;
         }
         vm_check_type(L, -1, LUA_TNUMBER, "score: x and y");
-        if (i == 1) {
+        if (i == OPTION_X) {
             out->x = lua_tonumber(L, -1);
             out->any_x = false;
         } else {

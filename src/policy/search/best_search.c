@@ -25,28 +25,30 @@ static bool is_usable(struct search *s, uint32_t i)
 static bool check_seat_rules(struct search *s, uint32_t first, uint32_t end)
 {
     lua_State *L = s->L;
-    bool all = true;
+    bool all_allowed = true;
     for (uint32_t i = first; i < end; i++) {
         if (s->seat[i] & SEAT_CHECKED) {
             continue;
         }
         s->seat[i] |= SEAT_CHECKED;
+        /* Once the limit on checks is reached, every further seat counts as rejected. */
         if (s->seats_checked++ >= s->seats_checked_max) {
             s->seat[i] &= (uint8_t)~SEAT_OK;
             s->limit_reached = true;
-            all = false;
+            all_allowed = false;
         }
         for (uint32_t e = 0; e < s->events && (s->seat[i] & SEAT_OK); e++) {
+            /* Pushes `allowed` and a rule's name. */
             rules_try_seat(L, s->ask, s->event[e]->number, i);
             if (!lua_toboolean(L, -2)) {
                 s->seat[i] &= (uint8_t)~SEAT_OK;
                 best_count_rejected_seat(s);
-                all = false;
+                all_allowed = false;
             }
             lua_pop(L, 2);
         }
     }
-    return all;
+    return all_allowed;
 }
 
 /* Finds the next run of at least `min` adjacent usable seats in the row, starting at `*at`. Sets
@@ -54,26 +56,26 @@ static bool check_seat_rules(struct search *s, uint32_t first, uint32_t end)
 static bool next_run(struct search *s, const struct chart_row *row, uint32_t min, uint32_t *at,
                      uint32_t *end)
 {
-    uint32_t last = row->first + row->count;
-    for (uint32_t i = *at; i < last;) {
+    uint32_t row_end = row->first + row->count;
+    for (uint32_t i = *at; i < row_end;) {
         if (!is_usable(s, i)) {
             i++;
             continue;
         }
-        uint32_t k = i + 1;
-        while (k < last && is_usable(s, k) &&
-               !(chart_seat_flags(s->chart, k - 1) & CHART_AISLE_AFTER)) {
-            k++;
+        uint32_t run_end = i + 1;
+        while (run_end < row_end && is_usable(s, run_end) &&
+               !(chart_seat_flags(s->chart, run_end - 1) & CHART_AISLE_AFTER)) {
+            run_end++;
         }
-        if (k - i < min) {
-            i = k;
+        if (run_end - i < min) {
+            i = run_end;
             continue;
         }
-        if (s->seat_rules && !check_seat_rules(s, i, k)) {
+        if (s->seat_rules && !check_seat_rules(s, i, run_end)) {
             continue; /* The rules rejected some seats, so scan this part of the row again. */
         }
         *at = i;
-        *end = k;
+        *end = run_end;
         return true;
     }
     return false;
@@ -93,15 +95,15 @@ static bool is_open(const void *arg, uint32_t seat)
  * selects every block, whether or not it leaves one. */
 enum singles { SINGLES_NEVER, SINGLES_AT_ENDS, SINGLES_INSIDE, SINGLES_ANYWHERE, SINGLES_EITHER };
 
-/* Returns whether the block of seats [a, b) passes the filter `singles`. The filter specifies
+/* Returns whether the block of seats [first, end) passes the filter `singles`. The filter specifies
  * whether, and where, a block may leave an isolated free seat next to it. */
-static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t a, uint32_t b,
+static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t first, uint32_t end,
                        enum singles singles)
 {
     if (singles == SINGLES_EITHER) {
         return true;
     }
-    enum single single = single_left_by_block(s->chart, row, a, b, is_open, s);
+    enum single single = single_left_by_block(s->chart, row, first, end, is_open, s);
     s->single_seen = s->single_seen || single != SINGLE_NOT;
     switch (singles) {
     case SINGLES_NEVER: return single == SINGLE_NOT;
@@ -117,23 +119,24 @@ static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t a
 static bool next_block(struct search *s, const struct chart_row *row, enum singles singles,
                        uint64_t *after, uint32_t *best)
 {
-    uint64_t least = UINT64_MAX;
+    uint64_t best_rank = UINT64_MAX;
     uint32_t at = row->first, end;
     while (next_run(s, row, s->count, &at, &end)) {
-        for (uint32_t a = at; a + s->count <= end; a++) {
-            if (!is_in_tier(s, row, a, a + s->count, singles)) {
+        for (uint32_t first = at; first + s->count <= end; first++) {
+            if (!is_in_tier(s, row, first, first + s->count, singles)) {
                 continue;
             }
-            uint64_t key = best_row_key(row, a, s->count) + 1;
-            if (key > *after && key < least) {
-                least = key;
-                *best = a;
+            /* Ranks start at 1, so that an `*after` of 0 excludes no block. */
+            uint64_t rank = best_row_key(row, first, s->count) + 1;
+            if (rank > *after && rank < best_rank) {
+                best_rank = rank;
+                *best = first;
             }
         }
         at = end;
     }
-    *after = least;
-    return least != UINT64_MAX;
+    *after = best_rank;
+    return best_rank != UINT64_MAX;
 }
 
 /* Evaluates the block of adjacent seats that starts at seat `first` as a candidate. Returns true if
@@ -146,28 +149,31 @@ static bool try_block_at(struct search *s, uint32_t first)
     return best_try(s);
 }
 
-/* Collects all blocks of adjacent seats in the chart that pass the filter `singles`, and tries them
- * in the order of s->order. Returns true if the search is over. */
+/* Collects all blocks of adjacent free seats that pass the filter `singles`, which selects blocks
+ * by the isolated free seats that they would leave. Tries them in the ranking s->order. Returns
+ * true if the search is over. */
 static bool try_ordered_blocks(struct search *s, enum singles singles)
 {
-    size_t n = 0;
+    size_t heap_size = 0;
     for (uint32_t r = 0; r < chart_rows(s->chart); r++) {
         struct chart_row row = chart_row(s->chart, r);
         uint32_t at = row.first, end;
+        /* Count the estimated work toward the script's instruction budget. */
         sandbox_charge(s->L, row.count / 4 + 1);
+        /* For each run [at, end) of available seats, consider every block that fits into it. */
         while (row.count >= s->count && next_run(s, &row, s->count, &at, &end)) {
-            for (uint32_t a = at; a + s->count <= end; a++) {
-                if (is_in_tier(s, &row, a, a + s->count, singles)) {
+            for (uint32_t first = at; first + s->count <= end; first++) {
+                if (is_in_tier(s, &row, first, first + s->count, singles)) {
                     struct best_block block;
-                    best_key(&s->order, s->chart, r, a, s->count, end - at, &block);
-                    best_heap_push(s->heap, &n, &block);
+                    best_key(&s->order, s->chart, r, first, s->count, end - at, &block);
+                    best_heap_push(s->heap, &heap_size, &block);
                 }
             }
             at = end;
         }
     }
-    while (n > 0) {
-        if (try_block_at(s, best_heap_pop(s->heap, &n))) {
+    while (heap_size > 0) {
+        if (try_block_at(s, best_heap_pop(s->heap, &heap_size))) {
             return true;
         }
     }
@@ -182,16 +188,18 @@ static bool try_blocks(struct search *s, enum singles singles)
     if (s->heap != NULL) {
         return try_ordered_blocks(s, singles);
     }
+    /* The default ranking needs no heap: go from the front row to the back, best blocks first. */
     for (uint32_t r = 0; r < rows; r++) {
         struct chart_row row = chart_row(s->chart, r);
-        uint64_t after = 0;
-        uint32_t a = 0;
+        uint64_t last_rank = 0;
+        uint32_t first = 0;
         if (row.count < s->count) {
             continue;
         }
+        /* Count the estimated work toward the script's instruction budget. */
         sandbox_charge(s->L, row.count / 8 + 1);
-        while (next_block(s, &row, singles, &after, &a)) {
-            if (try_block_at(s, a)) {
+        while (next_block(s, &row, singles, &last_rank, &first)) {
+            if (try_block_at(s, first)) {
                 return true;
             }
         }
@@ -209,29 +217,32 @@ static uint32_t part_start(const struct chart_row *row, uint32_t at, uint32_t en
     return best_row_key(row, at, n) <= best_row_key(row, end - n, n) ? at : end - n;
 }
 
-/* Returns how many people of a party to seat in a run of `run_len` adjacent free seats. The
- * parameter `left` is the number of people who still need a seat. The result may be 0, because
- * nobody may end up sitting alone. If `tidy` is true, the run must not be left with exactly one
- * free seat. */
-static uint32_t part_size(uint32_t run_len, uint32_t left, bool tidy)
+/* Returns how many people of a party to seat in a run of `run_len` adjacent free seats. `unseated`
+ * is the number of people who still need a seat. Nobody may end up sitting alone, so the result is
+ * never 1 and never leaves exactly one person unseated. It is 0 if no size is suitable. If
+ * `avoid_single` is true, the run must not be left with exactly one free seat. */
+static uint32_t part_size(uint32_t run_len, uint32_t unseated, bool avoid_single)
 {
-    uint32_t n = run_len < left ? run_len : left;
-    while (n >= 2 && (left - n == 1 || (tidy && run_len - n == 1))) {
+    uint32_t n = run_len < unseated ? run_len : unseated;
+    while (n >= 2 && (unseated - n == 1 || (avoid_single && run_len - n == 1))) {
         n--;
     }
     return n >= 2 ? n : 0;
 }
 
 /* Assigns the row's free seats to groups of the party. `seated` is the number of people who already
- * have seats, and the result is the new number. If `tidy` is true, no single free seat is left. */
-static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t seated, bool tidy)
+ * have seats, and the result is the new number. If `avoid_single` is true, no single free seat is
+ * left. */
+static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t seated,
+                         bool avoid_single)
 {
     uint32_t at = row->first, end;
+    /* Visit each run [at, end) of at least two adjacent seats, because nobody may sit alone. */
     while (seated < s->count && next_run(s, row, 2, &at, &end)) {
-        uint32_t n = part_size(end - at, s->count - seated, tidy);
-        uint32_t a = n > 0 ? part_start(row, at, end, n) : at;
-        for (uint32_t i = 0; i < n; i++) {
-            s->block[seated++] = a + i;
+        uint32_t group_size = part_size(end - at, s->count - seated, avoid_single);
+        uint32_t first = group_size > 0 ? part_start(row, at, end, group_size) : at;
+        for (uint32_t i = 0; i < group_size; i++) {
+            s->block[seated++] = first + i;
         }
         at = end;
     }
@@ -239,20 +250,21 @@ static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t
 }
 
 /* Tries to split a party of four or more people over consecutive rows, and returns true if the
- * search is over. If `sections` is true, the rows may be in different sections. If `tidy` is true,
- * no isolated free seat may be left. */
-static bool try_parts(struct search *s, bool sections, bool tidy)
+ * search is over. If `across_sections` is true, the rows may be in different sections. If
+ * `avoid_single` is true, no isolated free seat may be left. */
+static bool try_parts(struct search *s, bool across_sections, bool avoid_single)
 {
     uint32_t rows = chart_rows(s->chart);
     for (uint32_t first = 0; s->count >= 4 && first < rows; first++) {
         uint32_t section = chart_row(s->chart, first).section, seated = 0;
         for (uint32_t r = first; r < rows && seated < s->count; r++) {
             struct chart_row row = chart_row(s->chart, r);
-            if (row.section != section && !sections) {
+            if (row.section != section && !across_sections) {
                 break;
             }
+            /* Count the estimated work toward the script's instruction budget. */
             sandbox_charge(s->L, row.count / 8 + 1);
-            seated = fill_row(s, &row, seated, tidy);
+            seated = fill_row(s, &row, seated, avoid_single);
             if (r == first && seated == 0) {
                 break; /* Nobody fits in the first row, so start over at the next row. */
             }
@@ -269,9 +281,10 @@ static bool try_parts(struct search *s, bool sections, bool tidy)
  * forbid them, or 1 to ignore them. */
 static bool try_all_parts(struct search *s, int orphans)
 {
-    for (int sections = 0; sections < 2; sections++) {
-        if ((orphans != 1 && best_finish_tier(s, try_parts(s, sections == 1, true))) ||
-            (orphans != 0 && best_finish_tier(s, try_parts(s, sections == 1, false)))) {
+    for (int across_sections = 0; across_sections < 2; across_sections++) {
+        /* First try without leaving single free seats, and then try allowing them. */
+        if ((orphans != 1 && best_finish_tier(s, try_parts(s, across_sections == 1, true))) ||
+            (orphans != 0 && best_finish_tier(s, try_parts(s, across_sections == 1, false)))) {
             return true;
         }
     }
@@ -279,8 +292,9 @@ static bool try_all_parts(struct search *s, int orphans)
 }
 
 /* Tries the blocks that would leave an isolated free seat, and returns true if the search is over.
- * Blocks whose isolated seat is at an aisle or row end are tried first. The rules may reject all
- * other blocks, which would use up the limited number of tries. */
+ * If there are rules, blocks whose isolated seat is at an aisle or row end are tried first. A rule
+ * may reject all the other blocks, and trying those first would use up the limited number of
+ * tries. */
 static bool try_with_singles(struct search *s)
 {
     if (!s->verb_has_rules) {
@@ -294,6 +308,8 @@ static bool try_with_singles(struct search *s)
  * them, and -1 avoids them if possible. */
 bool best_search(struct search *s, int orphans)
 {
+    /* A tier is a stage of the search. Later tiers accept worse seats, and the last ones split the
+     * party into groups. */
     bool done;
     if (orphans == 1) {
         done = best_finish_tier(s, try_blocks(s, SINGLES_EITHER));

@@ -18,13 +18,16 @@
 #include "policy/search/best_order.h"
 #include "policy/search/search.h"
 
+/* A list of up to this many places is scanned. A longer list is sorted and searched. */
+#define UNSORTED_PLACES_MAX 16
+
 /* ---- tx:single ------------------------------------------------------------------------ */
 
 struct view {
     const struct store *store;
     const struct event *ev;
-    /* The places that the request takes and releases. A list with more than 16 places is sorted by
-     * event and number. `leaves` may be NULL. */
+    /* The places that the request takes and releases. A list longer than UNSORTED_PLACES_MAX is
+     * sorted by event and number. `leaves` may be NULL. */
     const struct places *gains, *leaves;
 };
 
@@ -45,7 +48,7 @@ static bool is_listed(const struct places *p, uint32_t event, uint32_t seat)
     if (p == NULL) {
         return false;
     }
-    if (p->count > 16) {
+    if (p->count > UNSORTED_PLACES_MAX) {
         return bsearch(&key, p->place, p->count, sizeof(key), compare_places) != NULL;
     }
     for (uint32_t i = 0; i < p->count; i++) {
@@ -60,47 +63,50 @@ static bool is_listed(const struct places *p, uint32_t event, uint32_t seat)
 static bool is_open_after(const void *arg, uint32_t seat)
 {
     const struct view *v = arg;
+    /* The request releases the seats in `leaves`, and takes those in `gains`. */
     bool open =
         store_seat(v->store, v->ev, seat) == SEAT_FREE || is_listed(v->leaves, v->ev->number, seat);
     return open && !is_listed(v->gains, v->ev->number, seat);
 }
 
-/* Returns true if the request would leave this seat free without a free neighbor. If `aisles` is
- * true, a seat at an aisle or at the end of a row does not count. */
+/* Returns true if the request would leave this seat free without a free neighbor. If `ignore_ends`
+ * is true, a seat at an aisle or at the end of a row does not count. */
 static bool is_isolated(const struct view *v, const struct chart_row *row, uint32_t seat,
-                        bool aisles)
+                        bool ignore_ends)
 {
     if (!is_open_after(v, seat)) {
         return false;
     }
     enum single single = classify_single(v->ev->chart, row, seat, is_open_after, v);
-    return single == SINGLE_INSIDE || (single == SINGLE_AT_END && !aisles);
+    return single == SINGLE_INSIDE || (single == SINGLE_AT_END && !ignore_ends);
 }
 
 /* Returns a free seat that the request would leave without a free neighbor, or -1. If `gained` is
  * true, the request takes `seat`, and its neighbors are checked. Otherwise the request releases
- * `seat`, and that seat itself is checked. If `aisles` is true, seats at an aisle or row end are
- * ignored. */
-static int64_t find_isolated_near(const struct view *v, uint32_t seat, bool gained, bool aisles)
+ * `seat`, and that seat itself is checked. If `ignore_ends` is true, seats at an aisle or row end
+ * are ignored. */
+static int64_t find_isolated_near(const struct view *v, uint32_t seat, bool gained,
+                                  bool ignore_ends)
 {
     const struct chart *c = v->ev->chart;
     struct chart_row row = chart_row(c, chart_seat_row(c, seat));
     if (!gained) {
-        return is_isolated(v, &row, seat, aisles) ? (int64_t)seat : (int64_t)-1;
+        return is_isolated(v, &row, seat, ignore_ends) ? (int64_t)seat : (int64_t)-1;
     }
     if (seat > row.first && !has_aisle_after(c, seat - 1) &&
-        is_isolated(v, &row, seat - 1, aisles)) {
+        is_isolated(v, &row, seat - 1, ignore_ends)) {
         return seat - 1;
     }
-    bool next = seat + 1 < row.first + row.count && !has_aisle_after(c, seat);
-    return next && is_isolated(v, &row, seat + 1, aisles) ? (int64_t)seat + 1 : (int64_t)-1;
+    bool has_next_neighbor = seat + 1 < row.first + row.count && !has_aisle_after(c, seat);
+    return has_next_neighbor && is_isolated(v, &row, seat + 1, ignore_ends) ? (int64_t)seat + 1
+                                                                            : (int64_t)-1;
 }
 
 /* Returns a free seat that would be left without a free neighbor because of the places in `list`,
  * or -1. `gained` is true if the request takes those places, and false if it releases them. If
- * `aisles` is true, seats at an aisle or row end are ignored. */
+ * `ignore_ends` is true, seats at an aisle or row end are ignored. */
 static int64_t find_isolated(lua_State *L, struct view *v, const struct places *list, bool gained,
-                             bool aisles)
+                             bool ignore_ends)
 {
     for (uint32_t i = 0; i < list->count; i++) {
         const struct place *p = &list->place[i];
@@ -110,7 +116,7 @@ static int64_t find_isolated(lua_State *L, struct view *v, const struct places *
         if (v->ev == NULL || v->ev->number != p->event) {
             v->ev = vm_event(L, p->event);
         }
-        int64_t seat = find_isolated_near(v, p->number, gained, aisles);
+        int64_t seat = find_isolated_near(v, p->number, gained, ignore_ends);
         if (seat >= 0) {
             return seat;
         }
@@ -127,7 +133,7 @@ static struct places *read_list(lua_State *L, const char *name)
         return NULL;
     }
     struct places *p = places_read(L, -1, NULL);
-    if (p->count > 16) {
+    if (p->count > UNSORTED_PLACES_MAX) {
         qsort(p->place, p->count, sizeof(p->place[0]), compare_places);
     }
     return p;
@@ -144,6 +150,8 @@ int tx_single(lua_State *L)
     lua_settop(L, 3);
     bool aisles = lua_toboolean(L, 3);
     struct view v = { .store = vm_store(L) };
+    /* `gains` are the seats that the request takes, and `leaves` are those that it gives up. In an
+     * exchange between two orders, no seat becomes free, so `leaves` is ignored. */
     lua_pushliteral(L, "exchange");
     bool exchange = lua_rawget(L, 2) != LUA_TNIL;
     struct places *gains = read_list(L, "gains");
@@ -168,8 +176,8 @@ int tx_single(lua_State *L)
  * so 0.55 and 1.65 would otherwise be less than 1.1 apart and fail a rule that requires 1.1. */
 static double measure_distance(double x, double y, double ox, double oy)
 {
-    double most = fabs(x) + fabs(y) + fabs(ox) + fabs(oy);
-    return hypot(ox - x, oy - y) + most * (double)FLT_EPSILON;
+    double magnitude = fabs(x) + fabs(y) + fabs(ox) + fabs(oy);
+    return hypot(ox - x, oy - y) + magnitude * (double)FLT_EPSILON;
 }
 
 /* tx:within(seat, distance[, same_row]) returns the held or booked seats closer than `distance`.
@@ -188,6 +196,7 @@ int tx_within(lua_State *L)
     uint32_t end = same_row ? row.first + row.count : chart_seats(ev->chart);
     double x, y;
     seat_coordinates(ev->chart, seat, &x, &y);
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, (end - first) / 8 + 1);
     lua_newtable(L);
     for (uint32_t i = first; i < end; i++) {
@@ -195,6 +204,8 @@ int tx_within(lua_State *L)
         if (i == seat || (status != SEAT_HELD && status != SEAT_BOOKED)) {
             continue;
         }
+        /* The distance in seats, which is replaced by the distance on the chart unless
+         * `same_row`. */
         double away = i > seat ? (double)(i - seat) : (double)(seat - i);
         if (!same_row) {
             double ox, oy;

@@ -9,7 +9,7 @@
  * A block never crosses an aisle or the end of a row. Its seats have the category of `seat`, unless
  * the option `any` is set. It includes wheelchair or companion seats only if `seat` is such a seat
  * or the option `wheelchairs` is set. If `seat` is a standing area, the search finds other areas,
- * with the same limit. */
+ * and examines at most NEAR_SEATS_MAX of them. */
 #include <lauxlib.h>
 
 #include "policy/objects/places.h"
@@ -64,6 +64,7 @@ static bool is_eligible(const struct near *n, uint32_t seat)
         return false;
     }
     uint8_t flags = chart_seat_flags(c, seat) & (CHART_ACCESSIBLE | CHART_COMPANION);
+    /* n->special has the allowed flags, and the option `any` accepts every category. */
     return (flags & ~n->special) == 0 && (n->any || chart_seat_category(c, seat) == n->category);
 }
 
@@ -75,24 +76,28 @@ static bool is_block(const struct near *n, const struct chart_row *row, uint32_t
     }
     lua_Integer wheelchairs = 0;
     for (uint32_t i = 0; i < n->count; i++) {
+        /* Every seat must be eligible, and no aisle may run through the block. */
         if (!is_eligible(n, seat + i) ||
             (i + 1 < n->count && (chart_seat_flags(n->ev->chart, seat + i) & CHART_AISLE_AFTER))) {
             return false;
         }
         wheelchairs += (chart_seat_flags(n->ev->chart, seat + i) & CHART_ACCESSIBLE) != 0;
     }
+    /* If wheelchair spaces were requested, the block must have exactly that many. */
     if (n->wheelchairs > 0 && wheelchairs != n->wheelchairs) {
         return false;
     }
+    /* n->worst is the worst kind of isolated free seat that the block may leave next to it.
+     * SINGLE_INSIDE is the worst kind of all, so it needs no check. */
     return n->worst == SINGLE_INSIDE ||
            single_left_by_block(n->ev->chart, row, seat, seat + n->count, is_open, n) <= n->worst;
 }
 
-/* Collects the acceptable blocks of adjacent free seats in the row `number`, starting with those
- * closest to the position `at` in that row. */
-static void search_row(struct near *n, uint32_t number, uint32_t at)
+/* Collects the acceptable blocks of adjacent free seats in the row `row_number`, starting with
+ * those closest to the position `at` in that row. */
+static void search_row(struct near *n, uint32_t row_number, uint32_t at)
 {
-    struct chart_row row = chart_row(n->ev->chart, number);
+    struct chart_row row = chart_row(n->ev->chart, row_number);
     if (n->one_section && row.section != n->section) {
         return;
     }
@@ -114,18 +119,20 @@ static void search_row(struct near *n, uint32_t number, uint32_t at)
 static void search_nearby_rows(struct near *n, uint32_t seat)
 {
     const struct chart *c = n->ev->chart;
-    uint32_t own = chart_seat_row(c, seat), rows = chart_rows(c);
-    uint32_t at = seat - chart_row(c, own).first;
-    search_row(n, own, at);
+    uint32_t own_row = chart_seat_row(c, seat), rows = chart_rows(c);
+    uint32_t position = seat - chart_row(c, own_row).first;
+    search_row(n, own_row, position);
+    /* The option `far` lifts the limit on the number of seats examined. */
     for (uint32_t distance = 1; distance < rows && (n->far || n->examined < NEAR_SEATS_MAX);
          distance++) {
-        if (own >= distance && n->found < n->results_max) {
-            search_row(n, own - distance, at);
+        if (own_row >= distance && n->found < n->results_max) {
+            search_row(n, own_row - distance, position);
         }
-        if (own + distance < rows && n->found < n->results_max) {
-            search_row(n, own + distance, at);
+        if (own_row + distance < rows && n->found < n->results_max) {
+            search_row(n, own_row + distance, position);
         }
-        if (n->found == n->results_max || (own < distance && own + distance >= rows)) {
+        /* Stop if there are enough results, or no rows are left in either direction. */
+        if (n->found == n->results_max || (own_row < distance && own_row + distance >= rows)) {
             return;
         }
     }
@@ -150,6 +157,15 @@ static enum single check_singles(lua_State *L)
  * number of results. May push values that keep n->leaves alive. */
 static void read_options(lua_State *L, int index, struct near *n)
 {
+    enum {
+        OPTION_MOST,
+        OPTION_SINGLES,
+        OPTION_SECTION,
+        OPTION_FAR,
+        OPTION_ANY,
+        OPTION_WHEELCHAIRS,
+        OPTION_LEAVES
+    };
     static const char *const names[] = { "most", "singles",     "section", "far",
                                          "any",  "wheelchairs", "leaves",  NULL };
     if (lua_isnoneornil(L, index)) {
@@ -164,12 +180,13 @@ static void read_options(lua_State *L, int index, struct near *n)
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, index, names, "tx:near")) >= 0; lua_pop(L, 1)) {
         switch (i) {
-        case 0: n->results_max = vm_check_integer(L, -1, "most"); break;
-        case 1: n->worst = check_singles(L); break;
-        case 2: n->one_section = lua_toboolean(L, -1); break;
-        case 3: n->far = lua_toboolean(L, -1); break;
-        case 4: n->any = lua_toboolean(L, -1); break;
-        case 5: n->wheelchairs = vm_check_integer(L, -1, "wheelchairs"); break;
+        case OPTION_MOST: n->results_max = vm_check_integer(L, -1, "most"); break;
+        case OPTION_SINGLES: n->worst = check_singles(L); break;
+        case OPTION_SECTION: n->one_section = lua_toboolean(L, -1); break;
+        case OPTION_FAR: n->far = lua_toboolean(L, -1); break;
+        case OPTION_ANY: n->any = lua_toboolean(L, -1); break;
+        case OPTION_WHEELCHAIRS: n->wheelchairs = vm_check_integer(L, -1, "wheelchairs"); break;
+        case OPTION_LEAVES:
         default: lua_copy(L, -1, index + 1); break;
         }
     }
@@ -220,13 +237,14 @@ static uint32_t search_areas(struct near_areas *n, uint32_t wanted)
             examined++;
         }
         if (n->same_count == n->results_max) {
-            break;
+            break; /* Enough areas of the requested category were found. */
         }
     }
     return examined;
 }
 
-/* tx:near(area, count[, most]) returns other areas that have at least `count` free places. */
+/* tx:near(area, count[, most]) returns other areas that have at least `count` free places. Areas of
+ * the same category come first. */
 static int near_areas(lua_State *L, const struct object *area)
 {
     lua_Integer count = luaL_checkinteger(L, 3);
@@ -263,9 +281,10 @@ int tx_near(lua_State *L)
     struct near n = { .store = vm_store(L), .ev = vm_event(L, event) };
     n.count = (uint32_t)count;
     n.results_max = NEAR_BLOCKS_MAX;
-    n.worst = SINGLE_INSIDE;
+    n.worst = SINGLE_INSIDE; /* By default, a block may leave any isolated seat. */
     n.category = chart_seat_category(n.ev->chart, seat);
     n.section = chart_row(n.ev->chart, chart_seat_row(n.ev->chart, seat)).section;
+    /* Wheelchair and companion seats are offered only if `seat` is such a seat. */
     n.special = chart_seat_flags(n.ev->chart, seat);
     read_options(L, 4, &n);
     luaL_argcheck(L, n.wheelchairs >= 0, 4, "wheelchairs must not be negative");
@@ -274,6 +293,7 @@ int tx_near(lua_State *L)
     }
     luaL_argcheck(L, n.results_max >= 1 && n.results_max <= NEAR_BLOCKS_MAX, 4,
                   "1 to 16 blocks expected");
+    /* Skip the search if the whole event has too few free seats. */
     if (n.ev->counts[SEAT_FREE] + (n.leaves != NULL ? n.leaves->count : 0) >= n.count) {
         search_nearby_rows(&n, seat);
     }

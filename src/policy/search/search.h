@@ -5,9 +5,10 @@
 
 #include <lua.h>
 
-int tx_best(lua_State *L);   /* Finds the best free seats for a party. */
-int tx_near(lua_State *L);   /* Finds free blocks near a seat. */
-int tx_single(lua_State *L); /* Finds a seat that a request would isolate. */
+int tx_best(lua_State *L); /* Finds the best free seats for a party. */
+int tx_near(lua_State *L); /* Finds blocks of adjacent free seats near a seat. */
+/* Finds a free seat that a request would leave without a free neighbor. */
+int tx_single(lua_State *L);
 int tx_within(lua_State *L); /* Finds the taken seats near a seat. */
 
 #endif
