@@ -19,7 +19,9 @@ static inline void tx_invalidate_user(struct policy *p) { p->user_table.epoch = 
 /* Specifies whether a new order is a hold, and how long it lasts. */
 struct hold {
     uint64_t ms;
-    bool held, has_duration; /* Whether the order is a hold, and whether the caller set `ms`. */
+    /* `held` is true if the order is a hold. `has_duration` is true if the caller has set the
+     * hold's duration, `ms`. */
+    bool held, has_duration;
 };
 
 /* Describes an order to create. The caller owns all members and has validated them: the customer is
@@ -31,8 +33,9 @@ struct new_order {
     struct payment_details payment;
 };
 
-/* Evaluates the rules, prices and creates the order, runs its hooks, and writes its ID to `id`. If
- * this raises an error, the caller must undo any effects. [-0, +0] */
+/* Creates an order as tx:take does: evaluates the rules, computes the price, stores the order and
+ * runs its hooks. Writes the order's ID to `id`. If this raises an error, the caller must undo any
+ * effects. [-0, +0] */
 void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_ID_BYTES]);
 
 /* ---- Methods --------------------------------------------------------------------------------- */

@@ -120,7 +120,8 @@ static uint32_t find_or_add_category(lua_State *L, struct chart_box *box, struct
         L, chart_add_category(box->builder, name.len > 0 ? name : span_of("default"), &e), &e);
 }
 
-/* Adds the seat described by the table on top of the stack. */
+/* Adds the seat that the Lua table on top of the stack describes to the chart's row `row`. `tables`
+ * is the stack index of the map from the names of seating tables to their numbers. */
 static void add_seat(lua_State *L, struct chart_box *box, int tables, uint32_t row)
 {
     struct chart_seat seat;
@@ -163,20 +164,20 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     lua_Integer first = lua_isinteger(L, -1) ? lua_tointeger(L, -1) : 1;
     lua_pop(L, 1);
     seat.row = row;
-    seat.table = -1;
+    seat.table = -1; /* The seats are not at a table. */
     seat.category = find_or_add_category(L, box, text_field(L, "category"));
-    bool aisles = lua_getfield(L, -1, "aisles") == LUA_TTABLE;
-    lua_Integer next = 1;
+    bool has_aisles = lua_getfield(L, -1, "aisles") == LUA_TTABLE;
+    lua_Integer next_aisle = 1; /* An index into the list `aisles`. */
     sandbox_charge(L, (uint64_t)count);
     for (lua_Integer i = 0; i < count; i++) {
         int n = snprintf(label, sizeof(label), "%.*s%lld", (int)name.len, name.data,
                          (long long)(first + i));
         seat.label = span_make(label, (size_t)n);
         seat.flags = 0;
-        if (aisles) {
-            if (lua_rawgeti(L, -1, next) == LUA_TNUMBER && lua_tointeger(L, -1) == i + 1) {
+        if (has_aisles) {
+            if (lua_rawgeti(L, -1, next_aisle) == LUA_TNUMBER && lua_tointeger(L, -1) == i + 1) {
                 seat.flags = CHART_AISLE_AFTER;
-                next++;
+                next_aisle++;
             }
             lua_pop(L, 1);
         }
@@ -194,9 +195,9 @@ static void add_row(lua_State *L, struct chart_box *box, int sections, int table
     error_clear(&e);
     vm_check_type(L, -1, LUA_TTABLE, "chart: a row");
     struct span section = text_field(L, "section"), name = text_field(L, "name");
-    uint32_t s = find_or_add(L, box, sections, section.len > 0 ? section : span_of("main"),
-                             chart_add_section);
-    uint32_t row = check_added(L, chart_add_row(box->builder, name, s, &e), &e);
+    uint32_t section_number = find_or_add(
+        L, box, sections, section.len > 0 ? section : span_of("main"), chart_add_section);
+    uint32_t row = check_added(L, chart_add_row(box->builder, name, section_number, &e), &e);
     int type = lua_getfield(L, -1, "seats");
     if (type == LUA_TNUMBER && lua_isinteger(L, -1)) {
         lua_Integer count = lua_tointeger(L, -1);
@@ -210,6 +211,7 @@ static void add_row(lua_State *L, struct chart_box *box, int sections, int table
     }
     int seats = lua_gettop(L);
     lua_Integer n = (lua_Integer)lua_rawlen(L, seats);
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)n * 4);
     for (lua_Integer i = 1; i <= n; i++) {
         lua_rawgeti(L, seats, i);
@@ -240,6 +242,7 @@ static void add_area(lua_State *L, struct chart_box *box)
 /* Decodes a prebuilt chart in base64, as `usher plan import` sends it. The store validates it. */
 static struct span decode_chart(lua_State *L, struct chart_box *box, struct span text)
 {
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, text.len / 16);
     if (!base64_read(&box->encoded, text)) {
         vm_rejectf(L, ERR_BADARG, "chart: \"encoded\" is not valid base64");
@@ -269,8 +272,9 @@ int tx_chart_put(lua_State *L)
         do_effect(L, &f);
         return 0;
     }
-    lua_newtable(L);
-    lua_newtable(L);
+    lua_newtable(L); /* The sections seen so far. */
+    lua_newtable(L); /* The seating tables seen so far. */
+    /* The list of rows, and later the list of areas, is at index 7. */
     if (lua_getfield(L, 3, "rows") == LUA_TTABLE) {
         for (lua_Integer i = 1; lua_rawgeti(L, 7, i) != LUA_TNIL; i++) {
             add_row(L, box, 5, 6);

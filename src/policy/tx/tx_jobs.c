@@ -14,7 +14,8 @@
 #include "sandbox/lua_json.h"
 #include "store/jobs.h"
 
-/* The instructions that are charged for each job that is listed or changed. */
+/* The number of instructions that are counted against the script's budget for each job that is
+ * listed or changed. */
 #define INSTRUCTIONS_PER_JOB 100
 
 /* Returns the store. Rejects the request if some node runs a version that is too old to support
@@ -53,14 +54,14 @@ static struct job_options read_options(lua_State *L, int index)
     static const char *const names[] = { "at", "delay", "key", "attempts", NULL };
     const uint64_t now = vm_of(L)->now_ms;
     struct job_options o = { .due_ms = now };
-    int times = 0;
+    int time_options = 0;
     if (lua_isnil(L, index)) {
         return o;
     }
     vm_check_type(L, index, LUA_TTABLE, "the job's options");
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, index, names, "tx:enqueue")) >= 0; lua_pop(L, 1)) {
-        times += i == AT || i == DELAY;
+        time_options += i == AT || i == DELAY;
         if (i == AT) {
             lua_Integer at = vm_check_integer(L, -1, "at");
             o.due_ms = at > (lua_Integer)now ? (uint64_t)at : now;
@@ -80,7 +81,7 @@ static struct job_options read_options(lua_State *L, int index)
             o.attempts = (uint32_t)attempts;
         }
     }
-    if (times > 1) {
+    if (time_options > 1) {
         vm_rejectf(L, ERR_BADARG, "a job can have `at` or `delay`, but not both");
     }
     if (o.due_ms > JOB_TIME_MS_MAX) {
@@ -109,7 +110,7 @@ static void check_limits(lua_State *L, const struct job_queue *q, size_t bytes)
     struct policy *p = vm_of(L);
     struct owner_usage usage = { .jobs = 1, .bytes = bytes };
     struct error e;
-    if (p->jobs.epoch != p->epoch) {
+    if (p->jobs.epoch != p->epoch) { /* The first job of this call. */
         p->jobs.epoch = p->epoch;
         p->jobs.enqueued = 0;
     }
@@ -137,22 +138,24 @@ static uint32_t next_sequence(struct policy *p)
 {
     if (p->jobs.index != store_index(p->store)) {
         p->jobs.index = store_index(p->store);
+        /* 31 bits leave room to count up. */
         p->jobs.sequence = (uint32_t)(random_u64(&p->random) >> 33);
     }
     return p->jobs.sequence++;
 }
 
-/* Adds a job with the data at stack index 3 and the options at 4. Pushes the job's ID, and whether
- * it is new. [-0, +2] */
+/* Adds a job to the queue `q`, with the data at stack index 3 and the options at index 4. Pushes
+ * the job's ID and true. If a job with the same `key` option exists already, pushes that job's ID
+ * and false instead. [-0, +2] */
 static int enqueue(lua_State *L, const struct job_queue *q)
 {
     struct policy *p = vm_of(L);
     struct store *s = store_with_jobs(L);
     lua_settop(L, 4);
     const struct job_options o = read_options(L, 4);
-    struct span holder = o.key.len > 0 ? jobs_key_holder(s, q, o.key) : SPAN_EMPTY;
-    if (holder.len > 0) {
-        vm_push_span(L, holder);
+    struct span existing_id = o.key.len > 0 ? jobs_key_holder(s, q, o.key) : SPAN_EMPTY;
+    if (existing_id.len > 0) {
+        vm_push_span(L, existing_id);
         lua_pushboolean(L, 0);
         return 2;
     }
@@ -193,9 +196,9 @@ static int tx_enqueue(lua_State *L)
 
 /* ---- Methods for the built-in commands ------------------------------------------------------- */
 
-/* Parses argument 2 of a `tx` method as the job queue "OWNER/NAME". If `scope` is true, it also
- * accepts "OWNER" for all queues of an owner, and "" for all queues. */
-static struct job_queue check_queue(lua_State *L, bool scope)
+/* Parses argument 2 of a `tx` method as the job queue "OWNER/NAME". If `allow_groups` is true, it
+ * also accepts "OWNER" for all queues of an owner, and "" for all queues. */
+static struct job_queue check_queue(lua_State *L, bool allow_groups)
 {
     object_check_tx(L);
     struct job_queue q = { .owner = vm_check_span(L, 2, "the queue"), .name = SPAN_EMPTY };
@@ -205,10 +208,11 @@ static struct job_queue check_queue(lua_State *L, bool scope)
         q.name = span_make(slash + 1, q.owner.len - owner_len - 1);
         q.owner.len = owner_len;
     }
-    if (!scope || slash != NULL || q.owner.len > 0) {
+    /* Validate each part, unless it may be left out and was left out. */
+    if (!allow_groups || slash != NULL || q.owner.len > 0) {
         check_name(L, q.owner);
     }
-    if (!scope || slash != NULL) {
+    if (!allow_groups || slash != NULL) {
         check_name(L, q.name);
     }
     return q;
@@ -294,13 +298,13 @@ static int tx_job_change(lua_State *L)
     static const char *const names[] = { "drop", "retry", "pause", "resume", NULL };
     static const enum job_action actions[] = { JOB_REMOVE, JOB_RETRY, JOB_PAUSE, JOB_RESUME };
     enum job_action action = actions[luaL_checkoption(L, 3, NULL, names)];
-    bool scope = action == JOB_PAUSE || action == JOB_RESUME;
-    const struct job_queue q = check_queue(L, scope);
+    bool acts_on_queues = action == JOB_PAUSE || action == JOB_RESUME;
+    const struct job_queue q = check_queue(L, acts_on_queues);
     struct effect f = { .kind = EFFECT_JOB, .code = (int)action, .id2 = q.owner, .id3 = q.name };
-    (void)store_with_jobs(L);
-    if (!scope && lua_isnone(L, 5)) {
+    (void)store_with_jobs(L); /* Raises an error if the cluster does not support jobs yet. */
+    if (!acts_on_queues && lua_isnone(L, 5)) { /* The argument is a job ID. */
         f.id = vm_check_span(L, 4, "the job's ID");
-    } else if (!scope) {
+    } else if (!acts_on_queues) { /* The arguments are a state and a number of jobs. */
         lua_Integer count = vm_check_integer(L, 5, "the number of jobs");
         luaL_argcheck(L, count >= 0 && count <= JOBS_PER_OWNER_MAX, 5, "out of range");
         sandbox_charge(L, (uint64_t)count * INSTRUCTIONS_PER_JOB);
@@ -321,6 +325,7 @@ static int tx_job_fail(lua_State *L)
     struct job job;
     f.id = vm_check_span(L, 3, "the job's ID");
     f.text = text_beginning(vm_check_span(L, 4, "the message"), JOB_ERROR_BYTES_MAX);
+    /* Set the time of the retry. Without one, the job is not tried again. */
     if (!lua_toboolean(L, 5) && jobs_find(vm_store(L), &q, f.id, &job)) {
         f.until_ms = p->now_ms + backoff_ms(job.failures + 1, (uint32_t)random_u64(&p->random));
     }

@@ -56,15 +56,16 @@ int tx_chart_plan(lua_State *L)
     if (c == NULL) {
         return 0;
     }
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)chart_seats(c) * 10);
-    lua_createtable(L, 0, 2);
-    lua_createtable(L, (int)chart_rows(c), 0);
+    lua_createtable(L, 0, 2);                  /* The result. */
+    lua_createtable(L, (int)chart_rows(c), 0); /* Its list `rows`. */
     for (uint32_t r = 0; r < chart_rows(c); r++) {
         struct chart_row row = chart_row(c, r);
         lua_createtable(L, 0, 3);
         set_text(L, "name", row.name);
         set_text(L, "section", chart_section_name(c, row.section));
-        lua_createtable(L, (int)row.count, 0);
+        lua_createtable(L, (int)row.count, 0); /* The row's list `seats`. */
         for (uint32_t i = 0; i < row.count; i++) {
             push_seat(L, c, row.first + i);
             lua_rawseti(L, -2, (lua_Integer)i + 1);
@@ -73,7 +74,7 @@ int tx_chart_plan(lua_State *L)
         lua_rawseti(L, -2, (lua_Integer)r + 1);
     }
     lua_setfield(L, -2, "rows");
-    lua_createtable(L, (int)chart_areas(c), 0);
+    lua_createtable(L, (int)chart_areas(c), 0); /* The result's list `areas`. */
     for (uint32_t a = 0; a < chart_areas(c); a++) {
         struct chart_area area = chart_area(c, a);
         lua_createtable(L, 0, 3);

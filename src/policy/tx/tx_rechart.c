@@ -18,9 +18,9 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
-#define RECHART_FEATURE_LEVEL                                                                      \
-    2                         /* The lowest feature level at which these effects may be written. */
-#define REPORTED_MAX LIST_MAX /* Maximum number of seats in each list of the result. */
+/* The lowest feature level at which an event's chart may be replaced. */
+#define RECHART_FEATURE_LEVEL 2
+#define REPORTED_MAX          LIST_MAX /* Maximum number of seats in each list of the result. */
 
 /* A seat and the hash of its printed position (section, row and number). */
 struct printed {
@@ -72,6 +72,7 @@ static int64_t find_printed(const struct printed *list, uint32_t n, uint64_t key
 {
     const struct printed wanted = { key, 0 };
     const struct printed *found = bsearch(&wanted, list, n, sizeof *list, compare_printed);
+    /* The list is sorted, so another seat with the same key would be next to `found`. */
     if (found == NULL || (found > list && found[-1].key == key) ||
         (found + 1 < list + n && found[1].key == key)) {
         return -1;
@@ -122,15 +123,19 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
     memset(taken, 0, (size_t)new_count + 1);
     for (uint32_t i = 0; i < count; i++) {
         struct span alias = alias_of(from, i);
-        int64_t n;
+        int64_t match;
+        /* Match by alias if both charts use aliases. Otherwise match by section, row and number,
+         * and failing that by label. */
         if (alias.len > 0 && aliases) {
-            n = find_alias(to, alias);
+            match = find_alias(to, alias);
         } else {
-            n = find_printed(printed, new_count, printed_key(from, i));
-            n = n >= 0 ? n : find_label(to, chart_label(from, i));
+            match = find_printed(printed, new_count, printed_key(from, i));
+            match = match >= 0 ? match : find_label(to, chart_label(from, i));
         }
-        mapping[i] = n >= 0 && !taken[n] ? (uint32_t)n + 1 : 0;
-        taken[n >= 0 ? n : new_count] = true;
+        /* Each new seat is used only once. The extra last element of `taken` is a dummy for seats
+         * without a match. */
+        mapping[i] = match >= 0 && !taken[match] ? (uint32_t)match + 1 : 0;
+        taken[match >= 0 ? match : new_count] = true;
     }
     lua_pop(L, 2);
     return mapping;
@@ -156,7 +161,7 @@ static void set_text(lua_State *L, const char *name, struct span text)
 
 /* Appends a seat to the list `name` in the result table on top of the stack. The entry has the
  * seat's label, the seat's new label (`to`, unless empty), and the order that occupies the seat (if
- * any). */
+ * any). A list stops growing at REPORTED_MAX entries. */
 static void report_seat(lua_State *L, const char *name, const struct event *ev, uint32_t seat,
                         struct span to)
 {
@@ -195,6 +200,7 @@ static uint32_t push_changes(lua_State *L, const struct event *ev, const struct 
         if (store_seat(vm_store(L), ev, i) == SEAT_FREE) {
             continue;
         }
+        /* mapping[i] is the seat's new number + 1, or 0 if it has no match. */
         if (mapping[i] == 0) {
             lost++;
             report_seat(L, "lost", ev, i, SPAN_EMPTY);

@@ -1,8 +1,8 @@
 /* Implements tx:events_by_start, which lists events in the order of their start times.
  *
  * The VM keeps the events sorted in p->schedule, and sorts them again when one has been added,
- * changed or removed. The order is derived from the attributes and is not replicated, so it covers
- * every event, whichever version or script created it. */
+ * changed or removed. The sort order is derived from the attributes and is not replicated, so it
+ * covers every event, whichever version or script created it. */
 #include <lauxlib.h>
 #include <stdlib.h>
 
@@ -21,7 +21,8 @@ struct schedule_entry {
 };
 
 struct schedule_query {
-    struct schedule_entry bound; /* The listing continues after this position. */
+    /* A forward listing starts at this position. A backward listing starts just before it. */
+    struct schedule_entry bound;
     int64_t ends_after_ms;
     lua_Integer limit;
     bool backwards;
@@ -57,6 +58,7 @@ static const struct schedule_entry *current_schedule(lua_State *L, size_t *count
     struct schedule *schedule = &vm_of(L)->schedule;
     struct buf *entries = &schedule->entries;
     *count = store_event_total(s);
+    /* The array is cached. Rebuild it if the events have changed. */
     if (schedule->events_hash != store_events_hash(s) ||
         entries->len != *count * sizeof(struct schedule_entry)) {
         buf_clear(entries);
@@ -96,6 +98,7 @@ static size_t count_before(const struct schedule_entry *all, size_t count,
 /* Reads the options of tx:events_by_start from the table at stack index 2. */
 static struct schedule_query read_query(lua_State *L)
 {
+    enum { OPTION_FROM, OPTION_AFTER, OPTION_ENDS_AFTER, OPTION_LIMIT, OPTION_BACKWARDS };
     static const char *const names[] = {
         "from", "after", "ends_after", "limit", "backwards", NULL
     };
@@ -105,20 +108,23 @@ static struct schedule_query read_query(lua_State *L)
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, 2, names, "tx:events_by_start")) >= 0; lua_pop(L, 1)) {
         switch (i) {
-        case 0:
+        case OPTION_FROM:
             q.bound.start_ms = vm_check_integer(L, -1, "from");
             has_from = true;
             break;
-        case 1: after = vm_check_event(L, -1); break;
-        case 2: q.ends_after_ms = vm_check_integer(L, -1, "ends_after"); break;
-        case 3: q.limit = vm_check_integer(L, -1, "limit"); break;
+        case OPTION_AFTER: after = vm_check_event(L, -1); break;
+        case OPTION_ENDS_AFTER: q.ends_after_ms = vm_check_integer(L, -1, "ends_after"); break;
+        case OPTION_LIMIT: q.limit = vm_check_integer(L, -1, "limit"); break;
+        case OPTION_BACKWARDS:
         default: q.backwards = lua_toboolean(L, -1); break;
         }
     }
     q.limit = q.limit < LIST_MAX ? q.limit : LIST_MAX;
+    /* The listing excludes the event `after`. Going forwards, the bound is inclusive, so it must
+     * move past that event. */
     if (after != NULL) {
         q.bound = entry_of(after);
-        q.bound.number += !q.backwards;
+        q.bound.number += q.backwards ? 0 : 1;
     } else if (!has_from) {
         q.bound.start_ms = q.backwards ? INT64_MAX : INT64_MIN;
     }
@@ -134,6 +140,7 @@ int tx_events_by_start(lua_State *L)
     struct schedule_query q = read_query(L);
     size_t count;
     const struct schedule_entry *all = current_schedule(L, &count);
+    /* The query lists the entries from `q.bound` onwards or, going backwards, those before it. */
     size_t before = count_before(all, count, &q.bound);
     size_t candidates = q.backwards ? before : count - before;
     lua_Integer listed = 0;
@@ -148,6 +155,7 @@ int tx_events_by_start(lua_State *L)
             lua_rawseti(L, -2, ++listed);
         }
     }
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)listed * 4);
     return 1;
 }

@@ -36,7 +36,7 @@ static bool has_codes(const struct policy *p)
 static void push_applied(lua_State *L)
 {
     struct policy *p = vm_of(L);
-    if (p->code_effects.epoch != p->epoch) {
+    if (p->code_effects.epoch != p->epoch) { /* First use in this call. */
         lua_newtable(L);
         lua_rawsetp(L, LUA_REGISTRYINDEX, &p->code_effects.applied);
         p->code_effects.epoch = p->epoch;
@@ -105,7 +105,7 @@ static int64_t quote_total(const struct quote *q)
 static int trial_entry(lua_State *L)
 {
     struct ask ask = *(const struct ask *)lua_touserdata(L, 1);
-    ask.order = ask.order != 0 ? 3 : 0;
+    ask.order = ask.order != 0 ? 3 : 0; /* In this call, the order is at stack index 3. */
     if (lua_toboolean(L, 2)) {
         rules_push_ask(L, &ask);
         rules_try(L, -1, false);
@@ -114,6 +114,7 @@ static int trial_entry(lua_State *L)
             return 1;
         }
     }
+    /* Price a copy of the places, so that the real request keeps its prices. */
     struct places priced = *ask.seats;
     priced.place = places_new(L, priced.count)->place;
     memcpy(priced.place, ask.seats->place, priced.count * sizeof *priced.place);
@@ -145,6 +146,7 @@ static int64_t run_trial(lua_State *L, const struct ask *ask, bool rules)
     lua_pushcfunction(L, trial_entry);
     lua_pushlightuserdata(L, &copy);
     lua_pushboolean(L, rules);
+    /* Pass the order. If there is none yet, any value serves as a placeholder. */
     lua_pushvalue(L, ask->order != 0 ? ask->order : -1);
     p->code_effects.hiding = HIDE_LISTED_CODES;
     int status = sandbox_pcall(L, 3, TRIAL_BUDGET_PERCENT);
@@ -193,7 +195,7 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules)
 static int quote_entry(lua_State *L)
 {
     party_quote(L, 1, lua_touserdata(L, 2), lua_touserdata(L, 3));
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Drop the policy's rejection, or nil. */
     return 1;
 }
 
@@ -223,11 +225,11 @@ static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct p
 {
     struct quote before, after;
     quote_without_new_codes(L, ask->order, seats, &before);
-    if (before.places == NULL) {
+    if (before.places == NULL) { /* The policy gives no price to compare with. */
         return;
     }
     party_quote(L, ask->order, seats, &after);
-    if (after.places == NULL) {
+    if (after.places == NULL) { /* The policy rejects the new codes, so raise its rejection. */
         lua_error(L);
         return; /* Unreachable. */
     }
@@ -245,7 +247,8 @@ static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct p
     hooks_run(L, HOOK_RESEAT, ask->order, NULL, 0);
 }
 
-/* Applies the discount codes in a `confirm` request to the price of the hold `id`. */
+/* Applies the discount codes in a `confirm` request to the price of the hold `id`. Does nothing if
+ * the request has no codes, or if the order is not an unexpired hold. */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules)
 {
     const struct policy *p = vm_of(L);

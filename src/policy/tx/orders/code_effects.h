@@ -28,7 +28,7 @@ static inline enum hidden_codes code_effects_hiding(const struct policy *p)
  * them from the table {code = true} on top of the stack. [-0, +0] */
 void code_effects_hide(lua_State *L);
 
-/* tx:code_applied(code) reports one of the request's codes as having had an effect. */
+/* tx:code_applied(code) records that this discount or presale code of the request had an effect. */
 int tx_code_applied(lua_State *L);
 
 #endif

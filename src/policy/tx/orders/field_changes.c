@@ -57,6 +57,8 @@ static void save_in_note(lua_State *L, struct span id, struct span patch, uint64
     struct buf *scratch = &vm_of(L)->scratch;
     check_fits_in_note(L, patch);
     patch = push_copy(L, patch);
+    /* Decode the existing note, merge the patch into it, and encode it again. Each step writes to
+     * the scratch buffer, so its input is first copied to the Lua stack. */
     bool exists = store_kv(vm_store(L), f.id, &note);
     uint64_t noted_ms = exists ? order_note_parse(note, false, empty_scratch(L)) : 0;
     struct span fields = exists ? push_copy(L, fields_built(L, scratch)) : SPAN_EMPTY;
@@ -88,6 +90,7 @@ void notes_drop(lua_State *L, struct span id)
 {
     char key[ORDER_NOTE_KEY_BYTES];
     struct span value;
+    /* Setting no value deletes the key. */
     struct effect f = { .kind = EFFECT_KV_SET, .id = order_note_key(id, key) };
     if (store_kv(vm_store(L), f.id, &value)) {
         do_effect(L, &f);
@@ -151,7 +154,7 @@ bool note_set_emulated(lua_State *L, struct span key, struct span json)
  * unless `booked_ms` is 0. */
 void fields_save(lua_State *L, struct span id, struct span patch, uint64_t booked_ms)
 {
-    if (!fields_are_typed(L)) {
+    if (!fields_are_typed(L)) { /* Below feature level 3, the fields are a separate JSON value. */
         save_in_note(L, id, patch, booked_ms);
         return;
     }
@@ -167,7 +170,7 @@ void field_save(lua_State *L, struct span id, enum order_field tag, struct span 
     if (span_eq(value, store_order_field(vm_store(L), vm_order(L, id), tag))) {
         return;
     }
-    value = push_copy(L, value);
+    value = push_copy(L, value); /* `value` may point into the scratch buffer. */
     struct buf *patch = empty_scratch(L);
     buf_put_u8(patch, (uint8_t)tag);
     buf_put_span(patch, value);
@@ -175,6 +178,7 @@ void field_save(lua_State *L, struct span id, enum order_field tag, struct span 
     lua_pop(L, 1);
 }
 
+/* Stores the charges (fees, taxes and discounts) in the order `id`. */
 void charges_save(lua_State *L, struct span id, const struct charges *c)
 {
     charges_put(empty_scratch(L), c);
@@ -222,6 +226,8 @@ static void put_ticket_data(struct buf *patch, const struct places *places)
  * charges, discount codes and ticket data. */
 void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
 {
+    /* `typed` means that orders store their own fields. Below feature level 3, the fields are kept
+     * in a separate JSON value, the order's note. */
     bool typed = fields_are_typed(L), is_new = f->kind == EFFECT_TAKE && !f->late;
     int top = lua_gettop(L);
     /* Confirming a hold that has already expired (f->late) counts as a new sale, so it replaces the
@@ -233,7 +239,7 @@ void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale)
         if (sale->charges != NULL) {
             charges_put(patch, sale->charges);
         }
-        end_field(patch, start, !is_new);
+        end_field(patch, start, !is_new); /* An empty field deletes the old charges. */
     }
     if (codes.len > 0 || f->late) {
         buf_put_u8(patch, ORDER_CODES);
@@ -270,6 +276,7 @@ static bool continues(const struct places *after, uint32_t i, const struct place
     const struct place *a = &after->place[i], *b = &before->place[k];
     bool same = a->event == b->event && a->number == b->number;
     switch (pass) {
+    /* The new place already has the same data as the old one. */
     case OWN_DATA: return after->data[i].len > 0 && span_eq(after->data[i], before->data[k]);
     case SAME_PLACE_AND_TYPE: return same && span_eq(after->type[i], before->type[k]);
     case SAME_PLACE: return same;
@@ -278,7 +285,7 @@ static bool continues(const struct places *after, uint32_t i, const struct place
 }
 
 /* Carries the tickets' custom data over when an order moves to other seats. Each new place (in
- * `after`) that has no data gets the data of the matching old place (in `before`). */
+ * `after`) that has no data gets the data of the matching old place (in `before`). [-0, +1] */
 void places_inherit_data(lua_State *L, struct places *after, const struct places *before)
 {
     if (before->data == NULL) {
@@ -288,24 +295,26 @@ void places_inherit_data(lua_State *L, struct places *after, const struct places
     size_t counts = (size_t)after->count + before->count;
     struct span *data =
         lua_newuserdatauv(L, after->count * sizeof *data + counts * sizeof(uint32_t), 0);
-    /* For each place, the number of its tickets that are still unmatched. `open` counts for the new
-     * places, and `left` for the old places. */
-    uint32_t *open = (uint32_t *)(data + after->count), *left = open + after->count;
+    /* For each new and each old place, the number of its tickets that are still unmatched. */
+    uint32_t *unmatched_new = (uint32_t *)(data + after->count),
+             *unmatched_old = unmatched_new + after->count;
     for (uint32_t i = 0; i < after->count; i++) {
         data[i] = place_data(after, i);
-        open[i] = after->place[i].count;
+        unmatched_new[i] = after->place[i].count;
     }
     for (uint32_t k = 0; k < before->count; k++) {
-        left[k] = before->place[k].count;
+        unmatched_old[k] = before->place[k].count;
     }
     after->data = data;
+    /* Each pass pairs tickets by a less strict comparison than the previous one. */
     for (enum data_pass pass = OWN_DATA; pass < DATA_PASSES; pass++) {
         for (uint32_t i = 0; i < after->count; i++) {
-            for (uint32_t k = 0; k < before->count && open[i] > 0; k++) {
-                if (left[k] > 0 && continues(after, i, before, k, pass)) {
-                    uint32_t count = open[i] < left[k] ? open[i] : left[k];
-                    open[i] -= count;
-                    left[k] -= count;
+            for (uint32_t k = 0; k < before->count && unmatched_new[i] > 0; k++) {
+                if (unmatched_old[k] > 0 && continues(after, i, before, k, pass)) {
+                    uint32_t count =
+                        unmatched_new[i] < unmatched_old[k] ? unmatched_new[i] : unmatched_old[k];
+                    unmatched_new[i] -= count;
+                    unmatched_old[k] -= count;
                     data[i] = data[i].len > 0 ? data[i] : before->data[k];
                 }
             }
@@ -325,8 +334,8 @@ static bool is_contact_member(struct span name)
     return column->name != NULL || span_is(name, "consent");
 }
 
-/* Appends a copy of the JSON object `object` without the members that hold contact details. Appends
- * nothing if no member would be left. */
+/* Writes to the empty buffer `out` a copy of the JSON object `object` without the members that hold
+ * contact details. Writes nothing if no member would be left. */
 static void put_without_contact(struct buf *out, struct span object)
 {
     struct json_scan scan;
@@ -342,7 +351,7 @@ static void put_without_contact(struct buf *out, struct span object)
         struct span value = SPAN_EMPTY;
         more = json_skip(&scan, json_next(&scan), from, &value);
         buf_put(out, value.data, value.len);
-        out->len = more && is_kept ? out->len : start;
+        out->len = more && is_kept ? out->len : start; /* Removes an unwanted member again. */
     }
     buf_put_str(out, out->len > 0 ? "}" : "");
     json_scan_free(&scan);

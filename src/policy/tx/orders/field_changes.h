@@ -33,9 +33,9 @@ struct sale_details {
     const struct charges *charges; /* NULL if the request was not priced. */
     const struct places *places;
 };
-/* Applies an EFFECT_TAKE or EFFECT_RESEAT, and stores the order's charges, the request's codes and
- * the custom data of the places. From feature level 3 on, these details are stored as part of the
- * same effect. [-0, +0] */
+/* Applies an EFFECT_TAKE or EFFECT_RESEAT, and stores the order's charges, the request's discount
+ * codes and the custom data of the places. From feature level 3 on, these details are stored as
+ * part of the same effect. [-0, +0] */
 void sale_apply(lua_State *L, struct effect *f, const struct sale_details *sale);
 /* Preserves the custom JSON data of tickets when an order moves to other seats. Each place of
  * `after` that has no data gets the data of the corresponding place of `before`. [-0, +1] */

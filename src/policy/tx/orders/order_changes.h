@@ -19,9 +19,9 @@ void notes_drop(lua_State *L, struct span id);
 
 /* Replaces the order's charges. [-0, +0] */
 void charges_save(lua_State *L, struct span id, const struct charges *c);
-/* Encodes the request's codes, together with those already stored in the order `o`, as a value of
- * the field ORDER_CODES. `o` may be NULL. The result is empty if the request has no codes. It
- * points into a value that is left on the stack. [-0, +n] */
+/* Encodes the request's discount and presale codes, together with those already stored in the order
+ * `o`, as a value of the field ORDER_CODES. `o` may be NULL. The result is empty if the request has
+ * no codes. It points into a value that is left on the stack. [-0, +n] */
 struct span codes_encode(lua_State *L, const struct order *o);
 
 /* ---- Booking time and refunds (purchase.c) --------------------------------------------------- */
@@ -40,9 +40,9 @@ struct refundable {
 struct refundable purchase_value(lua_State *L, const struct order *o);
 /* Appends a cancellation to the order's field `refunds`. The refund is what has been paid beyond
  * the new price, minus two deductions: the non-refundable charges of the cancelled places (unless
- * `refund_fees` is true), and an extra fee. The parameter `keep` is the maximum of that fee.
- * `removed` lists the cancelled places, or is NULL if all were cancelled. Returns the change in the
- * amount that the venue keeps. [-0, +0] */
+ * `refund_fees` is true), and an extra fee of up to `keep`. `removed` lists the cancelled places,
+ * or is NULL if all were cancelled. Returns the change in the amount that the venue keeps.
+ * [-0, +0] */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
                              const struct places *removed, bool refund_fees, int64_t keep);
 
@@ -107,8 +107,8 @@ void party_divide_price(lua_State *L, struct span id, struct span part, int64_t 
 /* Divides a total evenly among the tickets of these places. Raises BADARG if it is out of range. */
 void party_spread_price(lua_State *L, struct places *places, int64_t total);
 
-/* Copies the prices that the customer paid from the old places `before` to the new places `after`
- * when an order moves. This applies only to events that have no price function. */
+/* When an order moves to other seats, copies the prices that the customer paid from the old places
+ * `before` to the new places `after`. It does this only at events that have no price function. */
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before);
 
 #endif

@@ -73,11 +73,11 @@ static bool is_guest(const struct policy *p) { return p->user != NULL && p->user
 struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind)
 {
     const struct policy *p = vm_of(L);
-    bool named = p->user != NULL && !p->with_codes && !is_guest(p);
+    bool records_user = p->user != NULL && !p->with_codes && !is_guest(p);
     return (struct effect){ .kind = EFFECT_LEDGER,
                             .code = (int)kind,
                             .id = id,
-                            .user = named ? p->user->name : SPAN_EMPTY };
+                            .user = records_user ? p->user->name : SPAN_EMPTY };
 }
 
 /* Writes a ledger entry, and runs the `pay` or `refund` hook if it records a payment or a
@@ -88,6 +88,7 @@ void money_record(lua_State *L, const struct effect *f)
     uint32_t serial = ledger_count(s) + 1;
     do_effect(L, f);
     enum hook hook = f->code == LEDGER_PAYMENT ? HOOK_PAY : HOOK_REFUND;
+    /* Sales and transfers have no hook. */
     if (f->code == LEDGER_SALE || f->code == LEDGER_TRANSFER_OUT || !hooks_exist(vm_of(L), hook) ||
         store_order(s, f->id) == NULL) {
         return;
@@ -123,12 +124,13 @@ void money_pay_booking(lua_State *L, struct span id, const struct payment_detail
     }
     bool paid = !details->unpaid && !is_guest(vm_of(L));
     int64_t balance = o->price;
-    if (ledger_newest(s, id) != 0) {
+    if (ledger_newest(s, id) != 0) { /* A hook may already have recorded payments. */
         struct ledger_account account = order_account(s, o);
         balance = order_balance(o, &account);
     }
     struct effect f = money_effect(L, id, paid && balance > 0 ? LEDGER_PAYMENT : LEDGER_SALE);
     f.time_ms = details->booked_ms;
+    /* Without a payment method, the order counts as paid outside Usher. */
     f.elsewhere = paid && details->method.len == 0;
     if (f.code == LEDGER_PAYMENT) {
         f.price = balance;
@@ -151,7 +153,7 @@ static const struct order *order_in_ledger(const struct store *s, struct span id
 }
 
 /* Records in the ledger that an order's tickets or price have changed. `kept` is the amount that
- * the venue retains as cancellation fees. */
+ * the venue retains as cancellation fees. Does nothing if the order has no ledger entries. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept)
 {
     const struct order *o = order_in_ledger(vm_store(L), id);
@@ -163,6 +165,7 @@ void money_record_sale(lua_State *L, struct span id, int64_t kept)
     }
 }
 
+/* Compares payments for qsort(), so that the highest ledger serial number comes first. */
 static int newest_payment_first(const void *a, const void *b)
 {
     const struct numbered_share *x = a, *y = b;
@@ -226,6 +229,7 @@ static int64_t surplus_of(const struct store *s, struct span id)
         return 0;
     }
     struct ledger_account account = order_account(s, o);
+    /* The surplus cannot exceed what was paid, even if the price is negative. */
     return smaller(-order_balance(o, &account), account.paid);
 }
 
@@ -265,8 +269,10 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
             continue;
         }
         (void)copy_method(L, &f);
-        /* Record the refund as completed only if no earlier refund of this payment is still owed,
-         * because the ledger would apply the amount to the earlier refund first. */
+        /* Usher need not pay out the refund of a complimentary ticket or of a payment made outside
+         * Usher, so it is recorded as completed. The exception is a payment with an earlier refund
+         * that is still owed, because the ledger would apply the amount to the earlier refund
+         * first. */
         if (share.owed == 0 && (span_is(f.method, METHOD_COMPLIMENTARY) ||
                                 (span_is(f.method, LEDGER_ELSEWHERE) && !always_owed))) {
             f.code = LEDGER_REFUND;
@@ -277,7 +283,8 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
     lua_settop(L, top);
 }
 
-/* Withdraws refunds that the customer is still owed, up to the order's unpaid balance. */
+/* Settles an order's unpaid balance, as far as possible, by withdrawing refunds that the customer
+ * is still owed. */
 void money_withdraw_refunds(lua_State *L, struct span id)
 {
     struct store *s = vm_store(L);
@@ -288,11 +295,12 @@ void money_withdraw_refunds(lua_State *L, struct span id)
         struct ledger_account account = order_account(s, o);
         struct effect f = money_effect(L, id, LEDGER_REFUND_WITHDRAWN);
         f.number = shares->list[i].payment;
+        /* The smaller of the unpaid balance and the refund that is owed on this payment. */
         f.price = smaller(order_balance(o, &account), shares->list[i].share.owed);
         if (f.price > 0) {
             (void)copy_method(L, &f);
             do_effect(L, &f);
-            lua_settop(L, top + 1);
+            lua_settop(L, top + 1); /* Keep `shares` alive, and drop what copy_method() pushed. */
         }
     }
     lua_settop(L, top);
@@ -320,8 +328,8 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
     money_refund_surplus(L, id, false);
 }
 
-/* If the order `id` is overpaid, transfers the surplus to the order `to`. The parameter `most` is
- * the maximum amount to transfer. */
+/* If the order `id` is overpaid, transfers the surplus, but at most `most`, to the order `to`. The
+ * money is taken from the newest payments first. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most)
 {
     struct store *s = vm_store(L);
@@ -337,7 +345,7 @@ void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_
             f.text = copy_method(L, &f);
             do_effect(L, &f);
             left -= f.price;
-            lua_settop(L, top + 1);
+            lua_settop(L, top + 1); /* Keep `shares` alive, and drop what copy_method() pushed. */
         }
     }
     lua_settop(L, top);
@@ -351,6 +359,7 @@ void money_divide(lua_State *L, struct span id, struct span part)
     if (o == NULL) {
         return;
     }
+    /* Record the new contents of both orders as sales, and then move the surplus to `part`. */
     struct effect sale = money_effect(L, part, LEDGER_SALE);
     sale.elsewhere = order_account(s, o).elsewhere;
     money_record_sale(L, id, 0);

@@ -49,8 +49,7 @@ void money_pay_booking(lua_State *L, struct span id, const struct payment_detail
  * the venue retains from a cancellation as fees. A negative value waives fees that earlier
  * cancellations retained. */
 void money_record_sale(lua_State *L, struct span id, int64_t kept);
-/* If the order `id` is overpaid, transfers the surplus to the order `to`. The parameter `most` is
- * the maximum amount to transfer. */
+/* If the order `id` is overpaid, transfers the surplus, but at most `most`, to the order `to`. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
 /* Divides the payments between the order `id` and the order `part` that was split off it. The
  * original order keeps up to its own price, and `part` gets the surplus. */

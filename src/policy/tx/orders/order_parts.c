@@ -7,6 +7,7 @@
  * effect that changes nothing else, so it needs no rules or pricing, and every version of Usher can
  * read it.
  *
+ * These invariants hold:
  * P1: A place without a ticket type selects the order's first matching entries, of any type.
  * P2: The removed places have the prices and types that the order recorded for them. */
 #include "policy/tx/orders/order_changes.h"
@@ -20,8 +21,8 @@ struct division {
     /* The order's places in two lists: `selected` has the places to remove, and `remaining` has the
      * places to keep. The tickets of one standing area may be divided between the lists. */
     struct places *selected, *remaining;
-    /* The selected places must be moved to the front of the order, because the store would
-     * otherwise remove tickets of the wrong type. */
+    /* True if the selected places must be moved to the front of the order's list, because the store
+     * would otherwise remove tickets of the wrong type. */
     bool needs_reorder;
 };
 
@@ -35,7 +36,8 @@ static bool type_fits(lua_State *L, const struct place *own, struct span type)
     return own->type != 0 && span_eq(store_name(vm_store(L), own->type), type);
 }
 
-/* Moves `count` places, with their share of the price, from `from` to the selected places. */
+/* Moves `count` tickets of the place `from`, with their share of its price, into a new entry of the
+ * list d->selected. */
 static void move_part(struct division *d, struct place *from, uint32_t count)
 {
     struct place *to = &d->selected->place[d->selected->count++];
@@ -58,6 +60,7 @@ static uint32_t select_part(lua_State *L, struct division *d, uint32_t k)
             continue;
         }
         if (!type_fits(L, from, d->want->type[k])) {
+            /* The store would remove this entry first, although its type is wrong. */
             d->needs_reorder = true;
             continue;
         }
@@ -114,6 +117,7 @@ void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64
 static void write_selected_first(lua_State *L, struct span id, struct division *d)
 {
     const struct order *o = d->o;
+    /* Append the remaining places to the list of selected ones, which has space for them. */
     struct places *all = d->selected;
     for (uint32_t i = 0; i < o->places_count; i++) {
         if (d->remaining->place[i].count > 0) {
@@ -133,6 +137,7 @@ int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *w
         return 0; /* The store will reject the effect with the proper error. */
     }
     struct division d = { .o = o, .want = want };
+    /* Leave space for places that are divided, and for appending the remaining places later. */
     d.selected = places_new(L, want->count + 2u * o->places_count);
     d.remaining = places_new(L, o->places_count);
     d.selected->count = 0;
@@ -141,6 +146,7 @@ int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *w
         d.remaining->place[i] = o->places[i];
     }
     for (uint32_t k = 0; k < want->count; k++) {
+        /* select_part() returns the number of tickets that it did not find. */
         if (select_part(L, &d, k) > 0 && want->type[k].len > 0) {
             reject_missing_type(L, &d, k);
         }

@@ -16,6 +16,7 @@ static int64_t sum_prices(const struct place *places, uint32_t count)
     return sum;
 }
 
+/* Sets the order's price. Records no effect if the price is unchanged. */
 void price_set(lua_State *L, struct span id, int64_t price)
 {
     struct effect f = { .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = price };
@@ -67,8 +68,9 @@ static bool is_priced(lua_State *L, const struct places *party)
 }
 
 /* Computes in `quote` what the places in the list `party` would cost as a new sale to the customer
- * of the order at stack index `order`. Pushes the priced places, and then the policy's rejection or
- * nil. */
+ * of the order at stack index `order`. `quote->places` is NULL if no price or charges function
+ * applies (see is_priced()), or if the policy rejects the places. Pushes the userdata that owns the
+ * priced places, and then the policy's rejection or nil. */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *quote)
 {
     struct places *out = places_new(L, party->count);
@@ -98,6 +100,7 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
     if (lua_isnil(L, -1)) {
         charges_try(L, &ask, &quote->charges);
     }
+    /* Keep only the rejection, or nil, above the places. */
     lua_replace(L, top + 1);
     lua_settop(L, top + 1);
     quote->places = lua_isnil(L, -1) ? out : NULL;
@@ -136,6 +139,7 @@ static bool reprice_places(lua_State *L, const struct order *o, const struct pla
         struct span type = p->type != 0 ? store_name(vm_store(L), p->type) : span_make(NULL, 0);
         int64_t before = old_quote != NULL ? unit_price(old_quote, p, type) : -1;
         int64_t now = new_quote != NULL ? unit_price(new_quote, p, type) : -1;
+        /* A negative unit price means that the quote has no price for this place. */
         if (before >= 0 && now >= 0 && before != now) {
             p->price += (now - before) * p->count;
             p->price = p->price < 0 ? 0 : p->price;
@@ -151,14 +155,15 @@ static bool reprice_places(lua_State *L, const struct order *o, const struct pla
 static int64_t reprice_charges(lua_State *L, const struct order *o, const struct places *all,
                                const struct quote *old_quote, const struct quote *new_quote)
 {
-    struct charges own;
+    struct charges stored;
     int64_t amounts[ORDER_CHARGES_MAX];
-    charges_of_order(vm_store(L), o, &own);
+    charges_of_order(vm_store(L), o, &stored);
+    /* A quote without places has no prices. */
     if (old_quote->places != NULL && new_quote->places != NULL &&
-        charges_apply_difference(&own, &old_quote->charges, &new_quote->charges)) {
-        charges_save(L, order_id(o), &own);
+        charges_apply_difference(&stored, &old_quote->charges, &new_quote->charges)) {
+        charges_save(L, order_id(o), &stored);
     }
-    return charges_amounts(&own, all->place, all->count, amounts);
+    return charges_amounts(&stored, all->place, all->count, amounts);
 }
 
 /* Adjusts an order's prices by the difference between `old_quote` and `new_quote`. `adjustment` is
@@ -170,16 +175,16 @@ void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
 {
     int top = lua_gettop(L);
     struct places *all;
-    bool differs =
+    bool place_prices_changed =
         reprice_places(L, store_order(vm_store(L), id), old_quote->places, new_quote->places, &all);
     int64_t price = sum_prices(all->place, all->count) + adjustment +
                     reprice_charges(L, store_order(vm_store(L), id), all, old_quote, new_quote);
-    int64_t before = store_order(vm_store(L), id)->price, least = lowest_price(before);
-    if (strict && price < least) {
+    int64_t old_price = store_order(vm_store(L), id)->price, price_min = lowest_price(old_price);
+    if (strict && price < price_min) {
         reject_negative_price(L, id, price);
     }
-    price = price < least ? least : price;
-    if (differs) {
+    price = price < price_min ? price_min : price;
+    if (place_prices_changed) {
         parts_rewrite(L, id, all, price);
     } else {
         price_set(L, id, price);
@@ -197,37 +202,44 @@ struct reprice_args {
  * reprice_args. */
 static int reprice_remaining_entry(lua_State *L)
 {
-    const struct reprice_args *s = lua_touserdata(L, 2);
+    const struct reprice_args *args = lua_touserdata(L, 2);
     const struct places *after = places_of_order(L, object_order(L, 1));
+    /* Without quotes, the places keep their prices and only the total is recomputed. */
     struct quote old_quote = { .places = NULL }, new_quote = { .places = NULL };
-    if (s->quote) {
-        party_quote(L, 1, s->before, &old_quote);
+    if (args->quote) {
+        party_quote(L, 1, args->before, &old_quote);
         party_quote(L, 1, after, &new_quote);
     }
-    party_reprice(L, order_id(object_order(L, 1)), &old_quote, &new_quote, s->adjustment, false);
+    party_reprice(L, order_id(object_order(L, 1)), &old_quote, &new_quote, args->adjustment, false);
     return 0;
 }
 
+/* Reprices a held or booked order after some of its places were removed. `before` has its previous
+ * places, and `adjustment` is its manual price adjustment. Errors of price functions are
+ * ignored. */
 void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
                              int64_t adjustment)
 {
     int top = lua_gettop(L);
     const struct order *o = store_order(vm_store(L), id);
-    struct charges own;
+    struct charges charges;
     if (o == NULL || !order_live(o)) {
         return;
     }
-    charges_of_order(vm_store(L), o, &own);
-    struct reprice_args s = { before, adjustment, is_priced(L, before) };
-    for (bool done = own.count == 0 && !s.quote; !done;) {
+    charges_of_order(vm_store(L), o, &charges);
+    struct reprice_args args = { .before = before,
+                                 .adjustment = adjustment,
+                                 .quote = is_priced(L, before) };
+    /* The loop runs at most twice. Without charges and price functions, there is nothing to do. */
+    for (bool done = charges.count == 0 && !args.quote; !done;) {
         lua_settop(L, top);
         lua_pushcfunction(L, reprice_remaining_entry);
         object_push_order(L, id);
-        lua_pushlightuserdata(L, &s);
+        lua_pushlightuserdata(L, &args);
         /* A failing price function must not prevent releasing seats. Retry without calling the
          * price functions, so that the charges for the released seats are still removed. */
-        done = lua_pcall(L, 2, 0, 0) == LUA_OK || !s.quote || own.count == 0;
-        s.quote = false;
+        done = lua_pcall(L, 2, 0, 0) == LUA_OK || !args.quote || charges.count == 0;
+        args.quote = false;
     }
     lua_settop(L, top);
 }
@@ -239,21 +251,22 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
 static void drop_shared_charges(lua_State *L, struct span id, struct span part)
 {
     const struct order *o = store_order(vm_store(L), id);
-    struct charges all, own = { .count = 0 };
+    struct charges all, for_part = { .count = 0 };
     bool changed = false;
     charges_of_order(vm_store(L), o, &all);
     for (uint32_t i = 0; i < all.count; i++) {
         struct charge c = all.list[i];
+        /* A fixed (not percentage) per-order charge that still applies to the original order. */
         if (c.rate == 0 && !c.per_ticket && charge_tickets(&c, o->places, o->places_count) > 0) {
             changed = c.split_off = true;
             c.price = 0;
         }
         if (!c.split_off || store_feature_level(vm_store(L)) >= LEVEL_ORDERS_AND_PLUGINS) {
-            own.list[own.count++] = c;
+            for_part.list[for_part.count++] = c;
         }
     }
     if (changed) {
-        charges_save(L, part, &own);
+        charges_save(L, part, &for_part);
     }
 }
 
@@ -264,6 +277,8 @@ void party_divide_price(lua_State *L, struct span id, struct span part, int64_t 
 {
     drop_shared_charges(L, id, part);
     const struct order *o = store_order(vm_store(L), id);
+    /* The original order costs what its places and charges cost now, plus the `adjustment` that it
+     * had before the split. That is limited to between 0 and `total`, and `part` gets the rest. */
     int64_t price = o->price - price_adjustment(L, o) + adjustment;
     price = price < 0 ? 0 : price;
     price = price < total ? price : total;
@@ -305,22 +320,24 @@ void party_spread_price(lua_State *L, struct places *places, int64_t total)
  * that have no price function. */
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before)
 {
-    struct places *left = places_new(L, before->count);
+    struct places *old_places = places_new(L, before->count);
     uint32_t *unmatched = lua_newuserdatauv(L, (after->count + 1) * sizeof(*unmatched), 0);
-    memcpy(left->place, before->place, before->count * sizeof(*left->place));
+    memcpy(old_places->place, before->place, before->count * sizeof(*old_places->place));
     /* First match the seats that the order has both before and after the move. Then match the
      * remaining old and new places in list order. */
-    for (int same = 1; same >= 0; same--) {
+    for (int same_seat = 1; same_seat >= 0; same_seat--) {
         for (uint32_t i = 0; i < after->count; i++) {
             struct place *to = &after->place[i];
-            if (same) {
+            /* The first pass also initializes the place. Places that a price function prices get no
+             * old price. */
+            if (same_seat) {
                 bool priced = ruleset_of(L, vm_event(L, to->event))->price != LUA_NOREF;
                 unmatched[i] = priced ? 0 : to->count;
                 to->price = 0;
             }
-            for (uint32_t k = 0; k < left->count && unmatched[i] > 0; k++) {
-                struct place *from = &left->place[k];
-                if (from->event == to->event && (!same || from->number == to->number)) {
+            for (uint32_t k = 0; k < old_places->count && unmatched[i] > 0; k++) {
+                struct place *from = &old_places->place[k];
+                if (from->event == to->event && (!same_seat || from->number == to->number)) {
                     unmatched[i] -= take_share(from, to, unmatched[i]);
                 }
             }

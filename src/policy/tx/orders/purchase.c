@@ -18,6 +18,8 @@
 void purchase_save_booking_time(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
+    /* There is nothing to save if the order's last change is at the current time, or if the booking
+     * time already differs from it, which means that it has been saved. */
     if (o != NULL && o->status == ORDER_BOOKED && o->changed_ms != vm_of(L)->now_ms &&
         !fields_are_typed(L) && store_order_booked_ms(vm_store(L), o) == o->changed_ms) {
         fields_save(L, id, SPAN_EMPTY, o->changed_ms);
@@ -96,19 +98,23 @@ static void put_refunds(struct buf *out, struct span earlier, struct order_row *
     order_row_put(out, ORDER_REFUNDS, refund);
 }
 
-/* Appends a cancellation's refund to the order's `refunds`, and returns the change in the amount
- * that the venue retains. order_changes.h describes the arguments. */
+/* Computes the refund for a cancellation, appends it to the order's `refunds`, and returns the
+ * change in the amount that the venue retains. `before` is the order's state before the
+ * cancellation, and `removed` has the cancelled places, or is NULL for all. If `refund_fees` is
+ * true, non-refundable fees are refunded too. `keep` is an extra amount to retain. */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
                              const struct places *removed, bool refund_fees, int64_t keep)
 {
     const struct order *o = store_order(vm_store(L), id);
     /* `waived` is the amount of earlier cancellation fees that is now refunded too. `surplus` is
-     * the maximum refund. `kept`, below, is the part of the surplus that the venue retains. */
+     * the maximum refund. */
     int64_t waived = refund_fees ? before->account.kept : 0;
     int64_t surplus = waived - order_balance(o, &before->account);
-    if (before->booked_ms == 0 || surplus <= 0) {
+    if (before->booked_ms == 0 || surplus <= 0) { /* Not a booking, or nothing to refund. */
         return -waived;
     }
+    /* The venue retains the non-refundable charges of the cancelled places plus `keep`, but at most
+     * the surplus. */
     int64_t kept = before->kept - (order_live(o) ? purchase_value(L, o).kept : 0);
     kept = (refund_fees || kept < 0 ? 0 : kept) + keep;
     kept = kept < surplus ? kept : surplus;

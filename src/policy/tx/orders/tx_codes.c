@@ -34,6 +34,7 @@ static void add_codes(lua_State *L)
     int from = lua_gettop(L);
     lua_pushnil(L);
     while (lua_istable(L, from) && lua_next(L, from)) {
+        /* Store the pair, and keep the key on the stack for lua_next(). */
         lua_pushvalue(L, -2);
         lua_insert(L, -2);
         lua_rawset(L, from - 1);
@@ -41,7 +42,8 @@ static void add_codes(lua_State *L)
     lua_settop(L, from - 1);
 }
 
-/* Pushes the request's codes as a new table {code = true}. [-0, +1] */
+/* Pushes the request's discount and presale codes as a new table {code = true}. They come from
+ * tx:with_codes() if that is active, and otherwise from the option --code. [-0, +1] */
 static void push_request_codes(lua_State *L)
 {
     const struct call *call = vm_of(L)->call;
@@ -111,8 +113,9 @@ struct span codes_encode(lua_State *L, const struct order *o)
     return vm_to_span(L, -1);
 }
 
-/* tx:codes([order]) returns {code = true} for the request's codes and those stored with the
- * order. */
+/* tx:codes([order]) returns {code = true} for the request's discount and presale codes and those
+ * stored with the order. While the engine tests the effect of codes, it omits the codes being
+ * tested. */
 static int tx_codes(lua_State *L)
 {
     object_check_tx(L);
@@ -148,6 +151,7 @@ static int tx_with_codes(lua_State *L)
         return 0;
     }
     luaL_checktype(L, 2, LUA_TTABLE);
+    /* Convert the list to a set at stack index 3, and store that in the registry. */
     lua_newtable(L);
     for (lua_Integer i = 1; lua_rawgeti(L, 2, i) != LUA_TNIL; i++) {
         (void)vm_check_span(L, -1, "a code");

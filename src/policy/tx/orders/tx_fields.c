@@ -44,7 +44,8 @@ static void read_column(lua_State *L, const struct order_column *column, struct 
     }
 }
 
-/* Raises an error if the table at `index` has a key that is not a column of the field. */
+/* Raises an error if the table at `index` has a key that is not a column of the order field
+ * `def`. */
 static void check_column_names(lua_State *L, int index, const struct order_field_def *def)
 {
     const char *names[ORDER_COLUMNS_MAX + 1];
@@ -66,7 +67,7 @@ static struct span encode_row(lua_State *L, enum order_field tag)
     struct order_row row = { 0 };
     int value = lua_gettop(L);
     luaL_checkstack(L, ORDER_COLUMNS_MAX + LUA_MINSTACK, NULL);
-    if (def->columns[1].name == NULL) {
+    if (def->columns[1].name == NULL) { /* A record with one column is given as a plain value. */
         read_column(L, &def->columns[0], &row, 0);
     } else {
         check_column_names(L, value, def);
@@ -91,11 +92,11 @@ static bool is_nothing(lua_State *L, int index)
     index = lua_absindex(L, index);
     lua_pushnil(L);
     bool empty = lua_next(L, index) == 0;
-    lua_pop(L, empty ? 0 : 2);
+    lua_pop(L, empty ? 0 : 2); /* lua_next() pushed a key and a value, if it found any. */
     return empty;
 }
 
-/* Raises BADARG unless every key of the table at `index` is the number of a ticket. */
+/* Raises BADARG unless every key of the table at `index` is an integer from 1 to `tickets`. */
 static void check_ticket_numbers(lua_State *L, int index, uint32_t tickets, const char *what)
 {
     for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) {
@@ -107,8 +108,9 @@ static void check_ticket_numbers(lua_State *L, int index, uint32_t tickets, cons
     }
 }
 
-/* Encodes the list at `index` into the scratch buffer, as a value of SHAPE_LIST or SHAPE_TICKETS.
- * [-0, +2] */
+/* Encodes the Lua list at `index` into the scratch buffer, as the value of the order field `tag`.
+ * The field is either a plain list of records, or has one optional record for each of the order's
+ * `tickets`. [-0, +2] */
 static void encode_rows(lua_State *L, int index, enum order_field tag, uint32_t tickets)
 {
     const struct order_field_def *def = order_field_def(tag);
@@ -146,6 +148,7 @@ static struct span push_encoded(lua_State *L, int index, enum order_field tag)
     if (is_nothing(L, index)) {
         return SPAN_EMPTY;
     }
+    /* A field with several records is encoded into the scratch buffer, and pushed below. */
     if (def->shape != SHAPE_ROW) {
         encode_rows(L, index, tag, places_tickets(o->places, o->places_count));
         lua_settop(L, top + 1);
@@ -158,7 +161,8 @@ static struct span push_encoded(lua_State *L, int index, enum order_field tag)
     return value;
 }
 
-/* Stores an encoded value in the order at index 2, and pushes the order. [-0, +1] */
+/* Stores the encoded `value` as the field `tag` of the order at stack index 2, and pushes the
+ * order. [-0, +1] */
 static void save_and_push_order(lua_State *L, enum order_field tag, struct span value)
 {
     object_push_order(L, order_id(object_order(L, 2)));
@@ -206,16 +210,16 @@ static int tx_set_contact(lua_State *L)
     struct span value = push_encoded(L, 3, ORDER_CONTACT), rest = value;
     const struct order_column *columns = order_field_def(ORDER_CONTACT)->columns;
     struct order_row row;
-    bool any = false;
+    bool has_details = false;
     (void)order_row_next(ORDER_CONTACT, &rest, &row);
     for (unsigned i = 0; columns[i].name != NULL; i++) {
         if (row.text[i].len > CONTACT_EMAIL_BYTES_MAX || !text_is_utf8(row.text[i])) {
             vm_rejectf(L, ERR_BADARG, "contact: %s must be UTF-8 text of at most %d bytes",
                        columns[i].name, CONTACT_EMAIL_BYTES_MAX);
         }
-        any = any || row.text[i].len > 0;
+        has_details = has_details || row.text[i].len > 0;
     }
-    save_and_push_order(L, ORDER_CONTACT, any ? value : SPAN_EMPTY);
+    save_and_push_order(L, ORDER_CONTACT, has_details ? value : SPAN_EMPTY);
     return 1;
 }
 
@@ -255,8 +259,8 @@ static int tx_guest_key(lua_State *L)
     return 1;
 }
 
-/* tx:derive(text) returns 32 bytes that only the holder of the ticket key can compute from
- * `text`. */
+/* tx:derive(text) returns the HMAC-SHA256 of `text` (32 bytes), computed with the cluster's secret
+ * ticket key. */
 static int tx_derive(lua_State *L)
 {
     unsigned char derived[SHA256_BYTES];

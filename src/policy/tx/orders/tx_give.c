@@ -15,11 +15,11 @@
  * raises any rejection. */
 static void enforce_give_rules(lua_State *L, const struct order *o)
 {
-    bool judge, price;
+    bool has_rules, has_prices;
     int top = lua_gettop(L);
     const struct places *seats = places_of_order(L, o);
-    rules_applicable(L, seats, VERB_GIVE, &judge, &price);
-    if (judge) {
+    rules_applicable(L, seats, VERB_GIVE, &has_rules, &has_prices);
+    if (has_rules) {
         struct ask ask = { .verb = VERB_GIVE,
                            .customer = vm_to_span(L, 3),
                            .metadata = order_metadata(o),
@@ -43,6 +43,7 @@ static int do_give(lua_State *L)
     lua_settop(L, 4);
     if (!lua_isnil(L, 4)) {
         luaL_checktype(L, 4, LUA_TTABLE);
+        /* The default is true. */
         rules = lua_getfield(L, 4, "rules") == LUA_TNIL || lua_toboolean(L, -1);
         lua_settop(L, 4);
     }
@@ -59,17 +60,18 @@ static int do_give(lua_State *L)
     /* The caller may have passed the order's ID, but rules need the order object. */
     object_push_order(L, order_id(o));
     lua_replace(L, 2);
+    enum { SLOT_ID = 5, SLOT_OLD_CUSTOMER, SLOT_ORDER }; /* The values pushed below. */
     /* Copy the strings, because effects can move the order in memory. */
     vm_push_span(L, order_id(o));
     vm_push_span(L, order_customer(o));
-    struct effect f = { .kind = EFFECT_GIVE, .id = vm_to_span(L, 5), .customer = customer };
+    struct effect f = { .kind = EFFECT_GIVE, .id = vm_to_span(L, SLOT_ID), .customer = customer };
     if (rules && order_live(o)) {
         enforce_give_rules(L, o);
     }
     purchase_save_booking_time(L, f.id);
     give_apply(L, &f);
     object_push_order(L, f.id);
-    hooks_run(L, HOOK_GIVE, 7, NULL, 6);
+    hooks_run(L, HOOK_GIVE, SLOT_ORDER, NULL, SLOT_OLD_CUSTOMER);
     return 1;
 }
 

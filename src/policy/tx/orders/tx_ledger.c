@@ -27,7 +27,7 @@ void money_push_entry(lua_State *L, uint32_t serial)
 /* The arguments of tx:pay or tx:refund. The strings are kept alive on the stack. */
 struct money_request {
     struct span id, method, reference;
-    int64_t amount; /* 0 if it was not given. */
+    int64_t amount; /* The amount to pay or refund, or 0 if the caller gave none. */
     uint32_t payment;
     bool owed;
 };
@@ -40,13 +40,13 @@ static struct span check_order_id(lua_State *L)
         vm_push_span(L, order_id(object_order(L, 2)));
         lua_replace(L, 2);
     } else if (ledger_newest(vm_store(L), vm_to_span(L, 2)) == 0) {
-        (void)object_order(L, 2);
+        (void)object_order(L, 2); /* Raises NOTFOUND if the order does not exist. */
     }
     return vm_to_span(L, 2);
 }
 
-/* Returns the number of a ledger entry from stack position `index`, or rejects the request. `what`
- * names the argument. */
+/* Returns the integer at stack index `index` as the serial number of a ledger entry, or rejects the
+ * request if it is out of range. `what` names the argument. */
 static uint32_t check_serial(lua_State *L, int index, const char *what)
 {
     lua_Integer serial = vm_check_integer(L, index, what);
@@ -61,6 +61,8 @@ static uint32_t check_serial(lua_State *L, int index, const char *what)
 static void read_request(lua_State *L, const char *const *names, const char *what,
                          struct money_request *r)
 {
+    /* The order of the options in `names`. tx:pay allows only some of them. */
+    enum { OPTION_AMOUNT, OPTION_METHOD, OPTION_REFERENCE, OPTION_OWED, OPTION_PAYMENT };
     object_check_tx(L);
     lua_settop(L, 3);
     /* Indexes 4 and 5 will keep the method and reference strings alive. */
@@ -71,15 +73,15 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
         luaL_checktype(L, 3, LUA_TTABLE);
         lua_pushnil(L);
         for (int i; (i = vm_fields_next(L, 3, names, what)) >= 0; lua_pop(L, 1)) {
-            if (i == 0) {
+            if (i == OPTION_AMOUNT) {
                 r->amount = vm_check_integer(L, -1, "amount");
                 if (r->amount <= 0 || r->amount > PRICE_MAX) {
                     vm_rejectf(L, ERR_BADARG, "the amount must be between 1 and %lld", PRICE_MAX);
                 }
-            } else if (i <= 2) {
-                *(i == 1 ? &r->method : &r->reference) = vm_check_span(L, -1, names[i]);
-                lua_copy(L, -1, 3 + i);
-            } else if (i == 3) {
+            } else if (i <= OPTION_REFERENCE) {
+                *(i == OPTION_METHOD ? &r->method : &r->reference) = vm_check_span(L, -1, names[i]);
+                lua_copy(L, -1, 3 + i); /* Index 4 or 5. */
+            } else if (i == OPTION_OWED) {
                 r->owed = lua_toboolean(L, -1);
             } else if ((r->payment = check_serial(L, -1, "payment")) == 0) {
                 vm_rejectf(L, ERR_BADARG, "payment must be the number of a ledger entry");
@@ -95,6 +97,8 @@ static void begin_change(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
     if (o != NULL && order_live(o)) {
+        /* An amendment that changes nothing. do_effect() first converts an older order to the
+         * current format, which adds that payment. */
         struct effect touch = { .kind = EFFECT_AMEND, .id = id };
         do_effect(L, &touch);
     }
@@ -110,6 +114,7 @@ static uint32_t find_reference(lua_State *L, const struct money_request *r, enum
     uint32_t serial = r->reference.len > 0 ? ledger_newest(vm_store(L), r->id) : 0;
     for (; serial != 0; serial = entry.previous) {
         ledger_read(vm_store(L), serial, &entry);
+        /* A payment that was transferred into this order counts as a payment. */
         if ((entry.kind == kind || (kind == LEDGER_PAYMENT && entry.kind == LEDGER_TRANSFER_IN)) &&
             span_eq(entry.reference, r->reference) &&
             (r->method.len == 0 || span_eq(entry.method, r->method))) {
@@ -120,8 +125,8 @@ static uint32_t find_reference(lua_State *L, const struct money_request *r, enum
 }
 
 /* Pushes the two results of tx:pay and tx:refund. The first is the order, or nil if it was deleted.
- * The second is the ledger entry with the number `serial`. If an earlier request recorded that
- * entry, `already` is true, and the entry gets the field `already`. */
+ * The second is the ledger entry with the number `serial`. The caller sets `already` if an earlier
+ * request recorded that entry, which then gets the field `already`. */
 static int push_results(lua_State *L, struct span id, uint32_t serial, bool already)
 {
     if (store_order(vm_store(L), id) != NULL) {
@@ -137,8 +142,8 @@ static int push_results(lua_State *L, struct span id, uint32_t serial, bool alre
     return 2;
 }
 
-/* tx:pay(order, {method=, amount=, reference=}) records a payment, by default of the balance. Any
- * amount beyond the balance becomes a refund. */
+/* tx:pay(order, {method=, amount=, reference=}) records a payment. The default amount is the
+ * order's unpaid balance. Any amount beyond that balance becomes a refund. */
 static int do_pay(lua_State *L)
 {
     static const char *const names[] = { "amount", "method", "reference", NULL };
@@ -150,7 +155,7 @@ static int do_pay(lua_State *L)
     }
     const struct order *o = object_order(L, 2);
     uint32_t serial = find_reference(L, &r, LEDGER_PAYMENT);
-    if (serial != 0) {
+    if (serial != 0) { /* The request repeats a payment that is already recorded. */
         struct ledger_entry first;
         ledger_read(s, serial, &first);
         if (r.amount != 0 && r.amount != first.amount) {
@@ -164,6 +169,7 @@ static int do_pay(lua_State *L)
     f.price = r.amount != 0 ? r.amount : order_balance(o, &account);
     f.method = r.method;
     f.text = r.reference;
+    /* The order stays marked as paid outside Usher only if this payment was made there too. */
     f.elsewhere = account.elsewhere && span_is(r.method, LEDGER_ELSEWHERE);
     if (f.price <= 0) {
         vm_rejectf(L, ERR_CONFLICT, "order %.*s has no balance to pay", SPAN_ARG(r.id));
@@ -195,6 +201,8 @@ static struct payment_share sum_shares(const struct payment_shares *shares, uint
  * payments in `sum`. Returns how much of the amount goes toward refunds that were already owed. */
 static int64_t check_refund(lua_State *L, struct money_request *r, struct payment_share sum)
 {
+    /* With the option `owed`, the request records a new refund as owed, so it does not pay out the
+     * refunds that are owed already. */
     int64_t owed = r->owed ? 0 : sum.owed;
     if (r->amount == 0 && owed == 0) {
         struct error e = { 0 };
@@ -232,23 +240,27 @@ static int do_refund(lua_State *L)
     read_request(L, names, "tx:refund", &r);
     enum ledger_kind kind = r.owed ? LEDGER_REFUND_OWED : LEDGER_REFUND;
     uint32_t serial = find_reference(L, &r, kind);
-    if (serial != 0) {
+    if (serial != 0) { /* The request repeats a refund that is already recorded. */
         return push_results(L, r.id, serial, true);
     }
     begin_change(L, r.id);
     const struct payment_shares *shares = money_shares(L, ledger_newest(s, r.id));
-    int64_t owed = check_refund(L, &r, sum_shares(shares, r.payment)), rest = r.amount - owed;
+    /* The amount first settles refunds that are already owed. The rest comes out of what is
+     * paid. */
+    int64_t from_owed = check_refund(L, &r, sum_shares(shares, r.payment)),
+            from_paid = r.amount - from_owed;
     for (uint32_t i = 0; i < shares->count; i++) {
-        const struct numbered_share *one = &shares->list[i];
-        if (r.payment != 0 && one->payment != r.payment) {
+        const struct numbered_share *numbered = &shares->list[i];
+        if (r.payment != 0 && numbered->payment != r.payment) {
             continue;
         }
         struct effect f = money_effect(L, r.id, kind);
-        f.number = one->payment;
-        f.price = take_amount(&owed, one->share.owed) + take_amount(&rest, one->share.paid);
+        f.number = numbered->payment;
+        f.price = take_amount(&from_owed, numbered->share.owed) +
+                  take_amount(&from_paid, numbered->share.paid);
         if (f.price > 0) {
             struct ledger_entry payment;
-            ledger_read(s, one->payment, &payment);
+            ledger_read(s, numbered->payment, &payment);
             vm_push_span(L, r.method.len > 0 ? r.method : payment.method);
             f.method = vm_to_span(L, -1);
             f.text = r.reference;
@@ -333,6 +345,7 @@ static uint32_t next_listed(const struct store *s, const struct page_request *r,
  * are more, it also returns the value to pass as `after` for the next page. */
 static int tx_ledger_page(lua_State *L)
 {
+    enum { OPTION_FROM, OPTION_TO, OPTION_LIMIT, OPTION_AFTER, OPTION_OWED };
     static const char *const names[] = { "from", "to", "limit", "after", "owed", NULL };
     struct page_request r = { .until_ms = UINT64_MAX, .limit = 100 };
     object_check_tx(L);
@@ -340,12 +353,12 @@ static int tx_ledger_page(lua_State *L)
     lua_settop(L, 2);
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, 2, names, "tx:ledger_page")) >= 0; lua_pop(L, 1)) {
-        if (i <= 1) {
+        if (i == OPTION_FROM || i == OPTION_TO) {
             lua_Integer ms = vm_check_integer(L, -1, names[i]);
-            *(i == 0 ? &r.from_ms : &r.until_ms) = ms > 0 ? (uint64_t)ms : 0;
-        } else if (i == 2) {
+            *(i == OPTION_FROM ? &r.from_ms : &r.until_ms) = ms > 0 ? (uint64_t)ms : 0;
+        } else if (i == OPTION_LIMIT) {
             r.limit = vm_check_integer(L, -1, "limit");
-        } else if (i == 3) {
+        } else if (i == OPTION_AFTER) {
             r.after = check_serial(L, -1, "after");
         } else {
             r.owed = lua_toboolean(L, -1);
@@ -364,6 +377,7 @@ static int tx_ledger_page(lua_State *L)
         serial = next_listed(vm_store(L), &r, serial);
     }
     lua_pushinteger(L, r.after);
+    /* This is the last page, so return no value for `after`. */
     if (serial == 0) {
         lua_pop(L, 1);
     }
@@ -393,6 +407,7 @@ static int do_waive(lua_State *L)
         const struct order *to = object_order(L, 4);
         struct ledger_account account = order_account(s, to);
         int64_t balance = order_balance(to, &account);
+        /* Copy the ID to index 5, because effects can move the order. */
         vm_push_span(L, order_id(to));
         begin_change(L, vm_to_span(L, 5));
         money_transfer_surplus(L, id, vm_to_span(L, 5), balance);

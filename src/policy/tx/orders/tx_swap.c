@@ -26,10 +26,11 @@ struct side {
     /* The seats that the order receives in the swap. Each new seat gets the ticket type of a seat
      * that the order gives up. */
     struct places *gains;
-    struct quote old_quote; /* The current price of the seats that the order had before the swap. */
-    int64_t price;          /* The order's price before the swap. */
-    int64_t extra_price;    /* The order's price minus the prices of its places. */
-    int64_t adjustment;     /* The part of `extra_price` that was set manually with tx:amend. */
+    /* What the seats that the order had before the swap would cost at current prices. */
+    struct quote old_quote;
+    int64_t price;       /* The order's price before the swap. */
+    int64_t extra_price; /* The order's price minus the prices of its places. */
+    int64_t adjustment;  /* The part of `extra_price` that was set manually with tx:amend. */
 };
 
 static struct span side_id(const struct side *s) { return span_make(s->id, s->id_len); }
@@ -165,6 +166,7 @@ static void check_hold_age(lua_State *L, const struct side *to, const struct sid
  * would make a price negative. */
 static void remove_discount(lua_State *L, const struct side *side)
 {
+    /* `extra_price` is the order's price minus the prices of its seats. */
     if (side->extra_price < 0) {
         struct effect f = { .kind = EFFECT_AMEND,
                             .id = side_id(side),
@@ -180,6 +182,8 @@ static void do_exchange(lua_State *L, const struct side *one, const struct side 
 {
     remove_discount(L, one);
     remove_discount(L, two);
+    /* The effect lists the first order's places after the swap: those that it keeps, and then those
+     * that it receives. The store derives the second order's places from them. */
     const struct order *o = object_order(L, one->order);
     struct places *after = places_new(L, o->places_count + two->seats->count);
     int64_t price = o->price;
@@ -206,7 +210,8 @@ static void do_exchange(lua_State *L, const struct side *one, const struct side 
     do_effect(L, &f);
 }
 
-/* Assigns the order's original ticket types and prices to the seats that it received. [-0, +0] */
+/* After a swap, gives the seats that the order received the ticket types and prices of the seats
+ * that it gave up. [-0, +0] */
 static void restore_tickets(lua_State *L, const struct side *side)
 {
     int top = lua_gettop(L);
@@ -217,6 +222,7 @@ static void restore_tickets(lua_State *L, const struct side *side)
     for (uint32_t i = 0; i < o->places_count; i++) {
         struct place *p = &all->place[i];
         *p = o->places[i];
+        /* Find the seat among those received. The list's count means that it is not one of them. */
         uint32_t k = p->number & PLACE_AREA ? side->gains->count : find_seat(side->gains, p);
         if (k < side->gains->count) {
             *p = side->gains->place[k];
@@ -241,6 +247,8 @@ static void reprice_swapped(lua_State *L, const struct side *side)
     if (now.places == NULL && !lua_isnil(L, -1)) {
         lua_error(L);
     }
+    /* Move each old quoted price to the seat that replaces the old seat, so that party_reprice()
+     * can compare the two prices of each ticket. */
     for (uint32_t i = 0; i < side->seats->count; i++) {
         uint32_t k = find_seat(side->old_quote.places, &side->seats->place[i]);
         move_ticket(&side->old_quote.places->place[k], &side->gains->place[i]);
@@ -253,7 +261,7 @@ static void reprice_swapped(lua_State *L, const struct side *side)
  * the rejection and returns true. [-0, +1 or 0] */
 static bool push_rejection(lua_State *L, const struct side *side)
 {
-    bool judge, price;
+    bool has_rules, has_prices;
     int top = lua_gettop(L);
     places_push_order(L, object_order(L, side->order));
     struct places *seats = places_read(L, -1, NULL);
@@ -266,8 +274,8 @@ static bool push_rejection(lua_State *L, const struct side *side)
                        .gains = side->gains,
                        .leaves = side->seats,
                        .exchange = true };
-    rules_applicable(L, seats, VERB_RESEAT, &judge, &price);
-    if (judge) {
+    rules_applicable(L, seats, VERB_RESEAT, &has_rules, &has_prices);
+    if (has_rules) {
         rules_push_ask(L, &ask);
         rules_try(L, -1, true);
         if (!lua_isnil(L, -1)) {
@@ -286,7 +294,7 @@ static int exchange_entry(lua_State *L)
     bool rules = lua_toboolean(L, 7);
     purchase_save_booking_time(L, side_id(one));
     purchase_save_booking_time(L, side_id(two));
-    do_exchange(L, one, two, !rules);
+    do_exchange(L, one, two, /* unjudged: */ !rules);
     restore_tickets(L, one);
     restore_tickets(L, two);
     if (rules && (push_rejection(L, one) || push_rejection(L, two))) {
@@ -297,9 +305,9 @@ static int exchange_entry(lua_State *L)
     return 0;
 }
 
-/* Performs the swap, with the rules if `rules` is true, and undoes all of it on error. The
- * protected call receives the first four arguments of tx:swap, so that the orders stay at stack
- * indexes 2 and 4. */
+/* Swaps the seats of two orders, and undoes all of it on error. The policy's rules are evaluated if
+ * `rules` is true. The protected call receives the first four arguments of tx:swap, so that the
+ * orders stay at stack indexes 2 and 4. */
 static void exchange(lua_State *L, struct side *one, struct side *two, bool rules)
 {
     size_t mark = store_tx_mark(vm_store(L));
@@ -325,6 +333,7 @@ static int do_swap(lua_State *L)
     lua_settop(L, 6);
     if (!lua_isnil(L, 6)) {
         luaL_checktype(L, 6, LUA_TTABLE);
+        /* The default is true. */
         rules = lua_getfield(L, 6, "rules") == LUA_TNIL || lua_toboolean(L, -1);
         lua_settop(L, 6);
     }

@@ -7,7 +7,7 @@
  * Lua code runs here for other events.
  *
  * A taken seat is reported before any rule runs, because "B4 is booked" is more helpful than "B5
- * would be left alone". */
+ * would be left as a single free seat". */
 #include "policy/tx/tx.h"
 
 #include <lauxlib.h>
@@ -21,6 +21,18 @@
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
+
+/* The stack indexes to which tx:take copies its options. `late` is an expired hold to confirm. */
+enum {
+    SLOT_SEATS = 3,
+    SLOT_EVENT,
+    SLOT_LATE,
+    SLOT_CUSTOMER,
+    SLOT_METADATA,
+    SLOT_METHOD,
+    SLOT_REFERENCE,
+    SLOT_LAST = SLOT_REFERENCE
+};
 
 /* The state of one request while it is evaluated, priced and applied. */
 struct seat_request {
@@ -60,17 +72,20 @@ static bool are_free(lua_State *L, const struct places *seats, const struct orde
 /* Evaluates the rules and prices the request, setting t->f.price. Raises any rejection. [-0, +0] */
 static void evaluate_and_price(lua_State *L, struct seat_request *t)
 {
-    bool judge, price;
+    bool has_rules, has_prices;
     int top = lua_gettop(L);
-    rules_applicable(L, t->places, t->ask.verb, &judge, &price);
+    rules_applicable(L, t->places, t->ask.verb, &has_rules, &has_prices);
     t->f.unjudged = !t->rules;
     t->f.version = vm_of(L)->active.version;
-    t->priced = price && !t->has_price && t->ask.verb != VERB_CONFIRM;
-    judge = judge && t->rules;
-    if (!judge && !t->priced) {
+    /* Keep the price if the caller has set one, or if a hold is being confirmed. */
+    t->priced = has_prices && !t->has_price && t->ask.verb != VERB_CONFIRM;
+    bool runs_rules = has_rules && t->rules;
+    if (!runs_rules && !t->priced) {
         return;
     }
-    int passed = judge ? shortcuts_passed_rules(L, &t->ask) : ALL_RULES;
+    /* `passed` is the number of leading rules that need not run, because C has checked them. The
+     * Lua table `ask` is built only if a rule or a price function will read it. */
+    int passed = runs_rules ? shortcuts_passed_rules(L, &t->ask) : ALL_RULES;
     if (passed != ALL_RULES || rules_price_reads_ask(L, t->places)) {
         rules_push_ask(L, &t->ask);
     } else {
@@ -88,11 +103,13 @@ static void evaluate_and_price(lua_State *L, struct seat_request *t)
     lua_settop(L, top);
 }
 
-/* Applies the effect that creates or moves the order, and stores its charges, codes and the custom
- * data of its places. */
+/* Applies the effect that creates or moves the order, and stores its charges, its discount codes
+ * and the custom data of its places. */
 static void apply_sale(lua_State *L, struct seat_request *t)
 {
-    sale_apply(L, &t->f, &(struct sale_details){ t->priced ? &t->charges : NULL, t->places });
+    sale_apply(
+        L, &t->f,
+        &(struct sale_details){ .charges = t->priced ? &t->charges : NULL, .places = t->places });
 }
 
 /* Copies the request's places and ticket types to its effect. The effect may exceed the capacity of
@@ -123,25 +140,24 @@ static void hold_times(lua_State *L, const struct places *seats, uint64_t *ttl, 
     }
 }
 
-/* Returns the duration of a new hold in milliseconds. If `has_duration` is true, the parameter
- * `hold` is the duration that the caller requested, which is validated and returned. Otherwise the
- * result is the events' default duration. */
+/* Returns the duration of a new hold in milliseconds. If `has_duration` is true, validates and
+ * returns `requested_ms`. Otherwise returns the default duration for the request's events. */
 static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_duration,
-                           uint64_t hold)
+                           uint64_t requested_ms)
 {
     uint64_t ttl, max;
     hold_times(L, t->places, &ttl, &max);
     if (!has_duration) {
         return ttl; /* The default duration never exceeds hold_max, so it needs no check. */
     }
-    if (hold == 0) {
+    if (requested_ms == 0) {
         vm_rejectf(L, ERR_BADARG, "a hold's duration must be greater than zero");
     }
-    if (t->rules && hold > max) {
+    if (t->rules && requested_ms > max) {
         vm_rejectf(L, ERR_LIMIT, "a hold can last at most %llu seconds at this event",
                    (unsigned long long)(max / 1000));
     }
-    return hold;
+    return requested_ms;
 }
 
 /* Rejects the confirmation of an expired hold if one of its events is closed, because such a
@@ -159,7 +175,7 @@ static void reject_closed_events(lua_State *L, const struct places *seats)
 
 /* Prepares the confirmation of a hold that has expired, which books its seats again under the same
  * order ID. If the deadline has passed but the order still has the status "held", this function
- * expires it first. Replaces the seats argument at stack index 3 with the order's seats. */
+ * expires it first. Replaces the seats argument at SLOT_SEATS with the order's seats. */
 static void read_late_order(lua_State *L, struct seat_request *t, int order)
 {
     const struct order *o = object_order(L, order);
@@ -178,10 +194,11 @@ static void read_late_order(lua_State *L, struct seat_request *t, int order)
     memcpy(t->old_id, order_id(o).data, order_id(o).len);
     t->f.id = span_make(t->old_id, order_id(o).len);
     places_push_order(L, o);
-    lua_replace(L, 3);
+    lua_replace(L, SLOT_SEATS);
     /* Copy the string, because effects can move the order in memory. */
     vm_push_span(L, order_customer(o));
     t->f.customer = vm_to_span(L, -1);
+    /* Keep the order's metadata unless the request has its own. */
     if (t->f.text.len == 0) {
         vm_push_span(L, order_metadata(o));
         t->f.text = vm_to_span(L, -1);
@@ -204,8 +221,8 @@ enum take_field {
     TAKE_BOOKED_AT
 };
 
-/* Reads the argument table of tx:take at stack index 2, and copies values to the indexes 3 (seats),
- * 4 (event), 5 (late), 6 (customer), 7 (metadata), 8 (method) and 9 (reference). [-0, +0] */
+/* Reads the argument table of tx:take at stack index 2 into `t` and `hold`. Options that are needed
+ * later, or whose strings must stay alive, are copied to the SLOT_ stack indexes. [-0, +0] */
 static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
 {
     static const char *const names[] = { "customer", "seats", "hold",      "metadata", "rules",
@@ -216,26 +233,28 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
         switch ((enum take_field)i) {
         case TAKE_CUSTOMER:
             t->f.customer = vm_check_span(L, -1, "customer");
-            lua_copy(L, -1, 6);
+            lua_copy(L, -1, SLOT_CUSTOMER);
             break;
         case TAKE_HOLD:
+            /* The option `hold` is a duration, or a boolean where true means the default
+             * duration. */
             hold->has_duration = !lua_isboolean(L, -1);
             hold->ms = hold->has_duration ? vm_check_duration(L, -1, "hold") : 0;
             hold->held = hold->has_duration || lua_toboolean(L, -1);
             break;
         case TAKE_METADATA:
             t->f.text = vm_check_json(L, -1, "metadata");
-            lua_copy(L, -1, 7);
+            lua_copy(L, -1, SLOT_METADATA);
             break;
         case TAKE_RULES: t->rules = lua_toboolean(L, -1); break;
         case TAKE_OVERBOOK: t->f.overbook = lua_toboolean(L, -1); break;
-        case TAKE_SEATS: lua_copy(L, -1, 3); break;
-        case TAKE_EVENT: lua_copy(L, -1, 4); break;
-        case TAKE_LATE: lua_copy(L, -1, 5); break;
-        case TAKE_METHOD: t->payment.method = money_read_method(L, 8); break;
+        case TAKE_SEATS: lua_copy(L, -1, SLOT_SEATS); break;
+        case TAKE_EVENT: lua_copy(L, -1, SLOT_EVENT); break;
+        case TAKE_LATE: lua_copy(L, -1, SLOT_LATE); break;
+        case TAKE_METHOD: t->payment.method = money_read_method(L, SLOT_METHOD); break;
         case TAKE_REFERENCE:
             t->payment.reference = vm_check_span(L, -1, "reference");
-            lua_copy(L, -1, 9);
+            lua_copy(L, -1, SLOT_REFERENCE);
             break;
         case TAKE_UNPAID: t->payment.unpaid = lua_toboolean(L, -1); break;
         case TAKE_PRICE:
@@ -247,10 +266,10 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
     }
 }
 
-/* Raises an error unless a valid customer ID was given. The customer is at stack index 6. */
+/* Raises an error unless a valid customer ID was given. The customer is at SLOT_CUSTOMER. */
 static void check_customer(lua_State *L, const struct seat_request *t)
 {
-    if (lua_isnil(L, 6)) {
+    if (lua_isnil(L, SLOT_CUSTOMER)) {
         vm_script_error(L, "tx:take: customer is missing");
     }
     if (!text_is_id(t->f.customer)) {
@@ -262,6 +281,7 @@ static void check_customer(lua_State *L, const struct seat_request *t)
 /* Initializes a request for a new order, with the rules enabled. */
 static void begin_take(struct seat_request *t)
 {
+    /* For speed, the large buffers from `id` on are not cleared. */
     memset(t, 0, offsetof(struct seat_request, id));
     t->f.kind = EFFECT_TAKE;
     t->rules = true;
@@ -276,7 +296,7 @@ static void set_hold(lua_State *L, struct seat_request *t, const struct hold *ho
 }
 
 /* Evaluates the rules for a new order, prices it, and creates it in the store. If an expired hold
- * is being confirmed (t->f.late), the expired order must be at stack index 5. */
+ * is being confirmed (t->f.late), the expired order must be at stack index SLOT_LATE. */
 static void make_order(lua_State *L, struct seat_request *t)
 {
     money_check_details(L, &t->payment, t->f.until_ms != 0);
@@ -288,21 +308,22 @@ static void make_order(lua_State *L, struct seat_request *t)
                            .after = t->f.until_ms != 0 ? "held" : "booked",
                            .customer = t->f.customer,
                            .metadata = t->f.text,
-                           .order = t->f.late ? 5 : 0,
+                           .order = t->f.late ? SLOT_LATE : 0,
                            .seats = t->places,
                            .gains = t->places,
                            .until_ms = t->f.until_ms };
+    /* If a seat is taken, skip the rules and prices, because the store will reject the order. */
     if (are_free(L, t->places, NULL)) {
         evaluate_and_price(L, t);
         code_effects_find(L, &t->ask, t->rules);
     }
-    if (t->has_price) {
+    if (t->has_price) { /* The caller has set the total price. */
         party_spread_price(L, t->places, t->price);
         t->f.price = t->price;
     }
     set_places(L, t);
     apply_sale(L, t);
-    if (t->payment.booked_ms != 0) {
+    if (t->payment.booked_ms != 0) { /* An imported booking keeps its original time. */
         fields_save(L, t->f.id, SPAN_EMPTY, t->payment.booked_ms);
     }
 }
@@ -311,7 +332,7 @@ static void make_order(lua_State *L, struct seat_request *t)
  * booking. */
 static void complete_order(lua_State *L, const struct seat_request *t, enum hook hook)
 {
-    bool booked = t->f.until_ms == 0;
+    bool booked = t->f.until_ms == 0; /* Only a hold has an expiry time. */
     if (hooks_apply(vm_of(L), vm_store(L), hook, store_order(vm_store(L), t->f.id))) {
         if (booked) {
             money_begin_booking(L, t->f.id, &t->payment);
@@ -340,11 +361,11 @@ static void complete_order(lua_State *L, const struct seat_request *t, enum hook
  * otherwise. */
 static void read_places(lua_State *L, struct seat_request *t)
 {
-    const struct event *ev = lua_isnil(L, 4) ? NULL : vm_check_event(L, 4);
-    if (!lua_isnil(L, 5)) {
-        read_late_order(L, t, 5);
+    const struct event *ev = lua_isnil(L, SLOT_EVENT) ? NULL : vm_check_event(L, SLOT_EVENT);
+    if (!lua_isnil(L, SLOT_LATE)) {
+        read_late_order(L, t, SLOT_LATE);
     }
-    t->places = places_read_into(L, 3, ev, &t->storage);
+    t->places = places_read_into(L, SLOT_SEATS, ev, &t->storage);
     for (uint32_t i = 0; i < t->places->count; i++) {
         struct place *p = &t->places->place[i];
         p->price = t->f.late ? p->price : 0;
@@ -361,11 +382,11 @@ static int do_take(lua_State *L)
     begin_take(&t);
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
-    lua_settop(L, 9);
+    lua_settop(L, SLOT_LAST);
     read_take(L, &t, &hold);
     read_places(L, &t);
     set_hold(L, &t, &hold);
-    if (t.f.late) {
+    if (t.f.late) { /* An expired hold is being confirmed. */
         reject_closed_events(L, t.places);
     } else {
         check_customer(L, &t);
@@ -403,31 +424,40 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
  * table. [-0, +3] */
 static void read_options(lua_State *L, int index, struct seat_request *t, const char *what)
 {
+    enum {
+        OPTION_RULES,
+        OPTION_METADATA,
+        OPTION_OVERBOOK,
+        OPTION_METHOD,
+        OPTION_REFERENCE,
+        OPTION_UNPAID
+    };
     static const char *const reseat_names[] = { "rules", "metadata", "overbook", NULL };
     static const char *const confirm_names[] = { "rules",     "metadata", "overbook", "method",
                                                  "reference", "unpaid",   NULL };
     const char *const *names = t->f.kind == EFFECT_CONFIRM ? confirm_names : reseat_names;
     t->rules = true;
-    int text = lua_gettop(L) + 1;
-    lua_settop(L, text + 2);
+    int metadata_slot = lua_gettop(L) + 1;
+    int method_slot = metadata_slot + 1, reference_slot = metadata_slot + 2;
+    lua_settop(L, reference_slot);
     if (lua_isnoneornil(L, index)) {
         return;
     }
     luaL_checktype(L, index, LUA_TTABLE);
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, index, names, what)) >= 0; lua_pop(L, 1)) {
-        if (i == 0) {
+        if (i == OPTION_RULES) {
             t->rules = lua_toboolean(L, -1);
-        } else if (i == 1) {
+        } else if (i == OPTION_METADATA) {
             t->f.text = vm_check_json(L, -1, "metadata");
-            lua_copy(L, -1, text);
-        } else if (i == 2) {
+            lua_copy(L, -1, metadata_slot);
+        } else if (i == OPTION_OVERBOOK) {
             t->f.overbook = lua_toboolean(L, -1);
-        } else if (i == 3) {
-            t->payment.method = money_read_method(L, text + 1);
-        } else if (i == 4) {
+        } else if (i == OPTION_METHOD) {
+            t->payment.method = money_read_method(L, method_slot);
+        } else if (i == OPTION_REFERENCE) {
             t->payment.reference = vm_check_span(L, -1, "reference");
-            lua_copy(L, -1, text + 2);
+            lua_copy(L, -1, reference_slot);
         } else {
             t->payment.unpaid = lua_toboolean(L, -1);
         }
@@ -445,6 +475,7 @@ static void copy_order_id(struct seat_request *t, const struct order *o)
 static int do_confirm(lua_State *L)
 {
     struct seat_request t;
+    /* For speed, the large buffers from `id` on are not cleared. */
     memset(&t, 0, offsetof(struct seat_request, id));
     t.f.kind = EFFECT_CONFIRM;
     lua_settop(L, 3);
@@ -453,24 +484,25 @@ static int do_confirm(lua_State *L)
     money_check_details(L, &t.payment, false);
     copy_order_id(&t, o);
     code_effects_confirm(L, t.f.id, t.f.text, t.rules);
-    o = object_order(L, 2);
-    bool judge = false;
-    for (uint32_t i = 0; t.rules && i < o->places_count && !judge; i++) {
-        judge = ruleset_of(L, vm_event(L, o->places[i].event))->has_rules[VERB_CONFIRM];
+    o = object_order(L, 2); /* Effects may have moved the order in memory. */
+    bool has_rules = false;
+    for (uint32_t i = 0; t.rules && i < o->places_count && !has_rules; i++) {
+        has_rules = ruleset_of(L, vm_event(L, o->places[i].event))->has_rules[VERB_CONFIRM];
     }
-    if (judge && o->status == ORDER_HELD && o->expires_ms > vm_of(L)->now_ms) {
+    if (has_rules && o->status == ORDER_HELD && o->expires_ms > vm_of(L)->now_ms) {
         places_push_order(L, o);
         t.places = places_read(L, -1, NULL);
         struct places *none = places_new(L, 0);
         t.ask = (struct ask){ .verb = VERB_CONFIRM,
                               .after = "booked",
                               .customer = order_customer(o),
-                              .order = 2,
+                              .order = 2, /* Its stack index. */
                               .metadata = t.f.text.len > 0 ? t.f.text : order_metadata(o),
                               .seats = t.places,
                               .gains = none };
         evaluate_and_price(L, &t);
     }
+    /* New metadata is stored by a separate effect. */
     struct span metadata = t.f.text;
     t.f.text = span_make(NULL, 0);
     do_effect(L, &t.f);
@@ -517,18 +549,20 @@ static void reject_new_guests(lua_State *L, const struct places *after, const st
  * would then look like an adjustment, so the result is 0 in that case. */
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
-    int64_t adjustment = price_adjustment(L, o), sum = 0;
+    int64_t adjustment = price_adjustment(L, o), quoted_price = 0;
     if (adjustment == 0 || adjustment != o->price) {
         return adjustment;
     }
+    /* The whole total looks like an adjustment. It is one only if the places are free of charge.
+     * The order is at stack index 2. */
     int top = lua_gettop(L);
     struct quote now;
     party_quote(L, 2, before, &now);
     for (uint32_t i = 0; now.places != NULL && i < now.places->count; i++) {
-        sum += now.places->place[i].price;
+        quoted_price += now.places->place[i].price;
     }
     lua_settop(L, top);
-    return sum == 0 ? adjustment : 0;
+    return quoted_price == 0 ? adjustment : 0;
 }
 
 /* Adds the manual price adjustment (tx:amend) to an order again after a move to other seats has
@@ -550,6 +584,7 @@ static void restore_adjustment(lua_State *L, const struct seat_request *t, int64
 static int do_reseat(lua_State *L)
 {
     struct seat_request t;
+    /* For speed, the large buffers from `id` on are not cleared. */
     memset(&t, 0, offsetof(struct seat_request, id));
     t.f.kind = EFFECT_RESEAT;
     lua_settop(L, 4);
@@ -572,11 +607,12 @@ static int do_reseat(lua_State *L)
     const struct places *leaves = places_minus(L, before, t.places);
     t.ask = (struct ask){ .verb = VERB_RESEAT,
                           .customer = order_customer(o),
-                          .order = 2,
+                          .order = 2, /* Its stack index. */
                           .metadata = order_metadata(o),
                           .seats = t.places,
                           .gains = gains,
                           .leaves = leaves };
+    /* If a seat is taken, skip the rules and prices, because the store will reject the move. */
     if (are_free(L, t.places, o)) {
         evaluate_and_price(L, &t);
         code_effects_find(L, &t.ask, t.rules);
@@ -607,6 +643,9 @@ static enum verb check_verb(lua_State *L)
     return VERB_TAKE;
 }
 
+/* The stack indexes to which tx:judge copies its options. */
+enum { JUDGE_SEATS = 3, JUDGE_LEAVES, JUDGE_ORDER, JUDGE_EVENT, JUDGE_LAST = JUDGE_EVENT };
+
 /* Validates the arguments of tx:judge for a request to join the waiting list or the waiting room of
  * `ev`, and fills in the corresponding fields of `ask`, the description of that request. Returns an
  * empty list of places, because no seats are chosen yet. [-0, +1] */
@@ -617,7 +656,7 @@ static struct places *read_waiting(lua_State *L, struct ask *ask, const struct e
         luaL_error(L, "tx:judge: \"%s\" needs the event%s", verb,
                    ask->verb == VERB_WAIT ? " and a count of 1 or more" : "");
     }
-    if (!lua_isnil(L, 3) || !lua_isnil(L, 4) || !lua_isnil(L, 5)) {
+    if (!lua_isnil(L, JUDGE_SEATS) || !lua_isnil(L, JUDGE_LEAVES) || !lua_isnil(L, JUDGE_ORDER)) {
         luaL_error(L, "tx:judge: \"%s\" takes no seats, leaves or order", verb);
     }
     ask->wait_event = ev;
@@ -631,31 +670,46 @@ struct judge_call {
     bool rules, price, trace;
 };
 
-/* Reads the argument table of tx:judge at stack index 2, and copies values to the indexes 3
- * (seats), 4 (leaves), 5 (order) and 6 (event). [-0, +4] */
+/* Reads the argument table of tx:judge at stack index 2 into `j`. The options `seats`, `leaves`,
+ * `order` and `event` are copied to the JUDGE_ stack indexes instead. [-0, +4] */
 static void read_judge_arguments(lua_State *L, struct judge_call *j)
 {
+    enum {
+        OPTION_VERB,
+        OPTION_CUSTOMER,
+        OPTION_SEATS,
+        OPTION_LEAVES,
+        OPTION_ORDER,
+        OPTION_METADATA,
+        OPTION_EVENT,
+        OPTION_HOLD,
+        OPTION_PRICE,
+        OPTION_COUNT,
+        OPTION_TRACE,
+        OPTION_RULES
+    };
     static const char *const names[] = { "verb",     "customer", "seats", "leaves", "order",
                                          "metadata", "event",    "hold",  "price",  "count",
                                          "trace",    "rules",    NULL };
     memset(j, 0, sizeof(*j));
     j->rules = true;
     luaL_checktype(L, 2, LUA_TTABLE);
-    lua_settop(L, 6);
+    lua_settop(L, JUDGE_LAST);
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, 2, names, "tx:judge")) >= 0; lua_pop(L, 1)) {
         switch (i) {
-        case 0: j->ask.verb = (enum verb)check_verb(L); break;
-        case 1: j->ask.customer = vm_check_span(L, -1, "customer"); break;
-        case 2: lua_copy(L, -1, 3); break;
-        case 3: lua_copy(L, -1, 4); break;
-        case 4: lua_copy(L, -1, 5); break;
-        case 5: j->ask.metadata = vm_check_span(L, -1, "metadata"); break;
-        case 6: lua_copy(L, -1, 6); break;
-        case 8: j->price = lua_toboolean(L, -1); break;
-        case 9: j->ask.size = vm_check_integer(L, -1, "count"); break;
-        case 10: j->trace = lua_toboolean(L, -1); break;
-        case 11: j->rules = lua_toboolean(L, -1); break;
+        case OPTION_VERB: j->ask.verb = (enum verb)check_verb(L); break;
+        case OPTION_CUSTOMER: j->ask.customer = vm_check_span(L, -1, "customer"); break;
+        case OPTION_SEATS: lua_copy(L, -1, JUDGE_SEATS); break;
+        case OPTION_LEAVES: lua_copy(L, -1, JUDGE_LEAVES); break;
+        case OPTION_ORDER: lua_copy(L, -1, JUDGE_ORDER); break;
+        case OPTION_METADATA: j->ask.metadata = vm_check_span(L, -1, "metadata"); break;
+        case OPTION_EVENT: lua_copy(L, -1, JUDGE_EVENT); break;
+        case OPTION_PRICE: j->price = lua_toboolean(L, -1); break;
+        case OPTION_COUNT: j->ask.size = vm_check_integer(L, -1, "count"); break;
+        case OPTION_TRACE: j->trace = lua_toboolean(L, -1); break;
+        case OPTION_RULES: j->rules = lua_toboolean(L, -1); break;
+        case OPTION_HOLD:
         default: j->ask.until_ms = vm_of(L)->now_ms + vm_check_duration(L, -1, "hold"); break;
         }
     }
@@ -666,20 +720,21 @@ static void read_judge_arguments(lua_State *L, struct judge_call *j)
  * released seats. Returns ask->seats. [-0, +n] */
 static struct places *read_judge_places(lua_State *L, struct ask *ask)
 {
-    const struct event *ev = lua_isnil(L, 6) ? NULL : vm_check_event(L, 6);
+    const struct event *ev = lua_isnil(L, JUDGE_EVENT) ? NULL : vm_check_event(L, JUDGE_EVENT);
     if (ask->verb != VERB_WAIT && ask->size != 0) {
         luaL_error(L, "tx:judge: count is only valid for \"wait\"; other verbs count their seats");
     }
-    ask->order = lua_isnil(L, 5) ? 0 : 5;
+    ask->order = lua_isnil(L, JUDGE_ORDER) ? 0 : JUDGE_ORDER;
     struct places *seats = ask->verb == VERB_WAIT || ask->verb == VERB_JOIN
                                ? read_waiting(L, ask, ev)
-                               : places_read(L, 3, ev);
+                               : places_read(L, JUDGE_SEATS, ev);
     ask->seats = ask->gains = seats;
-    if (!lua_isnil(L, 4)) {
-        ask->leaves = places_read(L, 4, ev);
+    if (!lua_isnil(L, JUDGE_LEAVES)) {
+        ask->leaves = places_read(L, JUDGE_LEAVES, ev);
     }
+    /* For a change to an existing order, compare the new places with the current ones. */
     if (ask->order != 0 && ask->verb != VERB_TAKE) {
-        const struct places *before = places_of_order(L, object_order(L, 5));
+        const struct places *before = places_of_order(L, object_order(L, JUDGE_ORDER));
         ask->gains = places_minus(L, seats, before);
         if (ask->leaves == NULL) {
             ask->leaves = places_minus(L, before, seats);
@@ -707,6 +762,7 @@ static int tx_judge(lua_State *L)
     struct places *seats = read_judge_places(L, &j.ask);
     rules_push_ask(L, &j.ask);
     int ask = lua_gettop(L);
+    /* Each step pushes a rejection or nil, and runs only if there is no rejection yet. */
     lua_pushnil(L);
     if (j.rules) {
         rules_try(L, ask, j.trace);
@@ -727,13 +783,13 @@ static int tx_judge(lua_State *L)
     if (!j.price) {
         return 1;
     }
-    int64_t tickets = 0, amounts[ORDER_CHARGES_MAX];
+    int64_t subtotal = 0, amounts[ORDER_CHARGES_MAX];
     for (uint32_t i = 0; i < seats->count; i++) {
         /* This cannot overflow, because rules_price() has checked the sum. */
-        tickets += seats->place[i].price;
+        subtotal += seats->place[i].price;
     }
-    lua_pushinteger(L, tickets + charges_amounts(&charges, seats->place, seats->count, amounts));
-    lua_pushinteger(L, tickets);
+    lua_pushinteger(L, subtotal + charges_amounts(&charges, seats->place, seats->count, amounts));
+    lua_pushinteger(L, subtotal);
     charges_push(L, &charges);
     return 4;
 }
