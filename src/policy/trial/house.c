@@ -136,6 +136,7 @@ static int vm_load(lua_State *L)
 static int vm_seed(lua_State *L)
 {
     struct vm_box *b = vm_check(L, 1);
+    /* The second word is an arbitrary constant. */
     uint64_t seed[2] = { (uint64_t)luaL_checkinteger(L, 2), 0x75736865722e7473ull };
     policy_reseed(b->policy, seed);
     return 0;
@@ -224,12 +225,12 @@ struct policy_user *house_check_user(lua_State *L, int index)
         u->user.guest_share = lua_tostring(L, -1);
     }
     if (lua_getfield(L, index, "staff_role") == LUA_TSTRING) {
-        u->user.access = ACCESS_PUBLIC;
+        u->user.access = ACCESS_PUBLIC; /* The staff role alone determines the permissions. */
         u->user.staff_role = staff_role_parse(span_of(lua_tostring(L, -1)));
         luaL_argcheck(L, u->user.staff_role > 0 && u->user.staff_role != STAFF_NONE, index,
                       "unknown staff role");
     }
-    lua_pop(L, 6);
+    lua_pop(L, 6); /* The six fields that were read. */
     return &u->user;
 }
 
@@ -263,13 +264,14 @@ static int apply_as_transaction(struct store_box *b, const struct effect *f, str
 /* Sets the cluster's feature level, which determines the effects that may be written. */
 static void set_feature_level(struct store_box *b, lua_Integer level)
 {
-    const char bytes[4] = { (char)level, 0, 0, 0 };
+    const char bytes[4] = { (char)level, 0, 0, 0 }; /* A little-endian 32-bit integer. */
     struct effect f = { .kind = EFFECT_RECORD_SET,
                         .id = span_of(FEATURE_RECORD),
                         .text = span_make(bytes, sizeof bytes) };
     begin_entry(b, 0);
     (void)apply_as_transaction(b, &f, NULL);
     if (level >= LEVEL_ORDERS_AND_PLUGINS) {
+        /* From this level on, a cluster has a key for ticket codes. Tests use all zeros. */
         static const char key[TICKET_KEY_BYTES] = { 0 };
         f.id = span_of(TICKET_KEY_RECORD);
         f.text = span_make(key, sizeof key);
@@ -306,6 +308,7 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
                         uint64_t now_ms)
 {
     const struct call *c = &b->call;
+    /* The caller has already checked a plugin's permissions. */
     if (!user_may_run(user, c->def) && !user_is_plugin(user)) {
         b->response.code =
             error_set(&b->response.error, ERR_NOPERM, "`%s` needs the access level %s",
@@ -326,25 +329,28 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
     }
 }
 
-/* Pushes a command's response or rejection for a policy test, and returns the number of values. */
-int house_push_response(lua_State *L, const struct policy_response *a)
+/* Pushes a command's response or rejection for a policy test, and returns the number of values. A
+ * success is true, the JSON response and two order IDs. A rejection is false, the error code, the
+ * message, the hint, the extra JSON fields, and whether the command is unknown. */
+int house_push_response(lua_State *L, const struct policy_response *response)
 {
-    lua_pushboolean(L, a->code == 0);
-    if (a->code == 0) {
-        push_span(L, span_make((const char *)a->json.data, a->json.len));
-        push_span(L, a->order);
-        push_span(L, a->order2);
+    lua_pushboolean(L, response->code == 0);
+    if (response->code == 0) {
+        push_span(L, span_make((const char *)response->json.data, response->json.len));
+        push_span(L, response->order);
+        push_span(L, response->order2);
         return 4;
     }
-    lua_pushstring(L, error_wire(a->code));
-    lua_pushstring(L, a->error.message);
-    lua_pushstring(L, a->error.hint);
-    push_span(L, span_make((const char *)a->fields.data, a->fields.len));
-    lua_pushboolean(L, a->error.reason == REASON_UNKNOWN_COMMAND);
+    lua_pushstring(L, error_wire(response->code));
+    lua_pushstring(L, response->error.message);
+    lua_pushstring(L, response->error.hint);
+    push_span(L, span_make((const char *)response->fields.data, response->fields.len));
+    lua_pushboolean(L, response->error.reason == REASON_UNKNOWN_COMMAND);
     return 6;
 }
 
-/* Implements store:run(), which parses a command and evaluates it against the test store. */
+/* Implements store:run(vm, args, now_ms, user), which parses a command and evaluates it against the
+ * test store. */
 static int store_run(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
@@ -355,6 +361,7 @@ static int store_run(lua_State *L)
     const struct policy_user *user = house_check_user(L, 5);
     struct error e;
     error_clear(&e);
+    /* Load changed plugins first. Reload them all if the VM has run out of memory. */
     (void)policy_load_plugins(vm->policy, b->store, policy_exhausted(vm->policy));
     if (call_parse(vm->registry, count, words, &b->call, &e) != 0 ||
         (user_is_plugin(user) &&
@@ -373,6 +380,7 @@ static int store_define(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
     struct vm_box *vm = vm_check(L, 2);
+    /* Load changed plugins first. Reload them all if the VM has run out of memory. */
     (void)policy_load_plugins(vm->policy, b->store, policy_exhausted(vm->policy));
     const struct command_def *def = registry_find(vm->registry, check_span(L, 3));
     if (def == NULL) {
@@ -396,7 +404,7 @@ static int store_plugins(lua_State *L)
 static bool record_transaction(void *arg, const char *command, struct span effects)
 {
     struct store_box *b = arg;
-    b->expired += strcmp(command, POLICY_EXPIRE) == 0;
+    b->expired += strcmp(command, POLICY_EXPIRE) == 0 ? 1 : 0;
     buf_put(&b->effects, effects.data, effects.len);
     return true;
 }
@@ -409,18 +417,21 @@ static int store_expire(lua_State *L)
     struct store_box *b = store_check_box(L);
     struct vm_box *vm = vm_check(L, 2);
     uint64_t now_ms = (uint64_t)luaL_checkinteger(L, 3);
-    size_t some;
-    bool done = now_ms / POLICY_TICK_MS == store_time_ms(b->store) / POLICY_TICK_MS;
+    size_t transactions;
+    /* No tick is due if the time stays within the same minute. */
+    bool tick_done = now_ms / POLICY_TICK_MS == store_time_ms(b->store) / POLICY_TICK_MS;
     b->expired = 0;
     (void)policy_load_plugins(vm->policy, b->store, false);
     do {
         begin_entry(b, now_ms);
-        some = policy_expire(vm->policy, b->store, now_ms, b->index, 256, record_transaction, b);
+        transactions =
+            policy_expire(vm->policy, b->store, now_ms, b->index, 256, record_transaction, b);
         end_entry(b);
-    } while (some > 0); /* A hook may have created holds that are already due. */
-    for (bool begin = true; !done; begin = false) {
+    } while (transactions > 0); /* A hook may have created holds that are already due. */
+    for (bool begin = true; !tick_done; begin = false) {
         begin_entry(b, now_ms);
-        done = policy_tick(vm->policy, b->store, now_ms, b->index, begin, record_transaction, b);
+        tick_done =
+            policy_tick(vm->policy, b->store, now_ms, b->index, begin, record_transaction, b);
         end_entry(b);
     }
     for (bool advanced = true; advanced && policy_rooms_due_ms(b->store) <= now_ms;) {
@@ -696,6 +707,8 @@ static int core_plugin_bundle(lua_State *L) { return push_read_bundle(L, plugin_
 static int core_bundle_of(lua_State *L)
 {
     struct span text = check_span(L, 1);
+    /* This store_box holds no store. It only owns the buffer, which its __gc frees after an
+     * error. */
     struct store_box *owner = lua_newuserdatauv(L, sizeof *owner, 0);
     memset(owner, 0, sizeof *owner);
     luaL_setmetatable(L, STORE_NAME);

@@ -1,5 +1,5 @@
-/* Implements recorded_user.h. The debugger looks users up in the same way, in
- * lua/console/debugger/window.lua. */
+/* Finds the permissions of the user who sent a recorded request. The debugger looks users up in the
+ * same way, in lua/console/debugger/window.lua. */
 #include "policy/trial/recorded_user.h"
 
 #include <string.h>
@@ -26,14 +26,15 @@ static void set_staff_role(struct policy_user *user, int role)
     }
 }
 
-/* If an API key's record belongs to the user `arg`, copies its permissions and stops the scan. */
+/* A callback for a scan of the stored API keys. If the record `kv` has the same name as the user
+ * `arg`, copies its permissions to that user and returns false to stop the scan. */
 static bool visit_key(void *arg, const struct kv *kv)
 {
     struct policy_user *user = arg;
-    size_t skip = strlen(KEY_USER_PREFIX);
+    size_t prefix_len = strlen(KEY_USER_PREFIX);
     char text[ID_BYTES_MAX + 1];
     if (!json_find_string(kv->value, "name", text, sizeof text) ||
-        !span_is(span_make(user->name.data + skip, user->name.len - skip), text)) {
+        !span_is(span_make(user->name.data + prefix_len, user->name.len - prefix_len), text)) {
         return true;
     }
     if (json_find_string(kv->value, "access", text, sizeof text) &&
@@ -62,14 +63,14 @@ struct policy_user recorded_user(const struct rehearse_options *o, const struct 
         }
     }
     if (span_is(name, GUEST_USER)) {
-        user.guest = "";
+        user.guest = ""; /* Any value other than NULL marks a guest. */
     } else if (has_prefix(name, KEY_USER_PREFIX)) {
         store_keys(s, span_of(KEY_RECORD_PREFIX), SPAN_EMPTY, visit_key, &user);
     } else if (has_prefix(name, PLUGIN_USER_PREFIX)) {
         user.access = ACCESS_OPERATOR;
         user.roles = plugin_roles;
     } else if (span_is(name, "jobs") || span_is(name, "script") || span_is(name, "webhooks")) {
-        user.access = ACCESS_ADMIN;
+        user.access = ACCESS_ADMIN; /* These names stand for the node itself. */
     }
     return user;
 }

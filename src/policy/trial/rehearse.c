@@ -23,11 +23,13 @@ struct rehearsal {
     struct outcome_reader reader;
     struct buf effects; /* The effects of the request that was just evaluated. */
     struct span *arguments;
-    /* The error from parsing the request with the candidate's commands, or code 0. */
+    /* The error from parsing the request against the commands of the candidate policy. Its code is
+     * 0 if parsing succeeded. */
     struct error parse_error;
     uint64_t skip; /* Number of requests still to skip for --last. */
     struct report report;
-    struct line_profile *profile; /* NULL unless a profile was requested. */
+    struct line_profile
+        *profile; /* The instruction counts per source line, or NULL unless they were requested. */
 };
 
 /* ---- Requests ------------------------------------------------------------------------ */
@@ -49,6 +51,7 @@ static bool is_request(struct rehearsal *h, const struct recorded_request *r)
                         h->arguments[0].data);
         return true;
     }
+    /* Skip read-only commands, and the commands that manage policies and plugins. */
     if (def->read != READ_NONE || strcmp(def->group, "policy") == 0) {
         return false;
     }
@@ -56,7 +59,8 @@ static bool is_request(struct rehearsal *h, const struct recorded_request *r)
     return true;
 }
 
-/* Evaluates h->call under the candidate policy and then undoes its effects. */
+/* Evaluates the recorded call h->call under the candidate policy, summarizes the result in `out`,
+ * and undoes the call's effects. */
 static void evaluate_call(struct rehearsal *h, const struct policy_user *user, uint64_t time_ms,
                           uint64_t index, struct outcome *out)
 {
@@ -78,6 +82,8 @@ static void evaluate_call(struct rehearsal *h, const struct policy_user *user, u
                               facts_read(buf_span(&h->response.facts)).rule);
     }
     store_tx_undo(h->s);
+    /* Read the copied effects only now, because they are compared with the state before the
+     * call. */
     if (out->code == 0) {
         outcome_add(&h->reader, span_make((const char *)h->effects.data, h->effects.len), out);
         h->reader.no_memory |= h->effects.failed;
@@ -169,6 +175,7 @@ static int open_candidate(struct rehearsal *h, struct error *e)
     if (rc == 0) {
         (void)policy_load_plugins(h->p, h->s, false);
     }
+    /* The candidate has no real version number, so it gets the highest one. */
     return rc != 0 ? rc : policy_load(h->p, UINT32_MAX, h->o->bundle, e);
 }
 
@@ -184,10 +191,11 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
 {
     struct rehearsal h = { .o = o, .s = s, .reader = { .s = s } };
     int rc = open_candidate(&h, e);
+    /* To replay only the last `o->last` requests, first count them all. */
     if (rc == 0 && o->last > 0) {
-        uint64_t n = 0;
-        rc = visit_requests(&h, entries, &n, e);
-        h.skip = n > o->last ? n - o->last : 0;
+        uint64_t request_count = 0;
+        rc = visit_requests(&h, entries, &request_count, e);
+        h.skip = request_count > o->last ? request_count - o->last : 0;
     }
     if (rc == 0 && o->profile && (h.profile = line_profile_start(h.p)) == NULL) {
         rc = error_set(e, ERR_NOMEM, "out of memory");

@@ -10,7 +10,8 @@
 #define REHEARSE_EXAMPLES 20 /* Maximum number of changed decisions listed individually. */
 #define REHEARSE_RULES    64 /* Maximum number of rules counted separately. */
 
-/* A user's permissions according to the current profile, because the log stores only names. */
+/* A user's permissions, taken from the current profile. A replay needs them because the log stores
+ * only the user's name. */
 struct rehearse_user {
     struct span name;
     int access;

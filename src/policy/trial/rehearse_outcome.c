@@ -35,48 +35,51 @@ static void hash_places(struct outcome *out, const struct effect *f)
 static struct order_totals *totals_of(struct outcome_reader *o, struct span id)
 {
     struct order_totals *totals = (void *)o->totals.data;
-    uint64_t order = hash64(id.data, id.len);
+    uint64_t id_hash = hash64(id.data, id.len);
     /* Search backwards, because the newest entry almost always matches. */
     for (size_t i = o->totals.len / sizeof *totals; i > 0; i--) {
-        if (totals[i - 1].order == order) {
+        if (totals[i - 1].order == id_hash) {
             return &totals[i - 1];
         }
     }
-    const struct order *now = store_order(o->s, id);
-    struct order_totals first = { .order = order, .counted = true };
-    if (now != NULL && order_live(now)) {
-        first = (struct order_totals){ order, seats_of(now->places, now->places_count), now->price,
-                                       false };
+    const struct order *stored = store_order(o->s, id);
+    /* A new order starts at zero, so its changes add up to its whole seats and price. */
+    struct order_totals initial = { .order = id_hash, .counted = true };
+    if (stored != NULL && order_live(stored)) {
+        initial = (struct order_totals){ .order = id_hash,
+                                         .seats = seats_of(stored->places, stored->places_count),
+                                         .price = stored->price,
+                                         .counted = false };
     }
-    buf_put(&o->totals, &first, sizeof first);
+    buf_put(&o->totals, &initial, sizeof initial);
     if (o->totals.failed) {
         o->no_memory = true;
-        o->spare = first;
+        o->spare = initial;
         return &o->spare;
     }
-    return (struct order_totals *)(void *)(o->totals.data + o->totals.len - sizeof first);
+    return (struct order_totals *)(void *)(o->totals.data + o->totals.len - sizeof initial);
 }
 
 /* Sets an order's new totals and adds the difference from its previous totals to the outcome. */
 static void update_totals(struct outcome_reader *o, struct span id, int64_t seats, int64_t price,
                           struct outcome *out)
 {
-    struct order_totals *b = totals_of(o, id);
-    out->seats += seats - b->seats;
-    out->money += price - b->price;
-    b->seats = seats;
-    b->price = price;
+    struct order_totals *totals = totals_of(o, id);
+    out->seats += seats - totals->seats;
+    out->money += price - totals->price;
+    totals->seats = seats;
+    totals->price = price;
 }
 
 /* Adds all seats and the whole price of a confirmed order to the outcome, unless they are already
  * counted. The whole order counts, because a policy that rejected the confirmation would lose the
  * entire sale. */
-static void count_whole_order(struct order_totals *b, struct outcome *out)
+static void count_whole_order(struct order_totals *totals, struct outcome *out)
 {
-    if (!b->counted) {
-        out->seats += b->seats;
-        out->money += b->price;
-        b->counted = true;
+    if (!totals->counted) {
+        out->seats += totals->seats;
+        out->money += totals->price;
+        totals->counted = true;
     }
 }
 
@@ -84,24 +87,25 @@ static void count_whole_order(struct order_totals *b, struct outcome *out)
 static void update_order_totals(struct outcome_reader *o, const struct effect *f,
                                 struct outcome *out)
 {
-    int64_t before = totals_of(o, f->id)->price;
+    int64_t old_price = totals_of(o, f->id)->price;
     update_totals(o, f->id, seats_of(f->places, f->places_count), f->price, out);
     if (f->id2.len > 0) { /* A swap preserves the combined price of both orders. */
         struct order_totals other = *totals_of(o, f->id2);
-        update_totals(o, f->id2, other.seats, other.price + before - f->price, out);
+        update_totals(o, f->id2, other.seats, other.price + old_price - f->price, out);
     }
 }
 
-/* Tracks an order's price through a release or split, but does not count that price change in the
- * request's outcome. If a hook changes the price afterwards, only the hook's change is counted. */
+/* Updates the tracked price of an order for an effect that splits or ends it. The request's outcome
+ * is not touched, so this price change is not reported. The tracked price is only the baseline for
+ * measuring a later price change by a hook. */
 static void apply_release(struct outcome_reader *o, const struct effect *f)
 {
-    struct order_totals *b = totals_of(o, f->id);
+    struct order_totals *totals = totals_of(o, f->id);
     if (f->kind == EFFECT_SPLIT) {
-        b->price -= f->price;
+        totals->price -= f->price;
         totals_of(o, f->id2)->price = f->price;
-    } else if (f->places_count == 0) {
-        b->price = 0;
+    } else if (f->places_count == 0) { /* An effect without places ends the whole order. */
+        totals->price = 0;
     }
 }
 

@@ -27,7 +27,7 @@ static void count_rule(struct report *r, const struct outcome *now, const struct
         i++;
     }
     if (i == r->rules_count) {
-        if (i == REHEARSE_RULES) {
+        if (i == REHEARSE_RULES) { /* The list of rules is full. */
             return;
         }
         (void)snprintf(r->rules[i].rule, RULE_BYTES, "%s", rule);
@@ -36,7 +36,8 @@ static void count_rule(struct report *r, const struct outcome *now, const struct
     add_decision(&r->rules[i].t, was->seats, was->money);
 }
 
-/* Writes the field "command" with the request as it would be typed, truncated if it is long. */
+/* Appends the JSON member "command" with the request as it would be typed. Secret arguments are
+ * replaced with "***". A word is cut off after 100 bytes, and no word is added after 200 bytes. */
 static void put_command(struct span argv, struct buf *out)
 {
     struct reader r;
@@ -46,7 +47,7 @@ static void put_command(struct span argv, struct buf *out)
     struct masker masker = { 0 };
     for (uint64_t i = 0; i < n && !r.failed && text.len < 200; i++) {
         struct span word = reader_bytes(&r);
-        size_t shown = 0;
+        size_t shown = 0; /* The number of bytes of the word to show. */
         bool secret = i > 0 && masker_hides(&masker, word, &shown);
         if (i > 0) {
             buf_put_u8(&text, ' ');
@@ -89,6 +90,8 @@ static void put_example(struct report *r, struct span argv, uint64_t index,
     if (now->code != 0) {
         json_field_string(b, "message", span_of(now->message));
     }
+    /* If the candidate policy rejects the request, its original seats and money are lost. Otherwise
+     * "money" is the change in price. */
     json_field_int(b, "seats", now->code == 0 ? now->seats : was->seats);
     json_field_int(b, "money", now->code == 0 ? now->money - was->money : -was->money);
     buf_put_u8(b, '}');
@@ -111,11 +114,11 @@ static bool compare_decisions(struct report *r, const struct outcome *was,
         add_decision(&r->granted_now, now->seats, now->money);
         return true;
     }
-    if (was->code != now->code) {
+    if (was->code != now->code) { /* Rejected both times, but with different error codes. */
         r->other_code++;
         return true;
     }
-    if (was->code != 0) {
+    if (was->code != 0) { /* Rejected both times with the same code. */
         return false;
     }
     if (was->places_hash != now->places_hash) {
@@ -167,6 +170,7 @@ static int compare_tallies(const void *a, const void *b)
     return x > y ? -1 : x < y;
 }
 
+/* Appends a rehearsal's report to `b` as a JSON object. */
 void report_put(struct report *r, struct buf *b)
 {
     buf_put_u8(b, '{');

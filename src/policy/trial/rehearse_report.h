@@ -41,8 +41,9 @@ struct outcome_reader {
 };
 void outcome_reader_free(struct outcome_reader *o);
 
-/* Adds the encoded effects of one transaction to `out`. o->s must be the state before the
- * transaction. Order IDs are random, so they are ignored. */
+/* Adds the seats, money and hold expiry time of one transaction's encoded effects to the outcome
+ * `out`. o->s must be the state before the transaction. Order IDs are random, so they are
+ * ignored. */
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out);
 
 /* Records a rejection in `out`. `message` must point to ERROR_MESSAGE_BYTES bytes. */
@@ -63,8 +64,11 @@ struct rule_tally {
 /* The totals of a rehearsal. Zero it before use, and free it with report_free(). */
 struct report {
     uint64_t requests, same, first_index, first_ms, last_index, last_ms;
-    uint64_t not_rebuilt; /* Requests whose state could not be rebuilt. The caller counts them. */
-    uint64_t failed;      /* Requests on which the candidate raised an internal error. */
+    /* The number of requests that were not replayed, because the state that they saw could not be
+     * rebuilt. The report's caller updates this count. */
+    uint64_t not_rebuilt;
+    /* The number of requests for which the candidate policy raised an internal error. */
+    uint64_t failed;
     struct tally refused_now, granted_now, other_seats, other_price, other_hold;
     uint64_t other_code;
     struct rule_tally rules[REHEARSE_RULES];

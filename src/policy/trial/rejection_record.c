@@ -10,6 +10,7 @@
 void rejection_record_put(struct buf *out, const struct rejection_record *r)
 {
     size_t at = out->len;
+    /* Placeholders for the length and the checksum. */
     buf_put_u32(out, 0);
     buf_put_u64(out, 0);
     buf_put_varint(out, r->index);
@@ -20,24 +21,27 @@ void rejection_record_put(struct buf *out, const struct rejection_record *r)
     buf_put_span(out, r->user);
     buf_put_span(out, r->argv);
     if (!out->failed) {
-        size_t body = out->len - at - HEAD_BYTES;
-        uint64_t sum = hash64(out->data + at + HEAD_BYTES, body);
-        buf_set_u32(out, at, (uint32_t)(body + 8));
-        buf_set_u32(out, at + 4, (uint32_t)sum);
-        buf_set_u32(out, at + 8, (uint32_t)(sum >> 32));
+        size_t body_len = out->len - at - HEAD_BYTES;
+        uint64_t checksum = hash64(out->data + at + HEAD_BYTES, body_len);
+        buf_set_u32(out, at, (uint32_t)(body_len + 8)); /* The length includes the checksum. */
+        buf_set_u32(out, at + 4, (uint32_t)checksum);
+        buf_set_u32(out, at + 8, (uint32_t)(checksum >> 32));
     }
 }
 
+/* Reads the next record of a rejected request. A record consists of its length, an 8-byte checksum
+ * and the body, and the length includes the checksum. Returns false at the end, or if the record is
+ * damaged. */
 bool rejection_record_next(struct reader *r, struct rejection_record *out)
 {
     uint32_t len = reader_left(r) >= HEAD_BYTES ? reader_u32(r) : 0;
     if (len < 8 || len > reader_left(r)) {
         return false;
     }
-    uint64_t sum = reader_u64(r);
+    uint64_t checksum = reader_u64(r);
     const uint8_t *body = reader_raw(r, len - 8);
     struct reader b;
-    if (body == NULL || hash64(body, len - 8) != sum) {
+    if (body == NULL || hash64(body, len - 8) != checksum) {
         return false;
     }
     reader_init(&b, body, len - 8);

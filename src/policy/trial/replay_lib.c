@@ -90,12 +90,14 @@ static int new_replay(lua_State *L)
     struct request_replay *r = lua_newuserdatauv(L, sizeof *r, 3);
     memset(r, 0, sizeof *r);
     luaL_setmetatable(L, REPLAY_TYPE);
-    static const int borrowed[] = { 1, 2, 4 }; /* The replay points into these arguments. */
+    /* The replay points into the strings of these arguments, so keep them alive as its user
+     * values. */
+    static const int borrowed[] = { 1, 2, 4 };
     for (int i = 0; i < 3; i++) {
         lua_pushvalue(L, borrowed[i]);
         lua_setiuservalue(L, -2, i + 1);
     }
-    if (!lua_isnil(L, 3)) {
+    if (!lua_isnil(L, 3)) { /* There is a snapshot. */
         if (load_store(optional_span(L, 3), &r->copy.store, &e) != 0 ||
             state_copy_open(&r->copy, &options, &e) != 0) {
             return luaL_error(L, "cannot load the state: %s", e.message);
@@ -139,21 +141,23 @@ static bool next_created_order(struct request_replay *r, struct reader *in, stru
 /* Pushes the current request as a table (`RecordedRequest` in native.lua). */
 static void push_request(lua_State *L, struct request_replay *r)
 {
-    const struct recorded_request *q = &r->request;
+    const struct recorded_request *request = &r->request;
     struct reader effects;
     struct span id;
     lua_createtable(L, 0, 8);
-    lua_pushfstring(L, "%I.%s%d", (lua_Integer)q->index, q->logged ? "" : "r", (int)q->number);
+    /* The ID is "INDEX.NUMBER", or "INDEX.rNUMBER" for a rejection that is not in the log. */
+    lua_pushfstring(L, "%I.%s%d", (lua_Integer)request->index, request->logged ? "" : "r",
+                    (int)request->number);
     lua_setfield(L, -2, "id");
-    lua_pushinteger(L, (lua_Integer)q->index);
+    lua_pushinteger(L, (lua_Integer)request->index);
     lua_setfield(L, -2, "index");
-    lua_pushinteger(L, (lua_Integer)q->time_ms);
+    lua_pushinteger(L, (lua_Integer)request->time_ms);
     lua_setfield(L, -2, "time");
-    push_span(L, q->user);
+    push_span(L, request->user);
     lua_setfield(L, -2, "user");
-    lua_pushstring(L, q->code != 0 ? error_wire(q->code) : NULL);
+    lua_pushstring(L, request->code != 0 ? error_wire(request->code) : NULL);
     lua_setfield(L, -2, "code");
-    lua_pushboolean(L, q->rebuilt);
+    lua_pushboolean(L, request->rebuilt);
     lua_setfield(L, -2, "rebuilt");
     lua_createtable(L, (int)r->argc, 0);
     for (size_t i = 0; i < r->argc; i++) {
@@ -162,7 +166,7 @@ static void push_request(lua_State *L, struct request_replay *r)
     }
     lua_setfield(L, -2, "words");
     lua_newtable(L);
-    reader_init(&effects, q->effects.data, q->effects.len);
+    reader_init(&effects, request->effects.data, request->effects.len);
     for (lua_Integer n = 1; next_created_order(r, &effects, &id); n++) {
         push_span(L, id);
         lua_rawseti(L, -2, n);
@@ -197,6 +201,8 @@ static void preset_order_ids(struct request_replay *r)
     reader_init(&effects, r->request.effects.data, r->request.effects.len);
     preset->count = 0;
     while (preset->count < POLICY_LOOK_AHEAD && next_created_order(r, &effects, &id)) {
+        /* Only a generated ID of an order that does not exist yet is preset. It is inserted at the
+         * front. */
         if (id.len == ORDER_ID_BYTES && store_order(r->copy.store, id) == NULL) {
             memmove(preset->ids[1], preset->ids[0], preset->count++ * ORDER_ID_BYTES);
             memcpy(preset->ids[0], id.data, ORDER_ID_BYTES);
@@ -209,24 +215,24 @@ static void preset_order_ids(struct request_replay *r)
 static bool evaluate_request(struct request_replay *r, const struct policy_user *user)
 {
     struct state_copy *c = &r->copy;
-    struct policy_response *a = &c->response;
+    struct policy_response *response = &c->response;
     struct outcome was = { 0 }, now = { 0 };
-    buf_clear(&a->fields);
+    buf_clear(&response->fields);
     buf_clear(&c->changes);
-    error_clear(&a->error);
-    a->code = call_parse(c->registry, r->argc, r->argv, &c->call, &a->error);
-    if (a->code == 0) {
+    error_clear(&response->error);
+    response->code = call_parse(c->registry, r->argc, r->argv, &c->call, &response->error);
+    if (response->code == 0) {
         preset_order_ids(r);
         store_tx_begin(c->store);
         policy_evaluate(c->policy, c->store, &c->call, user, r->request.time_ms, r->request.index,
-                        a);
+                        response);
         struct span effects = store_tx_effects(c->store);
         buf_put(&c->changes, effects.data, effects.len);
         store_tx_undo(c->store);
     }
     outcome_add(&r->reader, r->request.effects, &was);
     outcome_add(&r->reader, buf_span(&c->changes), &now);
-    return a->code == r->request.code && was.places_hash == now.places_hash &&
+    return response->code == r->request.code && was.places_hash == now.places_hash &&
            was.money == now.money && was.hold_ms == now.hold_ms;
 }
 

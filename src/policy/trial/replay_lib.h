@@ -5,7 +5,7 @@
 
 #include <lua.h>
 
-/* Pushes the library's table. [-0, +1] MAY_RAISE */
+/* Pushes the table of the Lua library that replays recorded requests. [-0, +1] MAY_RAISE */
 void replay_lib_open(lua_State *L);
 
 #endif

@@ -17,14 +17,17 @@ struct request_log {
     struct request_log_options o;
     struct reader entries, transactions;
     enum open_group group;
-    uint64_t index; /* The entry that is open or comes next, or UINT64_MAX after the last one. */
+    /* The index of the log entry that is being replayed or comes next, or UINT64_MAX after the last
+     * entry. */
+    uint64_t index;
     struct entry_head head;
     uint32_t position; /* How many of the current entry's transactions the iterator has returned. */
     struct span effects; /* The effects of the last request, until they are applied. */
     /* The recorded rejections, as an array of struct rejection_record in log order. */
     struct buf rejections;
-    size_t next_rejection;    /* The position in `rejections` of the next one to return. */
-    uint64_t rejection_index; /* The log index of the last rejection that was returned. */
+    size_t next_rejection; /* The position in `rejections` of the next one to return. */
+    /* The log index of the last rejected request that the iterator has returned. */
+    uint64_t rejection_index;
     /* How many of the rejections returned so far have the log index `rejection_index`. */
     uint32_t rejections_at_index;
     struct buf scratch;
@@ -62,6 +65,7 @@ static int compare_rejections(const void *a, const void *b)
     if (x->time_ms != y->time_ms) {
         return x->time_ms < y->time_ms ? -1 : 1;
     }
+    /* The records point into one buffer, so their addresses give the recording order. */
     return x->argv.data < y->argv.data ? -1 : x->argv.data > y->argv.data;
 }
 
@@ -102,6 +106,7 @@ static void yield_rejection(struct request_log *log, const struct rejection_reco
 {
     struct store *s = log->o.store;
     log->next_rejection++;
+    /* Number the rejections that have the same log index, starting from 1. */
     log->rejections_at_index = r->index == log->rejection_index ? log->rejections_at_index + 1 : 1;
     log->rejection_index = r->index;
     if (s != NULL && log->group == NO_GROUP && r->index > store_index(s) &&
@@ -116,13 +121,15 @@ static void yield_rejection(struct request_log *log, const struct rejection_reco
         .code = r->code,
         .user = r->user,
         .argv = r->argv,
+        /* Whether the store now has the state that the request originally saw. */
         .rebuilt = s != NULL && log->group != NO_GROUP && store_digest(s) == r->digest,
     };
 }
 
 /* ---- Entries ---- */
 
-/* Reads the header of the next log entry that has not been applied to the store yet. */
+/* Reads the header of the next log entry that has not been applied to the store yet. At the end of
+ * the log, sets `log->index` to UINT64_MAX. */
 static int read_entry(struct request_log *log, struct error *e)
 {
     log->position = 0;
@@ -247,6 +254,7 @@ bool request_log_next(struct request_log *log, struct recorded_request *out, str
     if (log->group == REJECTION_GROUP) {
         cancel_group(log);
     }
+    /* On the first call, read the first log entry. Later, apply the previous request's effects. */
     int rc = log->index == 0 ? read_entry(log, e) : apply_effects(log, e);
     while (rc == 0) {
         const struct rejection_record *r = due_rejection(log);
@@ -254,7 +262,7 @@ bool request_log_next(struct request_log *log, struct recorded_request *out, str
             yield_rejection(log, r, out);
             return true;
         }
-        if (log->index == UINT64_MAX) {
+        if (log->index == UINT64_MAX) { /* The end of the log. */
             return false;
         }
         if (log->group == NO_GROUP) {

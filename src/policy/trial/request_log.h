@@ -14,7 +14,8 @@ struct recorded_request {
     /* True if the request is a transaction of log entry `index`. False if it is a rejected request,
      * which was recorded in a separate file. */
     bool logged;
-    /* The request's position, counted from 1, among those with the same `index` and `logged`. */
+    /* The request's position, counted from 1, among the requests that have the same log `index` and
+     * the same value of `logged`. */
     uint32_t number;
     int code; /* 0 if the request was accepted. */
     /* `argv` is encoded as in struct entry_tx. It is empty for internal work such as an expiry. */

@@ -27,9 +27,10 @@ void state_copy_close(struct state_copy *c)
 int state_copy_load_policy(struct state_copy *c, struct error *e)
 {
     struct policy_record newest;
+    /* If the policy has filled the VM's memory, load everything again to free that memory. */
     bool exhausted = policy_exhausted(c->policy);
     (void)policy_load_plugins(c->policy, c->store, exhausted);
-    if (store_policy(c->store, 0, &newest) &&
+    if (store_policy(c->store, 0, &newest) && /* Version 0 selects the newest. */
         (exhausted || newest.version != policy_version(c->policy))) {
         return policy_load(c->policy, newest.version, newest.bundle, e);
     }
@@ -47,7 +48,7 @@ struct description {
 /* Appends the old and new status of the seats that were just listed, such as "booked -> free". */
 static void put_statuses(const struct description *d)
 {
-    if (d->from >= 0) {
+    if (d->from >= 0) { /* It is negative if no seat has been listed yet. */
         buf_printf(d->out, "%s -> %s", seat_status_name(d->from), seat_status_name(d->to));
     }
 }
@@ -62,19 +63,20 @@ static void put_change(void *arg, const struct change *change)
     }
     const struct chart *chart = change->event->chart;
     uint32_t number = change->number & ~PLACE_AREA;
-    bool area = number != change->number;
-    if (number >= (area ? chart_areas(chart) : chart_seats(chart))) {
+    bool is_area = number != change->number;
+    if (number >= (is_area ? chart_areas(chart) : chart_seats(chart))) {
         return; /* The command replaced the event's chart, which no longer has this place. */
     }
+    /* The statuses differ from those of the current group, so finish it and start a new one. */
     if (d->from != change->from || d->to != change->to) {
         put_statuses(d);
         buf_put_str(d->out, d->from >= 0 ? ", " : "");
         d->from = change->from;
         d->to = change->to;
     }
-    struct span label = area ? chart_area(chart, number).name : chart_label(chart, number);
+    struct span label = is_area ? chart_area(chart, number).name : chart_label(chart, number);
     buf_printf(d->out, "%.*s:%.*s", SPAN_ARG(change->event->id), SPAN_ARG(label));
-    if (area) {
+    if (is_area) {
         buf_printf(d->out, "*%u", change->count);
     }
     buf_put_u8(d->out, ' ');
@@ -109,17 +111,18 @@ static void expire_holds(struct state_copy *c, uint64_t now_ms)
 static bool repeat_result(struct state_copy *c, const struct policy_user *user, uint64_t index)
 {
     struct result known;
-    struct policy_response *a = &c->response;
+    struct policy_response *response = &c->response;
     if (!store_result(c->store, user->name, c->call.request, &known)) {
         return false;
     }
     if (known.args_digest != call_digest(&c->call)) {
-        a->code = error_set(&a->error, ERR_CONFLICT,
-                            "this request ID was already used with different arguments");
+        response->code = error_set(&response->error, ERR_CONFLICT,
+                                   "this request ID was already used with different arguments");
     } else if (known.code != 0) {
-        a->code = error_set(&a->error, known.code, "the request with this ID was rejected earlier");
+        response->code = error_set(&response->error, known.code,
+                                   "the request with this ID was rejected earlier");
     } else {
-        policy_repeat_response(c->policy, c->store, &c->call, &known, index, a);
+        policy_repeat_response(c->policy, c->store, &c->call, &known, index, response);
     }
     return true;
 }
@@ -127,18 +130,18 @@ static bool repeat_result(struct state_copy *c, const struct policy_user *user, 
 /* Stores the current call's outcome under its request ID, so that a retry gets the same outcome. */
 static void store_call_result(struct state_copy *c, const struct policy_user *user)
 {
-    struct policy_response *a = &c->response;
+    struct policy_response *response = &c->response;
     struct effect f = { .kind = EFFECT_RESULT,
                         .user = user->name,
                         .request = c->call.request,
                         .args_digest = call_digest(&c->call),
-                        .code = a->code,
-                        .id2 = a->code == 0 ? a->order : span_of(""),
-                        .id3 = a->code == 0 ? a->order2 : span_of("") };
+                        .code = response->code,
+                        .id2 = response->code == 0 ? response->order : span_of(""),
+                        .id3 = response->code == 0 ? response->order2 : span_of("") };
     struct error e;
     if (store_do(c->store, &f, &e) != 0) {
-        a->code = e.code;
-        a->error = e;
+        response->code = e.code;
+        response->error = e;
     }
 }
 
@@ -147,9 +150,10 @@ static void run_write(struct state_copy *c, const struct policy_user *user, uint
 {
     uint64_t index = store_index(c->store) + 1;
     bool has_id = c->call.request.len > 0 && !c->call.dry_run;
-    struct description changes = { &c->changes, -1, -1 };
+    struct description changes = { .out = &c->changes, .from = -1, .to = -1 };
     store_group_begin(c->store, now_ms, index);
     store_tx_begin(c->store);
+    /* A request ID that was seen before gets its stored result, and the command does not run. */
     if (!has_id || !repeat_result(c, user, index)) {
         policy_evaluate(c->policy, c->store, &c->call, user, now_ms, index, &c->response);
         c->wrote = store_tx_effects(c->store).len > 0;
@@ -168,23 +172,27 @@ static void run_write(struct state_copy *c, const struct policy_user *user, uint
 void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
                     const struct policy_user *user, uint64_t now_ms)
 {
-    struct policy_response *a = &c->response;
+    struct policy_response *response = &c->response;
+    /* Time must not run backwards. */
     now_ms = now_ms > store_time_ms(c->store) ? now_ms : store_time_ms(c->store);
     buf_clear(&c->changes);
     c->wrote = false;
-    error_clear(&a->error);
-    a->code = state_copy_load_policy(c, &a->error);
-    a->code = a->code != 0 ? a->code : call_parse(c->registry, argc, argv, &c->call, &a->error);
-    if (a->code != 0) {
+    error_clear(&response->error);
+    response->code = state_copy_load_policy(c, &response->error);
+    response->code = response->code != 0
+                         ? response->code
+                         : call_parse(c->registry, argc, argv, &c->call, &response->error);
+    if (response->code != 0) {
         return;
     }
     const struct command_def *def = c->call.def;
     expire_holds(c, now_ms);
     if (!user_may_run(user, def)) {
-        a->code = error_set(&a->error, ERR_NOPERM, "`%s` needs the access level %s", def->name,
-                            access_name(def->access));
+        response->code = error_set(&response->error, ERR_NOPERM, "`%s` needs the access level %s",
+                                   def->name, access_name(def->access));
     } else if (def->read != READ_NONE) {
-        policy_evaluate(c->policy, c->store, &c->call, user, now_ms, store_index(c->store), a);
+        policy_evaluate(c->policy, c->store, &c->call, user, now_ms, store_index(c->store),
+                        response);
     } else {
         run_write(c, user, now_ms);
     }

@@ -17,10 +17,10 @@ struct state_copy {
     bool wrote; /* The latest command changed the state. */
 };
 
-/* Creates the policy VM. Returns 0 or the code of `e`. */
+/* Creates the policy VM of the state copy. Returns 0, or an error code with details in `e`. */
 int state_copy_open(struct state_copy *c, const struct policy_options *o, struct error *e);
-/* Loads the copy's newest policy and plugins, unless they are already loaded. Returns 0 or the
- * code of `e`. */
+/* Loads the newest policy and plugins from the copied state, unless they are already loaded.
+ * Returns 0, or an error code with details in `e`. */
 int state_copy_load_policy(struct state_copy *c, struct error *e);
 /* Expires the holds that are due, runs a transaction command, and stores its outcome in `c`. */
 void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
