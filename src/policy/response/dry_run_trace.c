@@ -49,6 +49,7 @@ size_t trace_text(lua_State *L, char *out, size_t cap)
     lua_rawgetp(L, LUA_REGISTRYINDEX, &vm_of(L)->trace);
     lua_Integer count = (lua_Integer)lua_rawlen(L, -1);
     for (lua_Integer i = 1; i <= count; i++) {
+        /* Push the rule's entry, its name and its result. */
         lua_rawgeti(L, -1, i);
         lua_getfield(L, -1, "rule");
         lua_getfield(L, -2, "ok");

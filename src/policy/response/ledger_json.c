@@ -29,6 +29,7 @@ static void put_lines(struct buf *out, struct ledger_entry *entry)
     buf_put_u8(out, ']');
 }
 
+/* Appends the ledger entry with this serial number to `out` as a JSON object. */
 void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial)
 {
     struct ledger_entry entry, payment;
@@ -45,6 +46,7 @@ void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial
     field_unless_empty(out, "method", entry.method);
     field_unless_empty(out, "reference", entry.reference);
     field_unless_empty(out, "user", entry.user);
+    /* The entry refers to an earlier payment, as a refund does. */
     if (entry.payment != 0 && entry.payment != serial) {
         ledger_read(s, entry.payment, &payment);
         json_field_int(out, "payment", entry.payment);

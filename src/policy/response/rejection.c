@@ -73,7 +73,7 @@ static void set_message(struct error *e, int code, struct span message, struct s
             for (size_t k = 0; k < seat.len && n + 1 < sizeof(text); k++) {
                 text[n++] = seat.data[k];
             }
-            i += 3;
+            i += 3; /* Skip the rest of "SEAT". */
         } else {
             text[n++] = message.data[i];
         }
@@ -90,21 +90,22 @@ static int push_member(lua_State *L, int table, const char *name)
 
 /* Writes the response fields `free_nearby` and `possible`, which suggest alternative seats after a
  * rejection. Seats that the policy names in its hint take precedence. Otherwise the fields list the
- * seats that the engine found, unless the policy has replaced the engine's hint.
- *
- * The engine's suggestion is the table `offered` in the rejection. That table holds the seats
- * (`free_nearby` or `possible`), the whole hint (`hint`), and the part of the hint that the policy
- * wrote (`own_hint`). [-0, +0] */
+ * seats that the engine found, which are in the table `offered` of the rejection at stack index 1.
+ * [-0, +0] */
 static void put_offers(lua_State *L, struct policy_response *out, struct span hint)
 {
     int top = lua_gettop(L), offered = top + 1;
-    bool valid = push_member(L, 1, "offered") == LUA_TTABLE &&
-                 push_member(L, offered, "hint") == LUA_TSTRING && span_eq(vm_to_span(L, -1), hint);
-    if (valid) {
+    /* `offered.hint` is the hint as the engine wrote it. If the policy has replaced the hint since
+     * then, the engine's seats no longer apply. */
+    bool use_engine_seats = push_member(L, 1, "offered") == LUA_TTABLE &&
+                            push_member(L, offered, "hint") == LUA_TSTRING &&
+                            span_eq(vm_to_span(L, -1), hint);
+    if (use_engine_seats) {
+        /* Look for named seats only in the part of the hint that the policy wrote. */
         hint = push_member(L, offered, "own_hint") == LUA_TSTRING ? vm_to_span(L, -1) : SPAN_EMPTY;
     }
     for (enum offer_kind kind = 0; kind < OFFER_KINDS; kind++) {
-        if (!offer_put_from_hint(&out->fields, kind, hint) && valid &&
+        if (!offer_put_from_hint(&out->fields, kind, hint) && use_engine_seats &&
             push_member(L, offered, offer_field_name(kind)) == LUA_TTABLE) {
             json_put_key(&out->fields, offer_field_name(kind));
             lua_json_encode(L, -1, &out->fields, render_object);
@@ -114,8 +115,9 @@ static void put_offers(lua_State *L, struct policy_response *out, struct span hi
     lua_settop(L, top);
 }
 
-/* Adds the members `rule`, `field`, `policy` and `alternative` of the rejection table at index 1 to
- * the response's fields. It also adds the label `seat`, unless that is empty. */
+/* Adds to the response's fields the members `rule`, `field`, `policy` and `alternative` that are
+ * present in the rejection table at stack index 1. Also adds `seat`, a seat's label, unless it is
+ * empty. */
 static void put_fields(lua_State *L, struct policy_response *out, struct span seat)
 {
     struct buf *fields = &out->fields;
@@ -142,11 +144,12 @@ static void put_fields(lua_State *L, struct policy_response *out, struct span se
     }
 }
 
-/* Appends `more` to the hint, truncating the existing text if both do not fit. */
+/* Appends `more` to the error's hint, separated by "; ". If both do not fit, the existing hint is
+ * truncated. */
 static void add_hint(struct error *e, const char *more)
 {
     char old[ERROR_HINT_BYTES];
-    size_t capacity = sizeof old - 1, len = strlen(more) + 2;
+    size_t capacity = sizeof old - 1, len = strlen(more) + strlen("; ");
     (void)snprintf(old, sizeof old, "%s", e->hint);
     error_hint(e, "%.*s%s%s", (int)(len < capacity ? capacity - len : 0), old,
                old[0] != 0 ? "; " : "", more);
@@ -161,13 +164,13 @@ static void add_rule_hint(lua_State *L, struct error *e)
     struct span rule = push_text(L, "rule");
     lua_pushliteral(L, "policy");
     lua_Integer version = lua_rawget(L, 1) == LUA_TNUMBER ? lua_tointeger(L, -1) : 0;
-    int shown = rule.len < 64 ? (int)rule.len : 64;
+    int rule_len = rule.len < 64 ? (int)rule.len : 64;
     if (rule.len > 0 && version > 0) {
-        (void)snprintf(text, sizeof text, "rule %.*s of policy %lld", shown, rule.data,
+        (void)snprintf(text, sizeof text, "rule %.*s of policy %lld", rule_len, rule.data,
                        (long long)version);
         add_hint(e, text);
     } else if (rule.len > 0) {
-        (void)snprintf(text, sizeof text, "rule %.*s", shown, rule.data);
+        (void)snprintf(text, sizeof text, "rule %.*s", rule_len, rule.data);
         add_hint(e, text);
     }
     if (vm_of(L)->dry_run && trace_text(L, text, sizeof text) > 0) {
@@ -189,9 +192,9 @@ int response_put_error(lua_State *L)
                    "this is a bug in the policy or command, not a problem with the request");
         return 0;
     }
-    struct span wire = push_text(L, "code"), message = push_text(L, "message");
-    int code = wire.len > 0 ? error_from_wire(wire.data, wire.len) : ERR_DENIED;
-    if (code == 0) {
+    struct span code_name = push_text(L, "code"), message = push_text(L, "message");
+    int code = code_name.len > 0 ? error_from_wire(code_name.data, code_name.len) : ERR_DENIED;
+    if (code == 0) { /* The name is not a known error code. */
         code = ERR_DENIED;
     }
     struct span seat = push_seat(L);

@@ -55,18 +55,18 @@ static void put_list_facts(lua_State *L, int index, struct buf *facts)
 {
     int top = lua_gettop(L);
     if (lua_rawgeti(L, index, (lua_Integer)lua_rawlen(L, index)) == LUA_TTABLE) {
-        lua_pushliteral(L, "more");
-        bool more = lua_rawget(L, top + 1) == LUA_TBOOLEAN && lua_toboolean(L, -1);
+        lua_pushliteral(L, "more"); /* The last row is at index top + 1. */
+        bool has_more = lua_rawget(L, top + 1) == LUA_TBOOLEAN && lua_toboolean(L, -1);
         lua_pushliteral(L, "next");
-        if (lua_rawget(L, top + 1) == LUA_TSTRING && more) {
+        if (lua_rawget(L, top + 1) == LUA_TSTRING && has_more) {
             facts_put_text(facts, FACT_NEXT, vm_to_span(L, -1));
         }
     }
     lua_settop(L, top);
 }
 
-/* Returns whether the JSON of the object at stack position `index` has the log index as its last
- * member. [-0, +0] */
+/* Returns whether the JSON form of the Lua object at stack position `index` ends with the member
+ * "index", the log index. Orders and events have that member unless `log_index` is 0. [-0, +0] */
 static bool ends_with_index(lua_State *L, int index, uint64_t log_index)
 {
     const struct object *json = object_test(L, index, OBJECT_JSON);
@@ -118,28 +118,28 @@ static void reopen_object(struct buf *out)
 }
 
 /* Returns whether the command's result table already has a member "index", which is a log index.
- * The parameter `index` is the table's stack position. A log index above `newest` is lowered to
+ * `table` is the table's stack position. If that member is above `newest`, it is lowered to
  * `newest`, because the session's next read would otherwise wait for an entry that does not exist
  * yet. */
-static bool has_own_index(lua_State *L, int index, uint64_t newest)
+static bool has_own_index(lua_State *L, int table, uint64_t newest)
 {
     lua_pushliteral(L, "index");
-    bool has = lua_rawget(L, index) != LUA_TNIL;
+    bool has = lua_rawget(L, table) != LUA_TNIL;
     bool future = lua_isinteger(L, -1) && lua_tointeger(L, -1) > (lua_Integer)newest;
     lua_pop(L, 1);
     if (future) {
         lua_pushliteral(L, "index");
         lua_pushinteger(L, (lua_Integer)newest);
-        lua_rawset(L, index);
+        lua_rawset(L, table);
     }
     return has;
 }
 
-/* Adds the dry-run trace to the response. `object` specifies whether the response is a JSON
+/* Adds the dry-run trace to the response. `is_object` specifies whether the response is a JSON
  * object. */
-static void add_trace(lua_State *L, struct buf *json, bool object)
+static void add_trace(lua_State *L, struct buf *json, bool is_object)
 {
-    if (object) {
+    if (is_object) {
         reopen_object(json);
     } else { /* Wrap a list or scalar in an object. */
         struct buf whole = BUF_INIT;
@@ -170,7 +170,8 @@ static void put_codes(lua_State *L, const char *name, bool applied)
         const struct call_value *v = &p->call->values[i];
         if (call_value_is_code(v)) {
             vm_push_span(L, v->text);
-            if ((lua_rawget(L, -2) != LUA_TNIL) == applied) {
+            bool had_effect = lua_rawget(L, -2) != LUA_TNIL;
+            if (had_effect == applied) {
                 json_put_comma(out);
                 json_put_string(out, v->text);
             }
@@ -193,35 +194,36 @@ void response_put(lua_State *L, int index)
         record_order_id(p, &out->order, 0, span_make(o->id, o->id_len));
         response_put_order_facts(&out->facts, object_order(L, index));
     }
-    bool table = lua_type(L, index) == LUA_TTABLE;
-    bool has_index = table && has_own_index(L, index, log_index);
+    bool is_table = lua_type(L, index) == LUA_TTABLE;
+    bool has_index = is_table && has_own_index(L, index, log_index);
     /* The lists of applied and ignored discount codes must precede "index", which is always the
      * last member of the response. */
-    bool add_codes = has_code_effects(p) && (o != NULL || table);
+    bool add_codes = has_code_effects(p) && (o != NULL || is_table);
     if (lua_isnil(L, index)) {
         buf_put(&out->json, "{}", 2);
     } else if (!render_object_at(L, index, &out->json, add_codes ? 0 : log_index)) {
         lua_json_encode(L, index, &out->json, render_object);
     }
-    if (table) {
+    if (is_table) {
         record_order_members(L, index, out);
         put_list_facts(L, index, &out->facts);
     }
-    bool object = out->json.len > 0 && out->json.data[0] == '{';
-    if (object && add_codes) {
+    bool is_json_object = out->json.len > 0 && out->json.data[0] == '{';
+    if (is_json_object && add_codes) {
         reopen_object(&out->json);
         put_codes(L, "codes_applied", true);
         put_codes(L, "codes_ignored", false);
         buf_put(&out->json, "}", 1);
     }
-    bool add_index = object && !has_index && (lua_isnil(L, index) || table || add_codes);
+    /* Add the log index, unless the table has its own or the object's JSON form is complete. */
+    bool add_index = is_json_object && !has_index && (lua_isnil(L, index) || is_table || add_codes);
     if (add_index) {
         reopen_object(&out->json);
         json_field_int(&out->json, "index", (int64_t)log_index);
         buf_put(&out->json, "}", 1);
     }
     if (p->dry_run) {
-        add_trace(L, &out->json, object);
+        add_trace(L, &out->json, is_json_object);
     } else if (add_index || ends_with_index(L, index, log_index)) {
         facts_put_index_member(&out->facts, out->json.len, log_index);
     }
@@ -231,6 +233,7 @@ void response_put(lua_State *L, int index)
 void response_put_order(lua_State *L, struct span id)
 {
     struct policy *p = vm_of(L);
+    /* Only the general function adds the lists of applied and ignored discount codes. */
     if (has_code_effects(p)) {
         object_push_order(L, id);
         response_put(L, -1);

@@ -46,7 +46,7 @@ static inline uint8_t *reserve_space(struct buf *b, uint8_t *to, size_t more)
     return (size_t)(b->data + b->cap - to) >= more ? to : grow_buffer(b, to, more);
 }
 
-/* Indexed by c - ' '. Holds the character if it needs no escaping in a JSON string, and 0
+/* For the byte c, entry c - ' ' is c itself if a JSON string can contain it without escaping, and 0
  * otherwise. */
 static const char plain_json[256] = " !\0#$%&'()*+,-./0123456789:;<=>?"
                                     "@ABCDEFGHIJKLMNOPQRSTUVWXYZ[\0]^_"
@@ -56,7 +56,10 @@ static const char plain_json[256] = " !\0#$%&'()*+,-./0123456789:;<=>?"
  * it. */
 static uint8_t *put_escaped(uint8_t *to, struct span s)
 {
-    struct buf view = { to, 0, ESCAPED_BYTES_MAX(s.len) + 2, false };
+    /* A buffer over the reserved space, with 2 extra bytes for the quotation marks. */
+    struct buf view = {
+        .data = to, .len = 0, .cap = ESCAPED_BYTES_MAX(s.len) + 2, .failed = false
+    };
     json_put_string(&view, s);
     ASSERT(view.data == to && !view.failed);
     return to + view.len;
@@ -68,6 +71,8 @@ static inline uint8_t *put_text(uint8_t *to, struct span s)
     uint8_t *at = to;
     *at++ = '"';
     for (size_t i = 0; i < s.len; i++) {
+        /* The table maps a byte to itself, or to 0 if it needs the generic encoder. Its first entry
+         * is for the space. */
         char c = plain_json[(uint8_t)(s.data[i] - ' ')];
         if (c == 0) {
             return put_escaped(to, s);
@@ -86,7 +91,8 @@ static inline uint8_t *put_number(uint8_t *to, int64_t v)
         *to = (uint8_t)('0' + v);
         return to + 1;
     }
-    struct buf view = { to, 0, 24, false };
+    /* 24 bytes are enough for any 64-bit integer. */
+    struct buf view = { .data = to, .len = 0, .cap = 24, .failed = false };
     json_put_int(&view, v);
     return to + view.len;
 }
@@ -97,16 +103,18 @@ static inline uint8_t *put_text_or_null(uint8_t *to, struct span s)
     return s.len > 0 ? put_text(to, s) : PUT_LITERAL(to, "null");
 }
 
-/* Writes {"event":..,"seat":..[,"count":..][,"type":..]}. */
-static uint8_t *put_place(struct buf *out, uint8_t *to, struct span id, struct span label,
+/* Writes a place as a JSON object with "event" and "seat", plus "count" for a standing area and
+ * "type" if it has a ticket type. Returns the new write position, or NULL if memory runs out. */
+static uint8_t *put_place(struct buf *out, uint8_t *to, struct span event_id, struct span label,
                           uint32_t number, uint32_t count, struct span type)
 {
-    to = reserve_space(out, to, PART_BYTES_MAX + ESCAPED_BYTES_MAX(id.len + label.len + type.len));
+    to = reserve_space(out, to,
+                       PART_BYTES_MAX + ESCAPED_BYTES_MAX(event_id.len + label.len + type.len));
     if (to == NULL) {
         return NULL;
     }
     to = PUT_LITERAL(to, "{\"event\":");
-    to = put_text_or_null(to, id);
+    to = put_text_or_null(to, event_id);
     to = PUT_LITERAL(to, ",\"seat\":");
     to = put_text_or_null(to, label);
     if (number & PLACE_AREA) {
@@ -120,43 +128,45 @@ static uint8_t *put_place(struct buf *out, uint8_t *to, struct span id, struct s
     return PUT_LITERAL(to, "}");
 }
 
-/* Writes {"event":..,"category":..[,"type":..],"count":..,"price":..,"total":..}. A charge has
- * "text" instead of the category and type, and may have "included" and "refundable". */
-static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s, const struct order_line *l)
+/* Writes one line of an order's price as a JSON object at `to`. A line for tickets has a "category"
+ * and possibly a "type". A line for a charge (a fee, tax or discount) has a "text" instead. Returns
+ * the new write position, or NULL if memory runs out. */
+static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s,
+                         const struct order_line *line)
 {
     struct span type = { NULL, 0 };
-    if (l->type != 0) {
-        type = store_name(s, l->type);
+    if (line->type != 0) {
+        type = store_name(s, line->type);
     }
-    size_t texts = l->event_id.len + l->category.len + type.len + l->text.len;
-    to = reserve_space(out, to, PART_BYTES_MAX + ESCAPED_BYTES_MAX(texts));
+    size_t text_bytes = line->event_id.len + line->category.len + type.len + line->text.len;
+    to = reserve_space(out, to, PART_BYTES_MAX + ESCAPED_BYTES_MAX(text_bytes));
     if (to == NULL) {
         return NULL;
     }
     to = PUT_LITERAL(to, "{\"event\":");
-    to = put_text_or_null(to, l->event_id);
-    if (l->text.len > 0) {
+    to = put_text_or_null(to, line->event_id);
+    if (line->text.len > 0) {
         to = PUT_LITERAL(to, ",\"text\":");
-        to = put_text(to, l->text);
-    } else if (l->event_id.len > 0) {
+        to = put_text(to, line->text);
+    } else if (line->event_id.len > 0) {
         to = PUT_LITERAL(to, ",\"category\":");
-        to = put_text(to, l->category);
+        to = put_text(to, line->category);
     }
-    if (l->type != 0) {
+    if (line->type != 0) {
         to = PUT_LITERAL(to, ",\"type\":");
         to = put_text(to, type);
     }
     to = PUT_LITERAL(to, ",\"count\":");
-    to = put_number(to, l->count);
+    to = put_number(to, line->count);
     to = PUT_LITERAL(to, ",\"price\":");
-    to = put_number(to, l->each);
+    to = put_number(to, line->each);
     to = PUT_LITERAL(to, ",\"total\":");
-    to = put_number(to, l->total);
-    if (l->included != 0) {
+    to = put_number(to, line->total);
+    if (line->included != 0) {
         to = PUT_LITERAL(to, ",\"included\":");
-        to = put_number(to, l->included);
+        to = put_number(to, line->included);
     }
-    if (l->kept) {
+    if (line->kept) {
         to = PUT_LITERAL(to, ",\"refundable\":false");
     }
     return PUT_LITERAL(to, "}");
@@ -170,6 +180,7 @@ static uint8_t *put_lines(struct buf *out, uint8_t *to, struct store *s, const s
     struct order_lines lines;
     order_lines(s, o, &lines);
     for (uint32_t i = 0; i < lines.count && to != NULL; i++) {
+        /* The first line overwrites this comma, and later lines are written after it. */
         *to = ',';
         to = put_line(out, to + (i > 0), s, &lines.line[i]);
     }
@@ -189,6 +200,7 @@ static uint8_t *put_seats(struct buf *out, uint8_t *to, struct store *s, const s
         struct place_names names =
             ev != NULL ? (struct place_names){ .event = ev->id, .seat = place_label(ev, p->number) }
                        : removed_place_names(s, o, i);
+        /* The first place overwrites this comma, and later places are written after it. */
         *to = ',';
         to = put_place(out, to + (i > 0), names.event, names.seat, p->number, p->count,
                        p->type != 0 ? store_name(s, p->type) : span_make(NULL, 0));
@@ -196,7 +208,8 @@ static uint8_t *put_seats(struct buf *out, uint8_t *to, struct store *s, const s
     return to;
 }
 
-/* Writes the start of an order: {"order":..,"status":..,"customer":..,"expires_at":..,"seats":[ */
+/* Starts an order's JSON object: writes the members "order", "status", "customer" and "expires_at",
+ * and opens the list "seats". Returns the write position, or NULL if memory runs out. */
 static uint8_t *put_head(struct buf *out, const struct order *o)
 {
     struct span id = order_id(o), customer = order_customer(o);
@@ -215,7 +228,9 @@ static uint8_t *put_head(struct buf *out, const struct order *o)
     return PUT_LITERAL(to, ",\"seats\":[");
 }
 
-/* Writes ],"price":..,"currency":..,"metadata":..[,"booked_at":..] */
+/* Closes an order's list of seats, and writes the JSON members "price", "currency", "metadata" and,
+ * if the order has a booking time, "booked_at". Returns the new write position, or NULL if memory
+ * runs out. */
 static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, const struct order *o)
 {
     struct span metadata = order_metadata(o), currency = order_currency(s, o);
@@ -241,8 +256,9 @@ static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, co
     return to;
 }
 
-/* Writes ,"paid":..,"balance":..[,"refund_owed":..] with the amounts that the order had after the
- * ledger entry `last_entry`. */
+/* Writes the JSON members "paid", "balance" and, if a refund is owed, "refund_owed". The amounts
+ * are those that the order had after the ledger entry `last_entry`. Returns the new write position,
+ * or NULL if memory runs out. */
 static uint8_t *put_money(struct buf *out, uint8_t *to, const struct store *s,
                           const struct order *o, uint32_t last_entry)
 {
@@ -285,13 +301,16 @@ static void put_ticket_answers(struct buf *out, const struct order *o, struct sp
 static bool may_have_optional_fields(const struct order *o)
 {
     if (!order_typed(o) || o->fields_len == 0) {
-        return !order_typed(o);
+        return !order_typed(o); /* An older order keeps its fields in a separate value. */
     }
     struct span fields = order_fields(o), charges = order_fields_find(fields, ORDER_CHARGES);
+    /* Fields are sorted by tag, and the optional ones come after the charges. There are none if the
+     * charges are last. */
     return charges.len == 0 || charges.data + charges.len != fields.data + fields.len;
 }
 
-/* Writes [,"refunds":[..]][,"contact":{..}][,"answers":{..}][,"ticket_answers":[..]]. */
+/* Appends each of the JSON members "refunds", "contact", "answers" and "ticket_answers" for which
+ * the order has a value. */
 static void put_optional_fields(struct buf *out, const struct store *s, const struct order *o)
 {
     struct order_row row;
@@ -321,10 +340,12 @@ void render_order_unclosed(struct buf *out, struct store *s, const struct order 
 }
 
 /* Appends an order as JSON without the closing brace. The amounts paid and owed are those after the
- * ledger entry `last_entry`. */
+ * ledger entry `last_entry`. The log index `index` is included unless it is 0. */
 void render_order_as_of(struct buf *out, struct store *s, const struct order *o, uint64_t index,
                         uint32_t last_entry)
 {
+    /* `to` is the write position. It becomes NULL if memory runs out, which skips the later
+     * steps. */
     uint8_t *to = put_head(out, o);
     to = to != NULL ? put_seats(out, to, s, o) : NULL;
     to = to != NULL ? reserve_space(out, to, PART_BYTES_MAX) : NULL;
@@ -436,7 +457,7 @@ void render_event(struct buf *out, struct store *s, const struct event *ev, cons
 static struct span place_type(lua_State *L, int index)
 {
     struct span type = { NULL, 0 };
-    if (lua_getiuservalue(L, index, 1) == LUA_TSTRING) {
+    if (lua_getiuservalue(L, index, 1) == LUA_TSTRING) { /* User value 1 is the ticket type. */
         type = vm_to_span(L, -1);
     }
     lua_pop(L, 1); /* The object keeps the string alive. */
@@ -457,7 +478,8 @@ static void render_place(struct buf *out, const struct event *ev, uint32_t numbe
     }
 }
 
-/* Appends the Lua object at stack index `index` as JSON. Returns false if it has no JSON form. */
+/* Appends the Lua object at stack index `index` as JSON. An order or event also gets `log_index` as
+ * its member "index", unless that is 0. Returns false if the value has no JSON form. */
 bool render_object_at(lua_State *L, int index, struct buf *out, uint64_t log_index)
 {
     const struct object *o = lua_touserdata(L, index);
@@ -492,6 +514,8 @@ bool render_object_at(lua_State *L, int index, struct buf *out, uint64_t log_ind
     return true;
 }
 
+/* Appends the Lua object at `index`, such as an order or a seat, to `out` as JSON. Returns false if
+ * the value has no JSON form. */
 bool render_object(lua_State *L, int index, struct buf *out)
 {
     return render_object_at(L, lua_absindex(L, index), out, 0);

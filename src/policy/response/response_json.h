@@ -10,7 +10,8 @@
 void render_order(struct buf *out, struct store *s, const struct order *o, uint64_t index);
 /* Like render_order(), but omits the closing brace so that the caller can add fields. */
 void render_order_unclosed(struct buf *out, struct store *s, const struct order *o, uint64_t index);
-/* Like render_order_unclosed(), but ignores the ledger entries after the serial `last_entry`. */
+/* Appends an order as JSON without the closing brace. The amounts paid and owed are those after the
+ * ledger entry with the serial number `last_entry`. */
 void render_order_as_of(struct buf *out, struct store *s, const struct order *o, uint64_t index,
                         uint32_t last_entry);
 /* Appends the ledger entry with this serial (ledger_json.c). */
