@@ -22,7 +22,7 @@ struct policy_options {
     uint64_t operator_ms_max;
     size_t memory_max;   /* Memory limit in bytes, or 0 for 256 MiB. */
     const char *lua_dir; /* Folder of Lua files that override compiled-in ones, or NULL. */
-    /* Time zone of events that do not specify one, or NULL. The string must outlive the VM. */
+    /* The time zone for events that do not specify one, or NULL. The string must outlive the VM. */
     const char *venue_zone;
     /* How long an order keeps its contact details after its event, or 0 for no limit. */
     uint64_t keep_contacts_ms;

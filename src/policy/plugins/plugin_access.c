@@ -37,6 +37,7 @@ static bool enter_member(struct json_scan *scan, const char *key)
     return false;
 }
 
+/* Returns whether a plugin's stored JSON record has "enabled": true. */
 bool plugin_record_enabled(struct span record)
 {
     struct json_scan scan;
@@ -73,6 +74,8 @@ static bool serves_context(const struct registry *r, const struct command_def *d
                                          COMMAND_QUALIFIER "plugin-set",
                                          COMMAND_QUALIFIER "plugin-keys" };
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        /* The qualified name always finds the built-in command, so this rules out a command that
+         * only has the same name. */
         if (strcmp(names[i] + strlen(COMMAND_QUALIFIER), def->name) == 0) {
             return registry_find(r, span_of(names[i])) == def;
         }
@@ -80,15 +83,18 @@ static bool serves_context(const struct registry *r, const struct command_def *d
     return false;
 }
 
+/* Returns 0 if the plugin that `user` represents may call the command `def`, and ERR_NOPERM
+ * otherwise. */
 int plugin_check_call(const struct store *s, const struct registry *r,
                       const struct policy_user *user, const struct command_def *def,
                       struct error *e)
 {
-    size_t n = strlen(PLUGIN_USER_PREFIX);
-    struct span name = span_make(user->name.data + n, user->name.len - n), record;
+    size_t prefix_len = strlen(PLUGIN_USER_PREFIX);
+    struct span name = span_make(user->name.data + prefix_len, user->name.len - prefix_len), record;
     if (!plugin_record(s, name, &record) || !plugin_record_enabled(record)) {
         return error_set(e, ERR_NOPERM, "the plugin %.*s is not enabled", SPAN_ARG(name));
     }
+    /* A plugin may always call its own commands, and those that manage its jobs and keys. */
     if ((def->plugin != NULL && span_is(name, def->plugin)) || serves_context(r, def)) {
         return 0;
     }

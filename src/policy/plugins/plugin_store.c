@@ -24,6 +24,8 @@ uint64_t plugins_generation(const struct store *s)
     return (uint64_t)generation;
 }
 
+/* Sets `*json` to the stored record of the plugin `name`. Returns false if there is no such
+ * plugin. */
 bool plugin_record(const struct store *s, struct span name, struct span *json)
 {
     char key[KV_KEY_BYTES_MAX];
@@ -54,6 +56,7 @@ static void add_part(luaL_Buffer *out, struct span json)
 {
     char *to = luaL_prepbuffsize(out, json.len);
     struct buf bytes = BUF_INIT;
+    /* Decode the text between the two quotation marks. */
     bool ok = json.len > 2 && base64_read(&bytes, span_make(json.data + 1, json.len - 2));
     if (ok) {
         memcpy(to, bytes.data, bytes.len);
@@ -71,6 +74,8 @@ void plugin_push_files(lua_State *L, const struct store *s, struct span name, in
     char prefix[KV_KEY_BYTES_MAX];
     (void)snprintf(prefix, sizeof prefix, PLUGIN_FILES_PREFIX "%.*s/%lld/", SPAN_ARG(name),
                    (long long)revision);
+    /* The bundle is stored in parts under consecutive keys. Join them, and then unpack the
+     * files. */
     luaL_Buffer bundle;
     luaL_buffinit(L, &bundle);
     for (struct kv kv = { 0 }; next_key(s, span_of(prefix), &kv);) {
@@ -89,6 +94,8 @@ void plugin_push_files(lua_State *L, const struct store *s, struct span name, in
     lua_remove(L, -2);
 }
 
+/* Pushes a list of the decoded records of all installed plugins. If `with_files` is true, each
+ * enabled plugin also gets its source files as the field `files`. [-0, +1] */
 void plugins_push(lua_State *L, const struct store *s, bool with_files)
 {
     const struct span prefix = span_of(PLUGIN_RECORD_PREFIX);
@@ -128,7 +135,7 @@ bool plugin_shipped(struct span name, struct buf *bundle)
 {
     char folder[ID_BYTES_MAX], path[ID_BYTES_MAX * 2];
     int len = snprintf(folder, sizeof folder, "plugins/%.*s/", SPAN_ARG(name));
-    (void)snprintf(path, sizeof path, "%splugin", folder);
+    (void)snprintf(path, sizeof path, "%splugin", folder); /* Its main file, plugin.lua. */
     if ((size_t)len >= sizeof folder || embed_find(path) == NULL) {
         return false;
     }

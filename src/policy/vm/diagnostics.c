@@ -17,6 +17,8 @@
 void diagnostics_begin(struct policy *p)
 {
     struct diagnostics *d = &p->diagnostics;
+    /* An operator's dry run shows the diagnostics in its response. Of the real writes, one in
+     * SAMPLE_INTERVAL is measured for the metrics. */
     d->in_response = p->dry_run && p->user != NULL && p->user->access >= ACCESS_OPERATOR;
     d->is_sample = !p->dry_run && !p->read_only && d->requests++ % SAMPLE_INTERVAL == 0;
     p->sb.counts_exactly = d->in_response || d->is_sample || p->sb.on_count != NULL;
@@ -36,7 +38,7 @@ static struct rule_total *total_of(struct diagnostics *d, const struct rule_cost
             return &d->totals[i];
         }
     }
-    d->totals_count %= RULE_TOTALS_MAX;
+    d->totals_count %= RULE_TOTALS_MAX; /* Empties a full table. */
     struct rule_total *total = &d->totals[d->totals_count++];
     *total = (struct rule_total){ .cost = *cost };
     total->cost.instructions = 0;
@@ -65,6 +67,8 @@ void diagnostics_free(struct policy *p)
 
 /* ---- Printed text and tracebacks ---- */
 
+/* Handles one line that a policy prints. In a spec, the line goes to standard output. It is
+ * collected, up to PRINTED_BYTES_MAX bytes, for the response of a dry run and for the debugger. */
 void diagnostics_print(struct policy *p, struct span line)
 {
     struct diagnostics *d = &p->diagnostics;
@@ -93,11 +97,12 @@ int diagnostics_on_error(lua_State *L)
     (void)snprintf(d->error, sizeof d->error, "%s", message);
     buf_clear(&d->traceback);
     lua_Debug frame;
-    for (int level = 1, n = 0; n < FRAMES_MAX && lua_getstack(L, level, &frame); level++) {
+    for (int level = 1, recorded = 0; recorded < FRAMES_MAX && lua_getstack(L, level, &frame);
+         level++) {
         (void)lua_getinfo(L, "Sl", &frame);
         if (frame.currentline > 0 && !vm_is_engine_file(frame.short_src)) {
             buf_printf(&d->traceback, "%s:%d\n", frame.short_src, frame.currentline);
-            n++;
+            recorded++;
         }
     }
     return 1;
@@ -179,6 +184,7 @@ static void add_to_hint(struct error *e, const char *label, struct span lines)
             return;
         }
         len += (size_t)snprintf(e->hint + len, sizeof e->hint - len, "%s", gap);
+        /* Copy the line, with control characters replaced by spaces. */
         for (size_t i = 0; i < line.len; i++) {
             e->hint[len++] = (char)((unsigned char)line.data[i] < ' ' ? ' ' : line.data[i]);
         }
@@ -186,7 +192,9 @@ static void add_to_hint(struct error *e, const char *label, struct span lines)
     }
 }
 
-/* Adds the policy's traceback and printed text, if they were collected, to a failed response. */
+/* Adds diagnostics to a failed response. An internal error gets its traceback as a field, if one
+ * was collected. In an operator's dry run, the traceback and the policy's printed text are also
+ * added to the error's hint. */
 void diagnostics_explain(const struct policy *p, struct policy_response *out)
 {
     const struct diagnostics *d = &p->diagnostics;
@@ -220,6 +228,7 @@ static const char *label_of(const struct rule_total *total, char label[LABEL_BYT
     return label;
 }
 
+/* Appends the Prometheus metrics about the cost of each rule. */
 void policy_metrics(const struct policy *p, struct buf *out)
 {
     const struct diagnostics *d = &p->diagnostics;

@@ -13,17 +13,18 @@ void diagnostics_begin(struct policy *p);
 void diagnostics_end(struct policy *p);
 void diagnostics_free(struct policy *p);
 
-/* Returns whether `print` has any effect now. */
+/* Returns whether printed text and tracebacks are being collected or shown for the current call. */
 static inline bool diagnostics_wanted(const struct policy *p)
 {
     return p->diagnostics.in_response || p->diagnostics.in_spec || p->diagnostics.is_traced;
 }
-/* Records one line of `print`. */
+/* Records one line of text that a policy has printed with `print`. */
 void diagnostics_print(struct policy *p, struct span line);
 
 /* A Lua message handler that records the traceback of an error and returns the error unchanged. */
 int diagnostics_on_error(lua_State *L);
-/* Works like lua_pcall() without a handler, but records the traceback if it is wanted. */
+/* Works like lua_pcall() without a message handler, but records an error's traceback if diagnostics
+ * are being collected. */
 int diagnostics_pcall(lua_State *L, int args, int results);
 
 /* Appends the JSON members `printed` and `costs` of a dry run, unless they are empty. */

@@ -11,7 +11,7 @@
 
 struct line_count {
     char file[LUA_IDSIZE];
-    int line; /* 0 in an empty slot. */
+    int line; /* The line number, or 0 if this slot of the table is empty. */
     uint64_t instructions;
 };
 
@@ -20,12 +20,13 @@ struct line_profile {
     size_t used;
     /* The counter of the line that was running at the previous on_count(). */
     struct line_count *running;
-    /* At the previous on_count(), `epoch` identified the running call, and `spent` was the number
-     * of instructions that this call had used. */
+    /* The call that was running at the previous on_count() (`epoch`), and the number of
+     * instructions that it had used by then (`spent`). */
     uint64_t epoch, spent;
 };
 
-/* Returns the counter of a frame's current line, adding it if necessary. */
+/* Returns the instruction counter for the source line that `frame` is running, and adds it to the
+ * hash table if necessary. Once the table is half full, new lines share the counter `other`. */
 static struct line_count *find_line(struct line_profile *profile, const lua_Debug *frame)
 {
     size_t hash = (size_t)frame->currentline;
@@ -57,6 +58,7 @@ static void on_count(lua_State *L, void *arg)
     if (p->call == NULL) { /* A plugin is loading, or a waiting list is being served. */
         return;
     }
+    /* Start counting afresh if a new call or Lua run has begun. */
     if (profile->epoch != p->epoch || profile->spent > p->sb.spent) {
         profile->epoch = p->epoch;
         profile->spent = 0;
@@ -65,6 +67,7 @@ static void on_count(lua_State *L, void *arg)
     profile->running->instructions += p->sb.spent - profile->spent;
     profile->spent = p->sb.spent;
     profile->running = &profile->other;
+    /* Find the innermost running line that is not in the engine's own files. */
     lua_Debug frame;
     for (int level = 0; lua_getstack(L, level, &frame); level++) {
         (void)lua_getinfo(L, "Sl", &frame);
@@ -75,6 +78,7 @@ static void on_count(lua_State *L, void *arg)
     }
 }
 
+/* Starts counting the instructions of each source line. Returns NULL if memory runs out. */
 struct line_profile *line_profile_start(struct policy *p)
 {
     struct line_profile *profile = mem_zalloc(sizeof *profile);
@@ -86,6 +90,8 @@ struct line_profile *line_profile_start(struct policy *p)
     return profile;
 }
 
+/* Appends the instruction count of one source line as a JSON object, unless the count is 0. The
+ * counter for all other code has no file and line. */
 static void put_line(const struct line_count *count, struct buf *json)
 {
     if (count->instructions == 0) {
@@ -101,6 +107,7 @@ static void put_line(const struct line_count *count, struct buf *json)
     buf_put_u8(json, '}');
 }
 
+/* Appends the JSON member "lines", with the number of instructions for each source line. */
 void line_profile_put(const struct line_profile *profile, struct buf *json)
 {
     json_put_key(json, "lines");

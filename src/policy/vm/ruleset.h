@@ -70,13 +70,17 @@ struct charges; /* Defined in policy/objects/orders/charges.h. */
 
 /* The `int` fields are Lua registry references, with LUA_NOREF meaning that there is none. */
 struct ruleset {
-    char *name;              /* "" for the policy's default ruleset. */
-    int ref;                 /* The ruleset's Lua table. */
-    int hooks[HOOKS];        /* The hook functions. */
-    int price;               /* The price function. */
-    int zones;               /* The price list, if `price_zones` created the price function. */
-    int charges_function;    /* The function that computes an order's charges. */
-    struct charges *charges; /* Alternatively, a fixed list of charges (owned), or NULL. */
+    char *name;       /* The ruleset's name, or "" for the policy's default ruleset. */
+    int ref;          /* The ruleset's Lua table. */
+    int hooks[HOOKS]; /* The hook functions. */
+    int price;        /* The price function. */
+    /* The price list, if the ruleset's price function was created by the Lua function
+     * `price_zones`. */
+    int zones;
+    int charges_function; /* The function that computes an order's charges. */
+    /* A fixed list of charges, which the ruleset owns, or NULL. A ruleset has either this list or a
+     * `charges` function. */
+    struct charges *charges;
     struct take_bounds bounds;
     /* `own_rules` describes only this ruleset's rules. `has_rules` and `seat_rules` also include
      * the rules of plugins. */
@@ -96,14 +100,15 @@ struct loaded_policy {
     unsigned hooks; /* Bit h is set if some ruleset or plugin has the order hook h. */
     int commands; /* Registry reference to {name = command table} for the bundle's own commands. */
     bool any_command;     /* The bundle defines at least one command. */
-    struct ruleset *sets; /* The first is the default ruleset. */
+    struct ruleset *sets; /* The policy's rulesets. The first is the default ruleset. */
     size_t sets_count;    /* At least 1. */
 };
 
 /* The enabled plugins, which run after the policy in the order of their names. */
 struct loaded_plugins {
     uint64_t generation; /* See plugins_generation(). */
-    /* For each hook, a registry reference to the list of functions, unless its count is 0. */
+    /* For each hook, a registry reference to the list of the plugins' functions. It is valid only
+     * if the hook's `hooks_count` is not 0. */
     int hooks[HOOKS];
     size_t hooks_count[HOOKS];
     struct rule_flags rules;

@@ -22,6 +22,8 @@ bool vm_is_engine_file(const char *name)
            strncmp(name, "commands/", strlen("commands/")) == 0;
 }
 
+/* Writes a random ID for a new order to `out`. It uses the IDs that were generated in advance
+ * first. */
 void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES])
 {
     if (p->pregenerated.count > 0) {
@@ -31,6 +33,8 @@ void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES])
     }
 }
 
+/* Returns the source location at which a policy's memory use was last seen to be high, or
+ * "policy.lua" if there is none. */
 const char *vm_out_of_memory_location(lua_State *L)
 {
     const char *at = sandbox_of(L)->high_memory_at;
@@ -42,6 +46,8 @@ const char *vm_out_of_memory_location(lua_State *L)
 const char *const rule_verbs[VERBS] = { "take", "confirm", "reseat", "extend",
                                         "wait", "split",   "give",   "join" };
 
+/* Returns the policy's ruleset with this name, or NULL. An empty name selects the default
+ * ruleset. */
 const struct ruleset *ruleset_find(const struct loaded_policy *a, struct span name)
 {
     if (name.len == 0) {
@@ -55,14 +61,17 @@ const struct ruleset *ruleset_find(const struct loaded_policy *a, struct span na
     return NULL;
 }
 
+/* Returns the event's ruleset in the active policy. Raises CONFLICT if the policy does not define
+ * it. */
 const struct ruleset *ruleset_of(lua_State *L, const struct event *ev)
 {
-    const struct loaded_policy *a = &vm_of(L)->active;
-    const struct ruleset *set = ruleset_find(a, ev->ruleset);
+    const struct loaded_policy *policy = &vm_of(L)->active;
+    const struct ruleset *set = ruleset_find(policy, ev->ruleset);
     if (set == NULL) {
         vm_rejectf(L, ERR_CONFLICT,
                    "event %.*s uses the ruleset '%.*s', which the policy '%s' does not define",
-                   (int)ev->id.len, ev->id.data, (int)ev->ruleset.len, ev->ruleset.data, a->name);
+                   (int)ev->id.len, ev->id.data, (int)ev->ruleset.len, ev->ruleset.data,
+                   policy->name);
     }
     return set;
 }

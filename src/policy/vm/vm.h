@@ -25,7 +25,7 @@ enum object_kind {
     OBJECT_AREA,
     OBJECT_PLACE,
     OBJECT_ORDER,
-    OBJECT_JSON, /* Preformatted JSON text, stored in user value 1. */
+    OBJECT_JSON, /* Preformatted JSON text, stored in the object's Lua user value 1. */
     OBJECT_KINDS
 };
 
@@ -56,11 +56,11 @@ struct rule_costs {
 /* Private state of diagnostics.c. */
 #define RULE_TOTALS_MAX 128
 struct diagnostics {
-    bool in_spec;     /* The VM belongs to a spec, so `print` writes to standard output. */
+    bool in_spec; /* The VM runs a policy's test (a spec), so `print` writes to standard output. */
     bool in_response; /* The current call is an operator's dry run. */
     bool is_traced;   /* The debugger collects the printed text (engine/line_trace.h). */
     bool is_sample;   /* The current call is measured for the metrics. */
-    bool truncated;   /* `printed` has reached its limit. */
+    bool truncated;   /* The collected output of `print` has reached its size limit. */
     struct buf printed, traceback; /* Lines, each of which ends with a newline. */
     char error[128];               /* The start of the message that `traceback` belongs to. */
     uint64_t requests;
@@ -132,9 +132,9 @@ enum hidden_codes {
     HIDE_REQUEST_CODES,
 };
 
-/* Tracks which of the request's codes had an effect (tx/orders/code_effects.c). The members
- * `applied` and `hidden` hold no data. Their addresses serve as Lua registry keys for two tables of
- * the form {code = true}. */
+/* Tracks which of the request's discount and presale codes had an effect
+ * (tx/orders/code_effects.c). The members `applied` and `hidden` hold no data. Their addresses
+ * serve as Lua registry keys for two tables of the form {code = true}. */
 struct code_effects {
     uint64_t epoch; /* Identifies the call that `applied` belongs to. */
     char applied, hidden;
@@ -170,9 +170,10 @@ struct policy {
     struct schedule schedule;
 
     /* The remaining fields describe the call being evaluated. */
-    uint64_t epoch;          /* Incremented for each call, which invalidates older objects. */
-    struct store *store;     /* NULL if no call is running. */
-    const struct call *call; /* NULL while expiring an order or serving a waiting list. */
+    uint64_t epoch; /* Incremented for each call, which invalidates older objects. */
+    struct store
+        *store; /* The store that the current call works on, or NULL if no call is running. */
+    const struct call *call;        /* NULL while expiring an order or serving a waiting list. */
     const struct policy_user *user; /* The requesting user; NULL whenever `call` is. */
     uint64_t now_ms;                /* The log entry's time, which is equal on all nodes. */
     uint64_t index;                 /* Index of the log entry that the call may write. */
@@ -181,7 +182,8 @@ struct policy {
     bool read_only;                     /* The command must not have effects. */
     bool dry_run;                       /* The command's effects will be undone. */
     bool wrote;                         /* The command has had effects. */
-    /* The command is acting for a customer on a waiting list (set by tx:with_codes()). */
+    /* The command is acting for a customer on a waiting list, with that customer's discount and
+     * presale codes. tx:with_codes() sets this flag. */
     bool with_codes;
     /* While `with_codes` is set, the time at which the customer joined the waiting list, or -1. */
     int64_t waiting_ms;
@@ -191,7 +193,8 @@ struct policy {
 
 static inline struct policy *vm_of(lua_State *L) { return (struct policy *)sandbox_of(L); }
 
-/* Returns whether the argument is a value of the option --code. */
+/* Returns whether a request's argument is a discount or presale code, given with the option
+ * --code. */
 static inline bool call_value_is_code(const struct call_value *v)
 {
     return v->def->option && v->def->many && span_is(span_of(v->def->name), "code");

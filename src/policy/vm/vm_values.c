@@ -10,6 +10,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
+/* Pushes require(module)[name]. [-0, +1] */
 void vm_push_builtin_function(lua_State *L, const char *module, const char *name)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, sandbox_of(L)->globals);
@@ -17,10 +18,13 @@ void vm_push_builtin_function(lua_State *L, const char *module, const char *name
     lua_pushstring(L, module);
     lua_call(L, 1, 1);
     lua_getfield(L, -1, name);
+    /* Keep only the function: drop the globals table and the module. */
     lua_replace(L, -3);
     lua_pop(L, 1);
 }
 
+/* Raises a Lua error for a bug in a script, with the location of the innermost Lua function. Never
+ * returns. */
 int vm_script_error(lua_State *L, const char *fmt, ...)
 {
     char text[ERROR_MESSAGE_BYTES], where[SANDBOX_WHERE_BYTES];
@@ -33,6 +37,7 @@ int vm_script_error(lua_State *L, const char *fmt, ...)
     return lua_error(L);
 }
 
+/* Writes to `where` the "FILE:LINE" at which the Lua function at `index` is defined. */
 void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES])
 {
     lua_Debug at;
@@ -89,6 +94,8 @@ lua_Integer vm_check_integer(lua_State *L, int index, const char *what)
     return n;
 }
 
+/* Returns the duration at `index` in milliseconds, or raises an error that names the value as
+ * `what`. */
 uint64_t vm_check_duration(lua_State *L, int index, const char *what)
 {
     uint64_t ms = 0;
@@ -163,6 +170,7 @@ int vm_reject(lua_State *L, const struct error *e)
     return lua_error(L);
 }
 
+/* Raises the error `e` as a rejection, with the label `seat` as its field `seat`. Never returns. */
 int vm_reject_seat(lua_State *L, const struct error *e, struct span seat)
 {
     push_rejection(L, e);
