@@ -69,7 +69,7 @@ local function give_labels(plan, notes)
     local rows, taken = {}, {}
     for _, area in ipairs(plan.areas) do taken[area.name] = true end
     for _, row in ipairs(plan.rows) do
-        if type(row.seats) == "table" and row.seats[1].label ~= nil then
+        if type(row.seats) == "table" and row.seats[1].label ~= nil then -- All seats of a row have a label, or none.
             for _, seat in ipairs(row.seats) do taken[seat.label] = true end
         else
             rows[#rows + 1] = row
@@ -84,6 +84,7 @@ local function finished_row(row)
         for _, seat in ipairs(row.seats) do seat.number = nil end
         return { name = row.name, section = row.section, seats = row.seats }
     end
+    -- Here `seats` is a count. The prefix of the labels is omitted if it is the default, which is the row's name.
     return { name = row.name, section = row.section, seats = row.seats, first = row.first, aisles = row.aisles,
         category = row.category, prefix = row.prefix ~= row.name and row.prefix or nil }
 end
@@ -151,7 +152,7 @@ function M.read(source, options)
     end
     local plan = { rows = by_section(rows), areas = areas }
     give_labels(plan, notes)
-    if not is_own then
+    if not is_own then -- A plan in Usher's own JSON format is taken as written.
         warnings.drop_bad_aliases(plan, notes)
         warnings.note(plan, notes)
     end
@@ -165,12 +166,12 @@ end
 ---@param options? PlanOptions
 ---@return Plan
 function M.parse(text, options)
-    text = text:gsub("^\u{feff}", "")
+    text = text:gsub("^\u{feff}", "") -- Drop a byte order mark.
     if text:find "^```" then text = text:match "^```%w*(\r?\n.*)```%s*$" or text end -- a Markdown code block
     local source, message = json.decode(text)
-    if source == nil and text:find "^%s*[%[{]" then report.reject(nil, nil, nil, "%s", message) end
+    if source == nil and text:find "^%s*[%[{]" then report.reject(nil, nil, nil, "%s", message) end -- Malformed JSON.
     if type(source) == "string" then return M.parse(source, options) end -- HTTP clients send a file as a JSON string.
-    if source == nil and text:find "^%s*/[/*]" and text:find "\n%s*[%[{]" then
+    if source == nil and text:find "^%s*/[/*]" and text:find "\n%s*[%[{]" then -- JSON after a // or /* comment.
         report.reject(nil, nil, "remove the comment", "%s", message)
     end
     return M.read(source == nil and text or source, options)

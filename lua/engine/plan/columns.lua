@@ -90,7 +90,8 @@ local PREFIXES = { "seat", "platz", "sitz", "numerodela", "numerodu", "numerode"
     "nombredela", "nombrede", "node", "nde", "no", "n" }
 local SUFFIXES = { "deplace", "desiege", "deasiento", "debutaca" } -- Header endings, as in "type de place".
 local TAKES_ENDING = words.set "hall level section row seat category table"
-local LEVEL_IF_SPARE = words.set "rang tier" -- Beside another row or category column, these name a level.
+-- These headers normally mean a row or a category. If another column already has that role, they mean a level.
+local LEVEL_IF_SPARE = words.set "rang tier"
 local AMBIGUOUS_RANK = 100 -- This is added to the rank of an ambiguous header (see role_of).
 local OPTION_RANK = -1 -- the rank of a column that --columns names
 
@@ -104,6 +105,7 @@ local function stem_role(stem)
             return PLAIN[rest] or AMBIGUOUS[rest], not PLAIN[rest]
         end
     end
+    -- A suffix is ignored only if the rest names the category column.
     for _, suffix in ipairs(SUFFIXES) do
         local rest = stem:sub(-#suffix) == suffix and stem:sub(1, -#suffix - 1) or ""
         if (PLAIN[rest] or AMBIGUOUS[rest]) == "category" then return "category", not PLAIN[rest] end
@@ -113,10 +115,10 @@ end
 --- Returns the column role (such as "row") that a header suggests, and a rank. If several columns suggest the same
 --- role, the column with the lowest rank gets it.
 local function role_of(name)
-    if #name > 60 or not name:find "^%D*$" then return nil end
+    if #name > 60 or not name:find "^%D*$" then return nil end -- No known header is long or has a digit.
     local key = words.key(name)
     if PLAIN[key] then return PLAIN[key], 0 end
-    for rank, ending in ipairs(ENDINGS) do
+    for rank, ending in ipairs(ENDINGS) do -- Try the header without an ending such as "name" or "number".
         if #key > #ending and (ending == "" or key:sub(-#ending) == ending) then
             local role, ambiguous = stem_role(key:sub(1, #key - #ending))
             if role and (ending == "" or TAKES_ENDING[role]) then
@@ -141,7 +143,7 @@ local function assign(layout, role, column)
         layout.ignored[column] = true
     elseif role == "hall" then
         layout.halls[#layout.halls + 1] = column
-    elseif role == "section" and layout.at.section then
+    elseif role == "section" and layout.at.section then -- Further section columns divide the section into blocks.
         layout.blocks[#layout.blocks + 1] = column
     else
         layout.at[role] = column
@@ -153,7 +155,7 @@ end
 --- and "end" beside a "seat" column probably hold times, not seat numbers.
 local function resolve_seat_roles(layout, ranks)
     local at = layout.at
-    local function rank(role)
+    local function rank(role) -- A lower rank is more certain. A column from --columns has the lowest.
         if not at[role] then return math.huge end
         return ranks[role] or OPTION_RANK
     end
@@ -164,10 +166,11 @@ local function resolve_seat_roles(layout, ranks)
         if is_uncertain "seat" then return range_rank < AMBIGUOUS_RANK end
         return range_rank < rank "seat" and (rank "first" == OPTION_RANK or rank "last" == OPTION_RANK)
     end
-    layout.plural = at.seat and PLURAL[words.key(layout.names[at.seat] or "")]
+    layout.plural = at.seat and PLURAL[words.key(layout.names[at.seat] or "")] -- A header such as "seats".
+    -- An ambiguous header for one end of a seat range is ignored unless another column completes the range.
     if not at.last and not at.count and not layout.plural and is_uncertain "first" then at.first = nil end
     if not at.first and is_uncertain "last" then at.last = nil end
-    if at.seat and layout.plural and (at.first or at.last) then
+    if at.seat and layout.plural and (at.first or at.last) then -- Beside a range, "seats" is the number of seats.
         at.count, at.seat = at.count or at.seat, nil
     elseif at.seat and range_beats_seat() then
         at.seat = nil
@@ -185,7 +188,9 @@ end
 
 --- Assigns a role, such as "row", to each column whose header is a known name. It skips the columns in the set `taken`.
 local function assign_by_name(layout, taken)
-    local found, best, ranks, chosen_halls = {}, {}, {}, #layout.halls > 0
+    local found = {} -- The role that each column's header suggests.
+    local best, ranks = {}, {} -- For each role, the most suitable column and its rank, where lower is better.
+    local chosen_halls = #layout.halls > 0 -- Whether --columns has already named the hall columns.
     for column, name in ipairs(layout.names) do
         local role, rank = role_of(name)
         if role and not taken[column] and not layout.at[role] then
@@ -199,6 +204,7 @@ local function assign_by_name(layout, taken)
     for column, name in ipairs(layout.names) do
         local role = found[column]
         local is_spare = role and column ~= best[role] -- Another column suits the role better.
+        -- Several columns can name the hall or the section.
         if role == "hall" and not chosen_halls or role == "section" and is_spare then
             assign(layout, role, column)
         elseif is_spare and not layout.at.level and LEVEL_IF_SPARE[words.key(name)] then
@@ -231,7 +237,7 @@ local function find_ruler(names)
         end
     end
     if number_count >= 2 then return numbers end
-    return sequence:find "^AB" and letters or nil
+    return sequence:find "^AB" and letters or nil -- Letters count only if they start with A and B.
 end
 
 -- ---- The --columns option ----
@@ -249,7 +255,8 @@ local function option_role(word)
     return key == "seats" and "seat" or nil
 end
 
---- Parses the --columns option. Each entry has a role and the column's name or number.
+--- Parses the --columns option into entries with a role and a column's name or number. Each comma-separated part is
+--- ROLE=COLUMN, COLUMN=ROLE, or only a role, which then applies to the column at the part's position.
 ---@param option string|nil
 ---@return { role: string, column: string|integer }[]
 function M.parse_option(option)
@@ -307,6 +314,8 @@ function M.of_header(names, mapping, index)
             missing = entry.column --[[@as string]] -- A column that is given by number is always found.
         end
     end
+    -- A ruler is a run of seat numbers in the header of a grid. It counts only in a table that has a row or table
+    -- column and no seat column.
     layout.ruler = not layout.at.seat and find_ruler(names) or nil
     for column in pairs(layout.ruler or {}) do taken[column] = true end
     assign_by_name(layout, taken)
@@ -351,12 +360,13 @@ function M.of_mapping(lines, mapping)
     local widest = lines[1]
     for index = 1, math.min(#lines, M.HEADER_LINES) do
         local layout, missing = M.of_header(lines[index], mapping, index)
+        -- If the columns are given by number, only a line without digits can be the header.
         local is_header = type(mapping[1].column) == "string" or not table.concat(lines[index]):find "%d"
         if not missing and layout.score > 0 and has_seats(layout) and is_header then return layout end
         if #lines[index] > #widest then widest = lines[index] end
     end
-    local layout, missing = M.of_header({}, mapping, 0)
-    if missing then
+    local layout, missing = M.of_header({}, mapping, 0) -- No header was found, so only column numbers can work.
+    if missing then -- Report a name that even the longest line lacks.
         missing = select(2, M.of_header(widest, mapping, 0))
         if missing then
             report.reject("--columns", nil, "the columns are " .. report.list(widest), "there is no column %s",
@@ -365,6 +375,7 @@ function M.of_mapping(lines, mapping)
     end
     if missing or not has_seats(layout) then report.reject("--columns", nil, USAGE, "no column holds the seats") end
     local column = layout.at.seat or layout.at.first or layout.at.last or layout.at.count or layout.at.label
+    -- If the first line has a word instead of a seat in that column, it is a header after all.
     if column and (lines[1][column] or ""):find "^%D%D+$" then layout.header, layout.names = 1, lines[1] end
     return layout
 end

@@ -21,14 +21,17 @@ end
 --- Reads a CSV line that contains quotes, starting at byte `at`, and appends its cells to `line`. Returns the byte
 --- position and the line number of the next line.
 local function read_quoted_line(text, at, separator, line, values, notes)
+    -- The pattern captures a cell's unquoted text, the character that ends the cell, and the position after that.
     local cell_pattern, number = "^([^\n" .. separator .. "]*)(.?)()", line.number
     while true do
         local quote, quoted = text:match('^ *()"', at), ""
         if quote then
             local contents, after = syntax.read_quoted(text, quote)
-            quoted, at = contents or report.reject(line, #line + 1,
-                'end the cell with a quote, and write "" for a quote inside it', "a quote is not closed"), after
+            quoted = contents or report.reject(line, #line + 1,
+                'end the cell with a quote, and write "" for a quote inside it', "a quote is not closed")
+            at = after
             local _, breaks = quoted:gsub("\n", "")
+            -- Line breaks together with separators suggest that a stray quote has swallowed other lines.
             if breaks > 0 and quoted:find(separator:sub(-1), 1, true) then
                 notes:note(line, #line + 1, "a quoted cell continues over %d more lines", breaks)
             end
@@ -48,10 +51,11 @@ end
 ---@return PlanLine[]
 function M.read(text, separator, notes, lines_max)
     local escaped = separator:gsub("%p", "%%%0")
-    local cell_pattern, text_pattern = "[^" .. escaped .. "]*", "[^%s\"" .. escaped .. "]"
+    local cell_pattern = "[^" .. escaped .. "]*"
+    local text_pattern = "[^%s\"" .. escaped .. "]" -- Any character except whitespace, quotes and the separator.
     local lines, values, count = {}, cell_values(), 0
     local at, number = 1, 1
-    if text:find "^sep=.\n" then at, number = 7, 2 end
+    if text:find "^sep=.\n" then at, number = 7, 2 end -- Skip Excel's six-byte line that declares the separator.
     while at <= #text and count ~= lines_max do
         local raw, after = text:match("^([^\n]*)\n?()", at)
         local line, n = { number = number }, 0

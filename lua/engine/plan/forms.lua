@@ -23,12 +23,12 @@ local function find_layout(lines, mapping)
         grid.detect(lines, layout)
         return layout
     end
-    if grid.looks_typed(lines) then return nil end
+    if grid.looks_typed(lines) then return nil end -- The lines are typed ranges such as "A 1-24".
     -- A header normally needs two known column names. A single name is enough if it is the name of the seat or label
     -- column, it is in the first line, and that line does not look like a row of a seat grid.
     local first = lines[1]
-    layout = lines[2] and first[#first] ~= "" and not table.concat(first):find "%d"
-        and columns.of_header(first, mapping, 1)
+    local may_be_header = lines[2] and first[#first] ~= "" and not table.concat(first):find "%d"
+    layout = may_be_header and columns.of_header(first, mapping, 1)
     if layout and (layout.at.seat or layout.at.label) then return layout end
     return grid.infer(lines)
 end
@@ -63,11 +63,12 @@ end
 --- header, the most cells.
 local function choose_separator(text, mapping)
     local best, best_score = ",", 0
-    local declared = text:match "^sep=([%p\t])\n"
+    local declared = text:match "^sep=([%p\t])\n" -- Excel can declare the separator in a first line such as "sep=;".
     if declared then return declared end
     local head = text:sub(1, HEAD_BYTES)
     for _, separator in ipairs(csv.SEPARATORS) do
         local ok, lines = pcall(csv.read, head, separator, report.new(), columns.HEADER_LINES)
+        -- If the text does not parse, for example because `head` ends inside quotes, try it without quotes.
         if not ok then lines = csv.read(head:gsub('"', ""), separator, report.new(), columns.HEADER_LINES) end
         local layout = head:find(separator, 1, true) and columns.find_header(lines, mapping)
         local score = 0
@@ -81,7 +82,8 @@ local function choose_separator(text, mapping)
     return best
 end
 
---- Splits text into lines of one cell each.
+--- Splits text into lines of one cell each. It skips lines that have only separators, and removes the quotes that a
+--- spreadsheet puts around a whole line.
 local function whole_lines(text)
     local lines, number = {}, 0
     for line in text:gmatch "[^\n]*" do
@@ -100,17 +102,20 @@ function M.read_text(text, options, notes)
     if text:find "^%s*<" or text:find "^%%PDF" or not utf8.len(text) then
         report.reject(nil, nil, "save the plan as .xlsx, .ods or CSV in UTF-8", "this file format is not supported")
     end
+    -- Convert all kinds of line ending to "\n".
     text = text:gsub("\r\r?\n?", { ["\r\r"] = "\n\n", ["\r"] = "\n", ["\r\n"] = "\n", ["\r\r\n"] = "\n" })
     text = text:gsub("\27%[[%d;]*m", ""):gsub("[\0\26]", "") -- terminal colours, padding and DOS's end of file
     local control = text:find "[\1-\8\14-\31]"
     if control then
-        report.reject({ number = select(2, text:sub(1, control):gsub("\n", "")) + 1 }, nil, "delete it",
+        local _, line_breaks = text:sub(1, control):gsub("\n", "")
+        report.reject({ number = line_breaks + 1 }, nil, "delete it",
             "the line contains the control character %d", text:byte(control))
     end
     local mapping, rows = columns.parse_option(options.columns), new_rows(notes)
     local lines = csv.read(text, choose_separator(text, mapping), notes)
     if #lines == 0 then report.reject(nil, nil, "check that the file was saved", "the plan is empty") end
     local layout = find_layout(lines, mapping)
+    -- Without a layout, the text is not a table, so its lines are not split into cells.
     read_lines(layout and lines or whole_lines(text), layout, rows, options)
     rows:finish()
     return rows
@@ -118,15 +123,16 @@ end
 
 --- Returns two values. The first is a function that checks whether the --sheet option selects a sheet. The second is a
 --- table of the option's entries that have not matched a sheet yet. Each call of the function updates that table.
+--- The option is a comma-separated list of names or numbers. Without it, all visible sheets are selected.
 local function sheet_selector(option)
     local unmatched = {}
     for part in (option or ""):gmatch "[^,]+" do unmatched[words.fold(words.trim(part))] = part end
     local wanted = {}
     for key in pairs(unmatched) do wanted[key] = true end
-    return function(each, index)
-        if not option then return not each.hidden end
-        local name = words.fold(each.name)
-        if name == words.fold(words.trim(option)) then
+    return function(workbook_sheet, index)
+        if not option then return not workbook_sheet.hidden end
+        local name = words.fold(workbook_sheet.name)
+        if name == words.fold(words.trim(option)) then -- The whole option is one name, which may contain commas.
             for key in pairs(wanted) do unmatched[key] = nil end
             return true
         end
@@ -140,28 +146,30 @@ end
 --- exactly one visible sheet looks like a plan.
 local function choose_sheets(url, options, mapping, notes)
     local is_wanted, unmatched = sheet_selector(options.sheet)
-    local all, names, filled = require("engine.plan.workbook").read(url, is_wanted), {}, {}
+    -- All sheets are listed, but only the wanted ones have lines.
+    local all, names, with_text = require("engine.plan.workbook").read(url, is_wanted), {}, {}
     for index, each in ipairs(all) do
         names[index] = each.name
-        if #each.lines > 0 then filled[#filled + 1] = each end
+        if #each.lines > 0 then with_text[#with_text + 1] = each end
     end
     if next(unmatched) then
+        local missing_name = unmatched[next(unmatched)]
         report.reject("--sheet", nil, "choose one of them", "there is no sheet %s; the sheets are %s",
-            report.quote(select(2, next(unmatched))), report.list(names))
+            report.quote(missing_name), report.list(names))
     end
     local by_name = {}
-    for _, each in ipairs(filled) do
+    for _, each in ipairs(with_text) do
         if words.fold(each.name) == words.fold(options.sheet or "") then by_name[#by_name + 1] = each end
     end
     if #by_name == 1 and options.sheet then return by_name end -- If --sheet matches a name and a number, the name wins.
-    if #filled == 0 then
+    if #with_text == 0 then
         report.reject(nil, nil, "choose a sheet that is hidden with --sheet",
             "no visible sheet has any text; the sheets are %s", report.list(names))
     end
-    if options.sheet then return filled end
+    if options.sheet then return with_text end
     local plans, plan_names = {}, {}
-    for _, each in ipairs(filled) do
-        if #filled == 1 or columns.find_header(each.lines, mapping) or grid.looks_typed(each.lines)
+    for _, each in ipairs(with_text) do
+        if #with_text == 1 or columns.find_header(each.lines, mapping) or grid.looks_typed(each.lines)
             or grid.infer(each.lines) then
             plans[#plans + 1], plan_names[#plans + 1] = each, each.name
         end
@@ -190,8 +198,8 @@ function M.read_workbook(url, options, notes)
     local sheets = choose_sheets(url, options, mapping, notes)
     for _, each in ipairs(sheets) do
         if each.hidden_line then notes:note(each.hidden_line, nil, "hidden lines were read like the others") end
-        read_lines(each.lines, find_layout(each.lines, mapping), rows, options,
-            #sheets > 1 and words.clean(each.name) or nil)
+        local section = #sheets > 1 and words.clean(each.name) or nil -- With several sheets, each names a section.
+        read_lines(each.lines, find_layout(each.lines, mapping), rows, options, section)
     end
     rows:finish()
     return rows
@@ -221,9 +229,10 @@ function M.is_list(source, options)
     if options.columns or options.hall then return true end
     if first.seats ~= nil then return false end
     local names = member_names { first }
-    local at = columns.of_header(names, {}, 0).at
+    local at = columns.of_header(names, {}, 0).at -- Treat the first object's member names as a table's header.
+    -- Without rows, each seat must be a whole label. An object with `labels` comes from seats.io instead.
     if not at.row then return at.seat ~= nil and type(first[names[at.seat]]) == "string" and first.labels == nil end
-    if at.last or at.count then return true end
+    if at.last or at.count then return true end -- Each object has a range or a number of seats.
     if not at.seat then return false end
     for _, object in ipairs(source) do
         local name = type(object) == "table" and object[names[at.row]]
@@ -252,12 +261,13 @@ function M.read_list(source, options, notes)
     local lines, used = {}, {}
     for role, column in pairs(layout.at) do used[column] = role end
     for i, object in ipairs(source) do
-        local line = { number = i, item = true }
+        local line = { number = i, item = true } -- `item` makes messages say "item 3" instead of "line 3".
         if type(object) ~= "table" or not next(object) then
             report.reject(line, nil, 'write an object such as {"row":"A","seat":1}', "this is not a seat")
         end
         for column, name in ipairs(names) do
             local value = object[name]
+            -- A nested value is an error in a member that has a role, except for the optional alias.
             if type(value) == "table" and used[column] and used[column] ~= "alias" then
                 report.reject(line, nil, "write text or a number", "the member %s is a list or an object",
                     report.quote(name))

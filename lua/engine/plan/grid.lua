@@ -59,7 +59,7 @@ function M.detect(lines, layout)
     local at, names = layout.at, layout.names
     local row = at.row or at.table
     if not row or at.first or at.last or at.label or at.x then return end
-    local cells = {}
+    local cells = {} -- The columns that may hold seats: the seat column, and those without a name of their own.
     for column = at.seat or row + 1, width_of(lines) do
         local name = names[column] or ""
         local is_numbered = layout.ruler and layout.ruler[column]
@@ -69,26 +69,27 @@ function M.detect(lines, layout)
             break
         end
     end
-    local kinds, previous, repeats, filled = cell_kinds(), nil, 0, false
+    local kinds, previous, repeats, has_wide_line = cell_kinds(), nil, 0, false
     local last = math.min(#lines, layout.header + SAMPLE_LINES)
     for i = layout.header + 1, #cells > 1 and last or 0 do
         local line, extra = lines[i], 0 -- `extra` counts the seats outside the seat column.
         for _, column in ipairs(cells) do
             local kind = column ~= at.seat and kinds[line[column] or ""].kind
-            if kind == "range" then
+            if kind == "range" then -- A range has at least two seats.
                 extra = extra + 2
             elseif IS_SEAT[kind] or kind == "letter" then
                 extra = extra + 1
             end
         end
-        if extra >= 2 then filled = true end
-        local key = table.concat(line, "\0", 1, math.min(#line, row))
+        if extra >= 2 then has_wide_line = true end
+        local key = table.concat(line, "\0", 1, math.min(#line, row)) -- The cells up to the row's name.
         if key == previous then repeats = repeats + 1 end
         previous = key
     end
     -- If most lines repeat the row of the line above, the table has one line per seat and is not a grid.
     local has_line_per_row = 2 * repeats < last - layout.header
-    if layout.ruler or filled and has_line_per_row then layout.cells = cells end
+    -- `layout.ruler` is set if the header itself has seat numbers.
+    if layout.ruler or has_wide_line and has_line_per_row then layout.cells = cells end
 end
 
 --- Returns whether the lines look like typed seat ranges, such as "A 1-24", rather than a grid with one cell per seat.
@@ -103,7 +104,7 @@ function M.looks_typed(lines)
         for column, cell in ipairs(line) do
             for _, token in ipairs(cell:find "%d" and #cell < 200 and seat_numbers.tokenize(cell) or {}) do
                 local run = seat_numbers.item(token)
-                typed = typed or run ~= nil and run.first ~= nil
+                typed = typed or run ~= nil and run.first ~= nil -- The token is a range such as "1-24".
             end
             -- Adjacent cells such as "3-1" and "3-2" are seat labels of row 3, not ranges.
             local row = cell:match "^(%d+%-)%d+$"
@@ -122,6 +123,7 @@ local function drawn_lines(lines, kinds)
         for column, cell in ipairs(line) do
             local kind = kinds[cell].kind
             if kind ~= "gap" then filled, from = filled + 1, from or column end
+            -- A letter counts as a seat unless it is the line's first filled cell, where it names the row.
             if IS_SEAT[kind] or kind == "letter" and column > from then seats = seats + 1 end
         end
         local is_lone_label = seats == 1 and filled == 1 and kinds[line[from]].kind == "label"
@@ -148,43 +150,45 @@ end
 --- `kinds` classifies each cell's text. A numeric column counts as row names if the next column does not continue its
 --- numbering, and its numbers do not repeat in consecutive lines.
 local function names_rows(drawn, column, kinds)
-    local numbers, repeated, apart = {}, false, false
+    local line_by_number, repeated, breaks_numbering = {}, false, false
     for i, line in ipairs(drawn) do
         local text = line[column] or ""
         local cell, following = kinds[text], kinds[line[column + 1] or ""]
         if (cell.kind == "letter" or cell.kind == "text") and not cell.wheelchair then return true end
         if cell.kind == "label" and (following.kind == "number" or following.kind == "mark") then return true end
+        -- The first line is skipped if it is a header with seat numbers (a ruler).
         if cell.kind == "number" and (i > 1 or not is_ruler(drawn, kinds)) then
             local step = following.kind == "number"
                 and tonumber(following.runs[1].number) - tonumber(cell.runs[1].number)
-            if numbers[text] and line.number == numbers[text] + 1 then repeated = true end
-            numbers[text] = line.number
+            if line_by_number[text] and line.number == line_by_number[text] + 1 then repeated = true end
+            line_by_number[text] = line.number
             local continues = step == 1 or step == -1 or step == 2 or step == -2
-            if not continues then apart = true end
+            if not continues then breaks_numbering = true end
         end
     end
-    return apart and not repeated
+    return breaks_numbering and not repeated
 end
 
 --- Returns whether the numbers in neighbouring cells look like seat numbers: at least two thirds of the pairs differ by
 --- at most two. In a table without a header, neighbouring numbers are unrelated. One or two numbers per line are too
 --- little evidence, so some line must have three numbers, or a cell that is neither a number nor a gap.
-local function is_consecutive(drawn, from, kinds)
-    local near, far, has_evidence = 0, 0, false
-    for _, line in ipairs(drawn) do
+--- `kinds` is a cache from cell_kinds().
+local function is_consecutive(lines, first_column, kinds)
+    local near_pairs, far_pairs, has_evidence = 0, 0, false
+    for _, line in ipairs(lines) do
         local previous, numbers = nil, 0
-        for column = from, #line do
+        for column = first_column, #line do
             local cell = kinds[line[column]]
             local number = cell.kind == "number" and tonumber(cell.runs[1].number)
             if number and previous then
-                if math.abs(number - previous) <= 2 then near = near + 1 else far = far + 1 end
+                if math.abs(number - previous) <= 2 then near_pairs = near_pairs + 1 else far_pairs = far_pairs + 1 end
             end
             if number then numbers = numbers + 1 end
             previous = number
             if numbers >= 3 or not number and cell.kind ~= "gap" then has_evidence = true end
         end
     end
-    return near >= 2 * far and has_evidence
+    return near_pairs >= 2 * far_pairs and has_evidence
 end
 
 --- Works out the layout of a grid without a header. Returns nil if the lines are not a grid.
@@ -207,7 +211,9 @@ function M.infer(lines)
             at.section, at.row = first, first + 1
         end
     end
-    local layout, from = columns.of_roles(at), (at.row or first - 1) + 1
+    local layout = columns.of_roles(at)
+    local from = (at.row or first - 1) + 1 -- The first column with seats.
+    -- The first line is a header with seat numbers (a ruler) if marks follow below it, or if it has no row name.
     if #drawn > 1 and (is_ruler(drawn, kinds) or at.row and drawn[1][at.row] == "") then
         layout.ruler, layout.names = {}, drawn[1]
         for column = from, #drawn[1] do layout.ruler[column] = columns.ruler_number(drawn[1][column]) end
@@ -229,7 +235,8 @@ local function check_sequence(entries, line, notes)
                 report.quote(a.text))
         elseif tonumber(a.number or "") and tonumber(b.number or "") then
             local distance = math.abs(tonumber(b.number) - tonumber(a.number))
-            step = step or math.min(distance, 2)
+            step = step or math.min(distance, 2) -- The first two seats show whether the numbers rise by 1 or by 2.
+            -- If they differ by 2 across an aisle, a seat may be missing there, so that is reported too.
             if distance > step or i == 2 and entries[i].aisle_before and distance == 2 then
                 notes:note(line, entries[i].column, "the seat numbers jump from %s to %s", a.number, b.number)
             end
@@ -246,7 +253,7 @@ end
 ---@param notes PlanReport
 ---@return fun(line: PlanLine, row: string, parsed: table<string, SeatRun[]|false>): GridSeat[]
 function M.reader(lines, layout, notes)
-    local kinds, ruler = cell_kinds(), layout.ruler
+    local kinds, ruler = cell_kinds(), layout.ruler -- `ruler` has the seat numbers in the header, if there are any.
     local marks, ones, letters, others = 0, 0, 0, 0
     for _, line in ipairs(lines) do
         for column = layout.cells[1], math.min(#line, layout.cells[#layout.cells]) do
@@ -257,7 +264,8 @@ function M.reader(lines, layout, notes)
             elseif IS_SEAT[kind] then others = others + 1 end
         end
     end
-    -- The most common kind of cell decides how the grid is read. In a grid that has only ones, each "1" is a mark.
+    -- The most common kind of cell decides whether the seats are marks such as "x", letters, or numbers. In a grid that
+    -- has only ones, each "1" is a mark.
     local only_ones = marks + letters + others == 0
     local marked = only_ones or marks > ones + others + letters // 2
     local has_numbered_header = ruler and tonumber(select(2, next(ruler)) or "")
@@ -268,6 +276,7 @@ function M.reader(lines, layout, notes)
             "the grid has marks instead of seat numbers, so each row was numbered from 1, from left to right")
     end
 
+    -- Returns the seat for a cell with a mark, or nil. Without a ruler, its number is `position`, counted in its row.
     local function marked_run(line, column, position)
         local text, cell = line[column], kinds[line[column]]
         if not (cell.mark or cell.wheelchair or only_ones and text == "1") then return nil end
@@ -295,9 +304,10 @@ function M.reader(lines, layout, notes)
             local cell = kinds[text]
             -- A repeated row name counts as a gap. Many grids have one in the aisle or on the right.
             if cell.kind == "gap" or text == row and not could_be_seat(cell) then
-                gap = #entries > 0 or nil
+                gap = #entries > 0 or nil -- A gap before the first seat is not an aisle.
             else
                 local runs
+                -- In a grid of letters, the cell must be a letter too. In a grid of numbers, it must not be one.
                 if marked then
                     runs = marked_run(line, column, #entries + 1)
                 elseif (cell.runs and cell.runs[1].letters or false) == lettered and cell.kind ~= "text" then

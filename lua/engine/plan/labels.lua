@@ -91,6 +91,7 @@ local function is_counted(ranges, label)
     local prefix, number = label:match("^(.-)(%d+)$")
     for _, range in ipairs(ranges[prefix] or {}) do
         local n = math.tointeger(number)
+        -- Comparing the text excludes leading zeros, because "A01" is a different label from "A1".
         if n and tostring(n) == number and n >= range[1] and n <= range[2] then return true end
     end
     return false
@@ -120,6 +121,7 @@ local function is_unique(rows, prefix_of, taken)
 end
 
 --- Returns whether seat labels are unambiguous without a dash between the row name and the seat number, as in "A1".
+--- Rows marked `joined` are not checked, because the plan itself already writes their labels without a dash.
 local function can_join(rows)
     for _, row in ipairs(rows) do
         if row.name:find("%d$") and not row.joined then return false end
@@ -151,7 +153,7 @@ local function section_texts(rows)
     for _, row in ipairs(rows) do
         if not texts[row.section] then
             local text = clean(row.section)
-            if #text > SECTION_BYTES then
+            if #text > SECTION_BYTES then -- Truncate it without splitting a UTF-8 character.
                 text = text:sub(1, (utf8.offset(text, 0, SECTION_BYTES + 1) or SECTION_BYTES + 1) - 1)
             end
             local name, n = text, 1
@@ -175,14 +177,14 @@ local function choose_form(rows, taken)
         end
         return false
     end
-    local in_front = many_sections() and function(row) return sections[row.section] .. "-" end
+    local section_prefix = many_sections() and function(row) return sections[row.section] .. "-" end
         or function() return "" end
     local names = {}
     for _, row in ipairs(rows) do names[row] = clean(row.name) .. (row.joined and "" or dash) end
-    local forms = {
+    local forms = { -- The labels look like "A1", "Stalls-A1", "2-A1" (for the second row named A) and "Stalls-2-A1".
         function(row) return names[row] end,
         function(row) return sections[row.section] .. "-" .. names[row] end,
-        function(row) return in_front(row) .. block[row] .. "-" .. names[row] end,
+        function(row) return section_prefix(row) .. block[row] .. "-" .. names[row] end,
         function(row) return sections[row.section] .. "-" .. block[row] .. "-" .. names[row] end,
     }
     for _, form in ipairs(forms) do
@@ -201,10 +203,10 @@ function M.give(rows, taken, notes)
     for _, row in ipairs(rows) do
         if type(row.seats) == "table" and not row.checked then check_numbers(row, notes) end
     end
-    local form = choose_form(rows, taken)
+    local prefix_of = choose_form(rows, taken)
     for _, row in ipairs(rows) do
-        local prefix = form(row)
-        if #prefix + 8 > LABEL_BYTES_MAX then
+        local prefix = prefix_of(row)
+        if #prefix + 8 > LABEL_BYTES_MAX then -- Leave 8 bytes for the seat number.
             report.reject(row.where, nil, "shorten it", "the row's name %s is too long for a seat's label",
                 report.quote(row.name))
         end

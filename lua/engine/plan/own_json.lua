@@ -186,7 +186,7 @@ local function read_row(source, i, section, notes)
     local row_section = optional(row.section, "string", "row %s: section", row.name)
     local out = { name = row.name, section = row_section or section or "main", where = ("row %d"):format(i) }
     row.seats = whole(row.seats)
-    if math.type(row.seats) == "integer" then
+    if math.type(row.seats) == "integer" then -- `seats` is either the number of seats or a list of them.
         notes:count(row.seats)
         numbered_row(row, out, row.seats)
     else
@@ -240,7 +240,7 @@ end
 ---@return table[] areas
 function M.read(source, notes)
     local rows, areas = {}, {}
-    if #source > 0 then source = { rows = source } end
+    if #source > 0 then source = { rows = source } end -- A plan may be just a list of rows.
     known_keys(source, TOP_KEYS, "the plan")
     for i, section in ipairs(list_of(source.sections, "sections")) do
         need(section, "table", "section %d", i)

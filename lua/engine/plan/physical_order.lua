@@ -34,18 +34,20 @@ end
 local function along_line(seats, from, to)
     local dx, dy = to.x - from.x, to.y - from.y
     local length = math.sqrt(dx * dx + dy * dy)
-    local at, line, gaps, off = {}, {}, {}, 0
+    local sort_key, line, gaps = {}, {}, {}
+    local deviation = 0 -- The largest distance of a seat from the line.
     for i, seat in ipairs(seats) do
-        at[seat] = { ((seat.x - from.x) * dx + (seat.y - from.y) * dy) / length, i }
-        off = math.max(off, math.abs((seat.x - from.x) * dy - (seat.y - from.y) * dx) / length)
+        local distance_along = ((seat.x - from.x) * dx + (seat.y - from.y) * dy) / length
+        sort_key[seat] = { distance_along, i } -- The original index breaks ties.
+        deviation = math.max(deviation, math.abs((seat.x - from.x) * dy - (seat.y - from.y) * dx) / length)
         line[i] = seat
     end
     table.sort(line, function(a, b)
-        if at[a][1] ~= at[b][1] then return at[a][1] < at[b][1] end
-        return at[a][2] < at[b][2]
+        if sort_key[a][1] ~= sort_key[b][1] then return sort_key[a][1] < sort_key[b][1] end
+        return sort_key[a][2] < sort_key[b][2]
     end)
     for i = 1, #line - 1 do gaps[i] = distance(line[i], line[i + 1]) end
-    return off <= STRAIGHT * median(gaps) and line or nil
+    return deviation <= STRAIGHT * median(gaps) and line or nil
 end
 
 --- Puts the seats into square buckets, so that near seats can be found without comparing all pairs.
@@ -55,6 +57,7 @@ local function make_grid(seats)
         left, right = math.min(left, seat.x), math.max(right, seat.x)
         low, high = math.min(low, seat.y), math.max(high, seat.y)
     end
+    -- A bucket is twice as wide as the average spacing of the seats, whether they lie along a line or fill the area.
     local size = math.max((right - left) / #seats, (high - low) / #seats,
         math.sqrt((right - left) * (high - low) / #seats)) * 2
     local grid = { size = size, left = left, low = low }
@@ -72,6 +75,7 @@ end
 local function near_links(seats)
     local grid, links, least = make_grid(seats), {}, {}
     for i, seat in ipairs(seats) do
+        -- Compare the seat with the seats in its own grid cell and in the eight cells around it.
         local cx, cy = (seat.x - grid.left) // grid.size, (seat.y - grid.low) // grid.size
         for x = cx - 1, cx + 1 do
             for y = cy - 1, cy + 1 do
@@ -89,7 +93,7 @@ local function near_links(seats)
     for _, d in pairs(least) do nearest[#nearest + 1] = d end
     local step = median(nearest) / 20 -- Distances are rounded to multiples of this, as drawings are imprecise.
     for _, link in ipairs(links) do link[4] = step > 0 and link[3] // step or link[3] end
-    table.sort(links, function(a, b)
+    table.sort(links, function(a, b) -- By the rounded distance [4], then the difference of the indexes, then the index.
         if a[4] ~= b[4] then return a[4] < b[4] end
         if a[2] - a[1] ~= b[2] - b[1] then return a[2] - a[1] < b[2] - b[1] end
         return a[1] < b[1]
@@ -101,9 +105,9 @@ end
 --- `seats`, from one end to the other.
 local function chains_of(seats)
     local links, median_gap = near_links(seats)
-    local joined, root = {}, {}
-    for i = 1, #seats do joined[i], root[i] = {}, i end
-    local function find(i)
+    local neighbours, root = {}, {}
+    for i = 1, #seats do neighbours[i], root[i] = {}, i end
+    local function chain_id(i) -- Union-find: returns the seat that represents the chain of seat `i`.
         while root[i] ~= i do
             root[i] = root[root[i]]
             i = root[i]
@@ -111,21 +115,22 @@ local function chains_of(seats)
         return i
     end
     for _, link in ipairs(links) do
-        local a, b = link[1], link[2]
-        if link[3] <= AISLE * median_gap and #joined[a] < 2 and #joined[b] < 2 and find(a) ~= find(b) then
-            table.insert(joined[a], b)
-            table.insert(joined[b], a)
-            root[find(a)] = find(b)
+        local a, b, gap = link[1], link[2], link[3]
+        -- Link the seats if no aisle is between them, and they are at the ends of two different chains.
+        if gap <= AISLE * median_gap and #neighbours[a] < 2 and #neighbours[b] < 2 and chain_id(a) ~= chain_id(b) then
+            table.insert(neighbours[a], b)
+            table.insert(neighbours[b], a)
+            root[chain_id(a)] = chain_id(b)
         end
     end
     local chains, seen = {}, {}
     for i = 1, #seats do
-        if not seen[i] and #joined[i] < 2 then
+        if not seen[i] and #neighbours[i] < 2 then -- Walk each chain from one of its ends.
             local chain, at = {}, i
             while at do
                 seen[at], chain[#chain + 1] = true, at
                 local next_one
-                for _, k in ipairs(joined[at]) do
+                for _, k in ipairs(neighbours[at]) do
                     if not seen[k] then next_one = k end
                 end
                 at = next_one
@@ -141,7 +146,8 @@ end
 local function chain(seats, pieces)
     local out, last = {}, nil
     while #pieces > 0 do
-        local best, reversed, least = 1, pieces[1][1] > pieces[1][#pieces[1]], math.huge
+        local best, least = 1, math.huge
+        local reversed = pieces[1][1] > pieces[1][#pieces[1]] -- Start the first chain at its lower-indexed end.
         local candidates = last and math.min(#pieces, 200) or 0 -- The limit avoids quadratic time.
         for i = 1, candidates do
             local piece = pieces[i]
@@ -168,7 +174,7 @@ function M.arrange(seats)
     table.move(order, 1, #order, 1, seats)
     local gaps = {}
     for i = 1, #seats - 1 do gaps[i] = distance(seats[i], seats[i + 1]) end
-    local usual = median(table.move(gaps, 1, #gaps, 1, {}))
+    local usual = median(table.move(gaps, 1, #gaps, 1, {})) -- Use a copy, because `median` sorts its list.
     for i, gap in ipairs(gaps) do
         if usual > 0 and gap > AISLE * usual then seats[i].aisle_after = true end
     end

@@ -33,13 +33,13 @@ local function text_of(object, name, where)
 end
 
 --- Returns an object's absolute coordinates, given those of its parent. A missing coordinate counts as 0.
-local function position_of(object, dx, dy, where, notes)
+local function position_of(object, parent_x, parent_y, where, notes)
     local position = type(object.position) == "table" and object.position or {}
     local x, y = tonumber(position.x), tonumber(position.y)
     if object.position ~= nil and not (x and y) then
         notes:note(where, nil, "a position is not a pair of numbers; what is missing was read as 0")
     end
-    return (x or 0) + dx, (y or 0) + dy
+    return (x or 0) + parent_x, (y or 0) + parent_y
 end
 
 --- Converts a pretix seat. `x` and `y` are the coordinates of its row.

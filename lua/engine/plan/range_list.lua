@@ -45,14 +45,16 @@ end
 local function starts_seats(tokens, i, runs, after)
     local first, before = runs[1], tokens[i - 1]
     if first.letters or first.unusual then return false end
-    if first.row then return first.first ~= nil or #runs > 1 end
+    local starts_with_range = first.first ~= nil -- Only a range such as 1-24 has the field `first`.
+    if first.row then return starts_with_range or #runs > 1 end -- Labels such as "A1-A6" or "A1, A2" are seats.
     if not before or is_word(words.ROW, before) then return false end -- These numbers name rows.
     if tokens[after] == ":" and is_range(tokens[after + 1]) then return false end -- So does 3 in "Stalls 3: 1-24".
-    if first.first then return true end
+    if starts_with_range then return true end
     local second, has_range = runs[2], false
     for _, run in ipairs(runs) do has_range = has_range or run.first ~= nil end
     if has_range then -- In "Stalls 12;1-10", "Stalls 12 1, 3-4" and "Stalls, 12, 1-10", 12 is the row.
-        if tokens[i + 1] ~= "," then return before == ":" and tokens[i + 1] == ";" end
+        if tokens[i + 1] ~= "," then return before == ":" and tokens[i + 1] == ";" end -- In "A: 1; 3-4", 1 is a seat.
+        -- Between commas, a number is the row if a range follows that does not start above it.
         return before ~= "," or not second.first or (tonumber(first.number) or 0) < second.first
     end
     local near = 0 -- Counts adjacent numbers that differ by at most 2. Larger jumps suggest table columns, not seats.
@@ -72,9 +74,10 @@ local function marked_runs(tokens)
     local i, blocks, runs, count = #tokens, {}, {}, 0
     -- Skip back over drawn seats such as "xxx" or "xx_xx", and over a single "_", "." or "|".
     while i > 0 and (tokens[i]:find "^[_%.%-]*[xX][xX_%.%-]*$" or tokens[i]:find "^[_%.|]$") do i = i - 1 end
+    -- In "X xxx xxx", the capital X is the row's name and not a seat.
     if i == 0 and #tokens > 1 and tokens[1]:find "^X" and tokens[2]:find "^x" then i = 1 end
     local drawing = table.concat(tokens, " ", i + 1)
-    if not drawing:find "[xX][xX]" then drawing = drawing:gsub(" ", "") end
+    if not drawing:find "[xX][xX]" then drawing = drawing:gsub(" ", "") end -- In "x x x", spaces are not aisles.
     for block in drawing:gmatch "[xX]+" do blocks[#blocks + 1] = #block end
     for k, size in ipairs(blocks) do
         runs[k] = { first = count + 1, last = count + size, step = 1, format = "%d", aisle_before = k > 1 }
@@ -93,17 +96,17 @@ local function find_seats(tokens, line, notes)
         if runs[1] and starts_seats(tokens, i, runs, after) then return i, runs, after end
         i = #runs > 20 and after or i + 1 -- Skip a long list of seats, to avoid quadratic time.
     end
-    for k = 1, #tokens do
+    for k = 1, #tokens do -- There are no seat numbers, so look for seats with letters or for a number of seats.
         local run, before = seat_numbers.item(tokens[k]), tokens[k - 1] or ""
         local follows_row = before == ":" or before:find "^%d+$"
         if run and run.letters and run.first and (run.row or follows_row) then -- "1A-1F" or "Row 1: A-F"
             return k, seat_numbers.scan(tokens, k)
-        elseif k > 1 and tokens[k]:find "^[1-9]%d?%d?%d?$" and is_word(words.SEAT, tokens[k + 1]) then
+        elseif k > 1 and tokens[k]:find "^[1-9]%d?%d?%d?$" and is_word(words.SEAT, tokens[k + 1]) then -- "24 seats"
             notes:note(line, nil, "the line gives a number of seats, so they were numbered from 1")
             return k, { seat_numbers.item("1-" .. tokens[k]) }, k + 2
         end
     end
-    local runs, start = marked_runs(tokens)
+    local runs, start = marked_runs(tokens) -- "xxx xxx"
     if runs then
         notes:note(line, nil, "the line has marks instead of seat numbers, so they were numbered from 1")
         return start, runs, #tokens + 1
@@ -142,6 +145,7 @@ local function row_names(tokens, last, line, notes)
         table.move(part, 1, #part, #names + 1, names)
         if #names > 1000 then reject(line, nil, "use several lines", "the line names more than 1000 rows") end
     end
+    -- Tell the user about several rows, unless the line says so clearly, as in "Rows 1-5".
     if #names > 1 and not (is_word(words.ROW, tokens[first - 1]) and tokens[first]:find "%d") then
         notes:note(line, nil, "the line was read as the rows %s", table.concat(names, " "))
     end
@@ -155,18 +159,19 @@ local function is_filler(tokens, i)
     return is_word(words.SEAT, token) or i > 1 and is_word(words.ROW, token)
 end
 
---- Splits the text before the seats, such as "Stalls Row B:", into a section (or nil) and a list of rows.
+--- Splits the text before the seats, such as "Stalls Row B:", into a section (or nil) and a list of rows. The seats
+--- begin at token `start`, and `run` is the first seat or range.
 local function read_name(text, tokens, start, run, line, notes)
     local last = start - 1
     while last > 0 and is_filler(tokens, last) do last = last - 1 end
-    local names, first
-    if run.row and words.fold(tokens[last] or "") ~= words.fold(run.row) then
+    local names, first -- The names of the rows, and the index of the first token that is not part of the section.
+    if run.row and words.fold(tokens[last] or "") ~= words.fold(run.row) then -- Only labels such as A1 name the row.
         if words.is_row_name(tokens[last] or "") and (last == 1 or is_word(words.ROW, tokens[last - 1])) then
             reject(line, nil, "correct the row or the seats", "%s is not in row %s", quote(run.text),
                 quote(tokens[last]))
         end
         names, first = { run.row }, last + 1
-    elseif last == 0 then
+    elseif last == 0 then -- Nothing precedes the seats, so the row has no name.
         names, first = { "" }, 1
     else
         names, first = row_names(tokens, last, line, notes)
@@ -224,7 +229,7 @@ local function read_remark(list, is_aside, part, line, notes)
         part[flag] = true
         notes:note(line, nil, "%s made %d seats %s", quote(text), seat_numbers.count(part.runs), flag)
     elseif count and count == seat_numbers.count(part.runs) then
-        return
+        return -- The remark only confirms the number of seats.
     elseif like_seats and not is_informal then
         reject(line, nil, "put commas between seats, as in 1-12, 14, and put a remark in parentheses",
             "%s after the seats was not understood", quote(text))
@@ -290,13 +295,13 @@ local function has_flag(part) return part.accessible or part.companion or part.r
 --- Builds a row from `parts`. Each part has `runs`, a list of seats and seat ranges, and the category and flags that
 --- apply to them.
 local function build_row(name, section, parts, line, notes)
-    local row, only = { name = name, section = section, where = line }, parts[1]
+    local row, first_part = { name = name, section = section, where = line }, parts[1]
     for _, part in ipairs(parts) do notes:count(seat_numbers.count(part.runs)) end
-    local run = only.runs[1]
-    local is_simple_range = #parts == 1 and #only.runs == 1 and run.step == 1 and run.format == "%d"
-    if is_simple_range and not has_flag(only) then -- Store it as a seat count.
+    local run = first_part.runs[1]
+    local is_simple_range = #parts == 1 and #first_part.runs == 1 and run.step == 1 and run.format == "%d"
+    if is_simple_range and not has_flag(first_part) then -- Store it as a seat count.
         row.seats, row.first = run.last - run.first + 1, run.first
-        row.aisles, row.category = {}, only.category or "default"
+        row.aisles, row.category = {}, first_part.category or "default"
         return row
     end
     local seats, seen = {}, {}
@@ -329,7 +334,8 @@ local function build_row(name, section, parts, line, notes)
             end
         end
     end
-    row.seats, row.checked, row.joined = seats, true, run.row and run.letters
+    row.seats, row.checked = seats, true
+    row.joined = run.row and run.letters -- Labels such as "1A" have no dash between the row and the seat.
     return row
 end
 
@@ -342,8 +348,9 @@ local function read_line(text, line, section, notes)
     local own_section, names = read_name(text, tokens, start, runs[1], line, notes)
     local rows, parts, label_row = {}, {}, runs[1].row
     section = words.clean(own_section or section)
-    while true do
+    while true do -- Each iteration reads one part: a list of seats, and the remarks that apply to them.
         parts[#parts + 1] = { runs = runs }
+        -- `following` is the token at which more seats start, and `next_row` is set if they are in another row.
         local following, next_row = read_remarks(tokens, after, parts[#parts], line, notes)
         if following then
             runs, after = seat_numbers.scan(tokens, following)
@@ -353,7 +360,7 @@ local function read_line(text, line, section, notes)
             if #runs == 0 then reject(line, nil, LINE_HINT, "%s has no seats", quote(tokens[following])) end
             if not next_row and runs[1].row ~= label_row then next_row = runs[1].row end -- as in "A1-A6, B1-B6"
         end
-        if next_row or not following then
+        if next_row or not following then -- The current row is complete.
             for _, name in ipairs(names) do rows[#rows + 1] = build_row(name, section, parts, line, notes) end
             if not following then return rows, own_section ~= nil end
             names, parts, label_row = { next_row }, {}, runs[1].row
@@ -366,6 +373,7 @@ end
 --- budget.
 local function plain_line_reader(notes)
     local parts_of = words.memo(function(seats)
+        -- A final number after a space, as in "1-12 45", may be a remark, so leave that line to the full parser.
         local runs = not seats:find "%d +%d+$" and seat_numbers.read(seats)
         return runs and { { runs = runs } } or false
     end)
@@ -382,12 +390,13 @@ end
 --- words.classify, and `after_rows` is true if an earlier line had seats.
 local function is_unreadable_row(kind, name, text, after_rows, is_comment)
     if kind == "row" then return true end
-    if kind == "title" and after_rows and text:find "%d$" then return true end
+    if kind == "title" and after_rows and text:find "%d$" then return true end -- It ends like a list of seats.
     if kind == "total" or kind == "rule" or is_comment then return false end
     return name:find "[^%s,;][,;\t][^%s,;]" ~= nil -- Cells such as "a,b" belong to a table.
 end
 
---- Returns whether a line without seats names the section below it. The arguments are those of is_unreadable_row.
+--- Returns whether a line without seats names the section below it. `kind` and `name` come from words.classify, and
+--- `after_rows` is true if an earlier line had seats.
 local function is_heading(kind, name, after_rows)
     if kind ~= "title" then return kind == "section" end
     local is_prose = after_rows and name:find "^%l%S*%s+%S+%s" -- three or more words that start in lower case
@@ -400,7 +409,9 @@ end
 ---@param section string the section of the rows above the first heading
 ---@return boolean found false if no line has seats
 function M.read(lines, rows, section)
-    local notes, seen, found, heading, failed = rows.notes, {}, false, nil, nil
+    local notes, seen, found = rows.notes, {}, false
+    local heading -- The latest heading, until a row has used it as its section.
+    local failed -- The first line that looks like a row but could not be read, as { line, text }.
     local read_plain_line = plain_line_reader(notes)
     local function ignore(line, text) notes:note(line, nil, "%s has no seats and was ignored", quote(text)) end
     for _, line in ipairs(lines) do
@@ -422,7 +433,7 @@ function M.read(lines, rows, section)
             end
             seen[key], rows.rows[#rows.rows + 1] = line, row
         end
-        if has_section then
+        if has_section then -- The line names its own section, so it does not use the heading.
             found = true
         elseif new_rows then
             if heading and heading.kind == "title" then
@@ -434,16 +445,18 @@ function M.read(lines, rows, section)
         elseif is_heading(kind, name, found) then
             if heading then ignore(heading.line, section) end
             section, heading = name, { line = line, kind = kind }
-        elseif kind ~= "rule" then
+        elseif kind ~= "rule" then -- A drawn line such as "-----" needs no warning.
             ignore(line, text)
         end
         if failed and found then break end
     end
-    if failed and failed[2]:find "[,;\t]%S" then
-        reject(failed[1], nil, "give a table a header such as section,row,seat, or map its columns with --columns",
-            "%s is neither a known header nor a row with its seats", quote(failed[2]))
-    elseif failed then
-        reject(failed[1], nil, LINE_HINT, "%s does not say which seats there are", quote(failed[2]))
+    if failed then
+        local line, text = failed[1], failed[2]
+        if text:find "[,;\t]%S" then -- It looks like a line of CSV.
+            reject(line, nil, "give a table a header such as section,row,seat, or map its columns with --columns",
+                "%s is neither a known header nor a row with its seats", quote(text))
+        end
+        reject(line, nil, LINE_HINT, "%s does not say which seats there are", quote(text))
     end
     if heading then ignore(heading.line, section) end
     return found

@@ -41,7 +41,7 @@ end
 ---@param text string
 ---@return string
 function M.quote(text)
-    if #text > QUOTE_BYTES_MAX then
+    if #text > QUOTE_BYTES_MAX then -- The pattern drops a final multibyte character, which may have been cut.
         text = text:sub(1, QUOTE_BYTES_MAX):gsub("[\192-\255][\128-\191]*$", "") .. "..."
     end
     return "'" .. text:gsub("%c+", " ") .. "'"

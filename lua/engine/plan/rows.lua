@@ -37,6 +37,7 @@ end
 ---@return PlanRows
 function M.new(notes)
     local shapes = {}
+    -- A cache from each seat number to the counter of its class.
     local by_number = setmetatable({}, { __index = function(known, number)
         local name = shape_of(number)
         shapes[name] = shapes[name] or { count = 0 }
@@ -84,7 +85,7 @@ function Rows:add(row, seat, line, column)
         report.reject(line, column, "give a label to every seat of the row, or to none",
             "only some seats of row %s have a label", report.quote(row.name))
     end
-    if number ~= "" and not label then
+    if number ~= "" and not label then -- Count each form of seat number, and keep examples to warn about rare forms.
         local shape = self.shape_by_number[number]
         shape.count = shape.count + 1
         if shape.count <= EXAMPLES_MAX then shape[shape.count] = { line = line, column = column, number = number } end
@@ -99,7 +100,7 @@ local function is_sorted_as_text(seats)
     for i = 2, #seats do
         local a, b = seats[i - 1].number, seats[i].number
         if a > b then return false end
-        jumps = jumps or #a > #b
+        jumps = jumps or #a > #b -- A longer number precedes a shorter one, as in 10, 2.
     end
     return jumps
 end
@@ -126,7 +127,7 @@ local function check_letter_order(row, notes)
     local seats = row.seats
     for i = 3, #seats do
         local a, b, c = seats[i - 2].number, seats[i - 1].number, seats[i].number
-        if (a .. b .. c):find "^%a%a%a$" and (a < b) ~= (b < c) then
+        if (a .. b .. c):find "^%a%a%a$" and (a < b) ~= (b < c) then -- Three letters that change direction.
             return notes:note(row.where, nil, "the seats of row %s are not in alphabetical order; their order was kept",
                 report.quote(row.name))
         end
@@ -134,17 +135,18 @@ local function check_letter_order(row, notes)
 end
 
 --- Puts a row's seats into physical order. If every seat has coordinates, these decide the order. Otherwise the order
---- of the seat numbers is checked, and corrected if the numbers were sorted as text (1, 10, 2).
+--- of the seat numbers is checked, and corrected if the numbers were sorted as text (1, 10, 2). Gaps in the numbers may
+--- become aisles. A row that was `drawn` as a grid is already in physical order.
 local function arrange(row, notes)
-    local placed, numbered = true, true
+    local all_have_coordinates, all_numeric = true, true
     for _, seat in ipairs(row.seats) do
-        placed = placed and seat.x ~= nil and seat.y ~= nil
-        numbered = numbered and seat.number:find "^%d+$" ~= nil
+        all_have_coordinates = all_have_coordinates and seat.x ~= nil and seat.y ~= nil
+        all_numeric = all_numeric and seat.number:find "^%d+$" ~= nil
     end
-    if placed then
-        if numbered then table.sort(row.seats, by_number) end -- So that the row starts at its low-numbered end.
+    if all_have_coordinates then
+        if all_numeric then table.sort(row.seats, by_number) end -- So that the row starts at its low-numbered end.
         physical_order.arrange(row.seats)
-    elseif numbered and not row.drawn then
+    elseif all_numeric and not row.drawn then
         if is_sorted_as_text(row.seats) then
             table.sort(row.seats, by_number)
             notes:note(row.where, nil, "row %s was sorted as text (1, 10, 2) and is now sorted by number",
@@ -158,7 +160,7 @@ end
 
 --- Adds a warning if a row has a single seat that may have been meant as a number of seats, such as 12 for 1-12.
 function Rows:note_single_seat(row)
-    if #row.seats ~= 1 or row.counted then return end
+    if #row.seats ~= 1 or row.counted then return end -- A row that was given as a range or count is unambiguous.
     local seat = row.seats[1]
     local other_rows_are_longer = self.seats >= 3 * #self.rows -- The average row has at least three seats.
     local like_count = not seat.label and seat.number ~= "1"
@@ -168,14 +170,15 @@ function Rows:note_single_seat(row)
     end
 end
 
---- Returns whether the seat numbers of a class (see shape_of) are rare enough in this plan to be probable mistakes.
+--- Returns whether one form of seat number, such as "plain" (12) or "suffix" (12A), is rare enough in this plan to be a
+--- probable mistake. shape_of lists the forms.
 function Rows:is_suspect(class)
     if class == "unusual" then return true end
     local count, plain = self.shapes[class].count, self.shapes.plain
     local under_a_third = 3 * count < self.seats
     -- Plain numbers are suspect only in a plan that also has seats with letters.
     if class == "plain" then return under_a_third and self.shapes.letter ~= nil end
-    return under_a_third or plain ~= nil and count <= plain.count
+    return under_a_third or plain ~= nil and count <= plain.count -- Rare, or no more common than plain numbers.
 end
 
 --- Sorts the seats of each row into physical order, and adds warnings about single-seat rows and unusual seat numbers.

@@ -37,12 +37,12 @@ for word in pairs(words.set "even evens gerade pair pairs paires par pares") do 
 ---@param text string
 ---@return string
 function M.plain_number(text)
-    if text:find "\239\188" then
+    if text:find "\239\188" then -- In UTF-8, the full-width digits 0 to 9 are these two bytes and one of 144 to 153.
         text = text:gsub("\239\188([\144-\153])", function(byte) return byte:byte() - 144 end)
     end
-    -- "1.2E+01"
-    local number = text:find "^%d+%.?%d*[eE]%+%d+$" and math.tointeger(tonumber(text))
-    return number and tostring(number) or text:match "^(%d+)%.0+$" or text
+    local number = text:find "^%d+%.?%d*[eE]%+%d+$" and math.tointeger(tonumber(text)) -- "1.2E+01"
+    if number then return tostring(number) end
+    return text:match "^(%d+)%.0+$" or text -- "12.0"
 end
 
 --- Classifies a word as one end of a range: "number" (12), "label" (A12), "lettered" (12A), "letters" (AB), or nil.
@@ -57,6 +57,7 @@ end
 --- Appends a word and its position to `tokens`. A word that completes a range such as "1 to 12" is merged into "1-12".
 local function push_token(tokens, word, at)
     local n = #tokens
+    -- If the last token is a word such as "to", classify its two sides. They must be of one kind, or as in "A1 to 6".
     local left = n >= 2 and THROUGH[tokens[n]] and end_kind(tokens[n - 1])
     local right = left and end_kind(word)
     if left and (left == right or left == "label" and right == "number") then
@@ -75,10 +76,12 @@ function M.tokenize(text)
     while at do
         local raw = text:match("^[^%s,;:|()%[%]+&]+", at) or text:sub(at, at)
         local word = raw
+        -- Normalize numbers such as "12.0" and "12.", and turn Unicode dashes, ".." and "~" into "-". The bytes 226
+        -- and 239 start the Unicode dashes and the full-width digits.
         if raw:find "[%.~\226\239]" then
             word = M.plain_number(raw):gsub("\226..", DASHES):gsub("%.%.+", "-"):gsub("~", "-"):gsub("(%d)%.$", "%1")
         end
-        local before, core, after = word:match "^(%-?)(.-)(%-?)$"
+        local before, core, after = word:match "^(%-?)(.-)(%-?)$" -- A dash at either end becomes its own token.
         if before ~= "" then push_token(tokens, before, at) end
         push_token(tokens, core, at + #before)
         if after ~= "" then push_token(tokens, after, at + #raw - 1) end
@@ -141,7 +144,8 @@ function M.item(token)
     -- A seat with a letter instead of a number: "C".
     if token:find "^%a$" then return { text = token, number = token, letters = true } end
     local run = parse_range(token)
-    if run or not token:find "%d" or words.is_date(token) then return run end
+    if run then return run end
+    if not token:find "%d" or words.is_date(token) then return nil end
     local row
     -- A row and a seat number: "A12", "A-12" or "A12b".
     row, number = token:match("^(" .. LETTERS .. ")%-?(%d+%a?)$")
@@ -181,11 +185,11 @@ end
 --- Parses the seat or range at token `i`, with an optional "odd" or "even". Returns the SeatRun and the next token's
 --- index. Returns nil if no seat starts there.
 local function run_at(tokens, i)
-    local parity, at = parity_at(tokens, i)
+    local parity, at = parity_at(tokens, i) -- "odd 1-11"
     local run = M.item(tokens[at])
     if not run then return nil end
     at = at + 1
-    if not parity and run.first then parity, at = parity_at(tokens, at) end
+    if not parity and run.first then parity, at = parity_at(tokens, at) end -- "1-11 odd"
     if parity and not apply_parity(run, parity) then return nil end
     return run, at
 end
@@ -236,7 +240,7 @@ function M.read(text)
     text = M.plain_number(text)
     if text:find "^%d+$" then return { { text = text, number = text } } end
     if words.is_date(text) then return nil end
-    local row, number = text:match("^(" .. LETTERS .. ")%s[%s%-]*(%d+)$")
+    local row, number = text:match("^(" .. LETTERS .. ")%s[%s%-]*(%d+)$") -- "A 12" or "A - 12", but not "Seat 12".
     if row and not words.SEAT[words.fold(row)] then return { { text = row .. number, number = number, row = row } } end
     local tokens = M.tokenize(text)
     local start = words.SEAT[words.fold(tokens[1] or "")] and 2 or 1 -- Skip the word in "Seats 1-12".
@@ -280,7 +284,8 @@ function M.row_range(text)
         local run = first:find "%d" and last:find "%d" and number_range(text, first, last)
         return run and M.numbers(run) or nil
     end
-    local doubled = first:find "^(.)%1$" and last:find "^(.)%1$"
+    local doubled = first:find "^(.)%1$" and last:find "^(.)%1$" -- "AA-CC" means AA, BB and CC.
+    -- In any other range, such as "AA-AF", only the last letter may differ.
     if #first ~= #last or not doubled and first:sub(1, -2) ~= last:sub(1, -2) then return nil end
     local names = M.numbers(letter_range(text, first:sub(-1), last:sub(-1)))
     for i, letter in ipairs(names) do names[i] = (doubled and letter or first:sub(1, -2)) .. letter end

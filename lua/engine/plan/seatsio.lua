@@ -22,6 +22,7 @@ end
 ---@param source table
 ---@return boolean
 function M.is_report(source)
+    -- A report is a list of seats.io objects, or a map whose values are such objects or lists of them.
     if is_object(source[1]) then return true end
     local _, first = next(source)
     return is_object(first) or type(first) == "table" and is_object(first[1])
@@ -56,6 +57,7 @@ local function objects_of(source, notes)
     else
         for key, list in pairs(source) do add(list, "member " .. report.quote(tostring(key))) end
     end
+    -- Pad the numbers in each label with zeros, so that "A-2" sorts before "A-10".
     local function key(object) return object.label:gsub("%d+", function(n) return ("0"):rep(9 - #n) .. n end) end
     local keys = {}
     for _, object in ipairs(out) do keys[object] = key(object) end
@@ -75,7 +77,7 @@ local function arrange(seats)
         end
         if #out > 0 then out[#out].aisle_after = true end
     end
-    for _, seat in ipairs(seats) do
+    for _, seat in ipairs(seats) do -- Start at each seat that has no left neighbour.
         if not (seat.left and by_label[seat.left]) then follow(seat) end
     end
     for _, seat in ipairs(seats) do follow(not done[seat] and seat or nil) end -- Remaining seats form rings.
@@ -86,10 +88,11 @@ end
 --- Converts a seats.io object to a seat. `parent` is the label of its row or table.
 local function read_seat(object, parent)
     local labels = type(object.labels) == "table" and object.labels or {}
+    local is_at_table = type(labels.parent) == "table" and labels.parent.type == "table"
     return {
         id = object.label, label = clean(object.label), number = text_of(labels.own),
         category = text_of(object.categoryLabel) ~= "" and text_of(object.categoryLabel) or "default",
-        table = type(labels.parent) == "table" and labels.parent.type == "table" and parent or nil,
+        table = is_at_table and parent or nil,
         accessible = object.isAccessible == true or nil, companion = object.isCompanionSeat == true or nil,
         restricted = object.hasRestrictedView == true or nil,
         left = type(object.leftNeighbour) == "string" and object.leftNeighbour or nil,
@@ -103,7 +106,7 @@ end
 ---@return LabelRow[] rows
 ---@return table[] areas
 function M.read(source, notes)
-    local rows, areas, found, others, parents = {}, {}, {}, {}, {}
+    local rows, areas, row_by_key, others, parents = {}, {}, {}, {}, {}
     for _, object in ipairs(objects_of(source, notes)) do
         local labels = type(object.labels) == "table" and object.labels or {}
         local kind, parent = object.objectType or "seat", text_of(labels.parent)
@@ -111,11 +114,11 @@ function M.read(source, notes)
         if kind == "seat" then
             notes:count(1)
             local key = section .. "\0" .. parent
-            local row = found[key]
+            local row = row_by_key[key]
             if not row then
                 row = { name = clean(parent), section = section ~= "" and section or "main", seats = {},
                     where = "object " .. report.quote(object.label) }
-                found[key], rows[#rows + 1], parents[parent] = row, row, true
+                row_by_key[key], rows[#rows + 1], parents[parent] = row, row, true
             end
             row.seats[#row.seats + 1] = read_seat(object, parent)
         else
@@ -126,7 +129,9 @@ function M.read(source, notes)
     -- as an area.
     for _, other in ipairs(others) do
         local object = other.object
-        if other.kind ~= "table" or not parents[text_of(type(object.labels) == "table" and object.labels.own)] then
+        local is_table_with_seats = other.kind == "table"
+            and parents[text_of(type(object.labels) == "table" and object.labels.own)]
+        if not is_table_with_seats then
             if other.kind == "generalAdmission" and not math.tointeger(object.capacity) then
                 notes:note("object " .. report.quote(object.label), nil,
                     "the area has no capacity, so it has one place")
@@ -136,7 +141,7 @@ function M.read(source, notes)
         end
     end
     for _, row in ipairs(rows) do
-        local linked = false
+        local linked = false -- Whether any seat names its left or right neighbour.
         for _, seat in ipairs(row.seats) do linked = linked or seat.left ~= nil or seat.right ~= nil end
         if linked then row.seats = arrange(row.seats) end
         for _, seat in ipairs(row.seats) do seat.id, seat.left, seat.right, seat.number = nil, nil, nil, nil end

@@ -127,8 +127,8 @@ function Reader:coordinate(line, role)
     return number
 end
 
---- Returns true if a line's yes/no cell for `role`, such as "accessible", says yes. Rejects the plan unless the cell
---- says yes, says no or is empty.
+--- Reads a line's yes/no cell for `role`, such as "accessible". Returns true for yes, and nil for no or an empty cell.
+--- Any other text rejects the plan.
 function Reader:flag(line, role)
     local text = line[self.at[role]] or ""
     if text == "" then return nil end
@@ -165,32 +165,35 @@ end
 
 -- ---- The seats of a line ----
 
---- Splits a whole label such as "Stalls-A12" or "Row 3 Seat 7" into its section, row and number.
+--- Splits a whole label such as "Stalls-A12" or "Row 3 Seat 7" into its section, row and number. Returns nil if the
+--- label has no such form.
 local function split_label(text)
     -- "12A" or "12-A", where the number is the row and the letter is the seat
     local row, number = text:match "^(%d+)%-?(%a)$"
     if row then return { text = text, row = row, number = number, label = text } end
-    local prefix = text:match "^(.*%D)%d+$"
-    local parts = {}
+    local prefix = text:match "^(.*%D)%d+$" -- Everything before the final number.
+    local parts = {} -- The words of the prefix, without "row" and "seat". The last one names the row.
     for part in (prefix or ""):gmatch "[^%s%-_/%.,:]+" do
         local folded = words.fold(part)
         if not words.ROW[folded] and not words.SEAT[folded] then parts[#parts + 1] = part end
     end
     row = table.remove(parts)
     if not row or prefix:find "[?#]" then return nil end
-    return { text = text, row = row:match "^([Rr]%d+)[SsCc]$" or row, number = text:sub(#prefix + 1), label = text,
+    row = row:match "^([Rr]%d+)[SsCc]$" or row -- In "R3S7" or "R3C7", the S or C introduces the seat or column.
+    return { text = text, row = row, number = text:sub(#prefix + 1), label = text,
         section = parts[1] and table.concat(parts, " ") }
 end
 
---- Parses the text of a seat cell. Returns false if it is not understood.
+--- Parses the text of a seat cell into a list of seats and seat ranges. Returns false if it is not understood.
 function Reader:parse_seats(text)
-    if self.label_form == "lettered" then
+    if self.label_form == "lettered" then -- All seats look like "12A", where 12 is the row.
         local row, letter = text:match "^(%d+)(%a)$"
         if not row then return false end
         return { { text = text, row = row, number = letter, letters = true } }
     end
     if not self.label_form then
         local runs = seat_numbers.read(text)
+        -- Without a row column, a single name of no known form is split as a whole label below.
         if runs and (self.has_rows or #runs > 1 or not runs[1].unusual) then return runs end
         -- Only a table without rows can have whole labels here. A date or a malformed range is not a label.
         if self.has_rows or words.is_date(text) or text:find "%d%-%a*%d+$" then return false end
@@ -233,7 +236,7 @@ function Reader:range_text(line)
     -- "101" or "A1", with at most nine digits
     local prefix, digits = first:match "^(%D*)(%d%d?%d?%d?%d?%d?%d?%d?%d?)$"
     if not digits then reject(line, at.first, SEAT_HINT, "%s is not a seat number", quote(first)) end
-    local step = self:numbering(line) ~= "" and 2 or 1
+    local step = self:numbering(line) ~= "" and 2 or 1 -- Only odd or only even numbers rise by 2.
     return ("%s-%s%d"):format(first, prefix, tonumber(digits) + step * (self:count_in(line, at.count) - 1))
 end
 
@@ -251,7 +254,7 @@ function Reader:runs(line)
     local at = self.at
     local column = at.seat or at.first or at.last or at.count or at.label or at.capacity
     local text, label = line[column] or "", line[at.label] or ""
-    if label ~= "" and not self.ranged then
+    if label ~= "" and not self.ranged then -- A line with a label normally describes exactly one seat.
         table_lines.check_name(line, at.label, "seat")
         local runs = self.parsed[at.seat and text or label]
         if runs and runs[1].first then
@@ -270,9 +273,9 @@ function Reader:runs(line)
         return { { text = label, label = label, number = number, row = parts.row, section = parts.section } }, at.label
     end
     if not column then return { { text = "", number = "" } }, nil end -- The seats have only coordinates.
-    if self.counts then
+    if self.counts then -- The cell holds the number of seats in the row.
         text = "1-" .. self:count_in(line, column)
-    elseif self.ranged then
+    elseif self.ranged then -- Separate columns give the first seat, the last seat or the count.
         text = self:range_text(line)
     end
     if at.numbering then text = text .. self:numbering(line) end
@@ -294,6 +297,7 @@ end
 function Reader:place(run, row, line, column)
     if row == "" then return run.row and self.cleaned[run.row] or "", run end
     if not run.row or run.label or words.fold(run.row) == words.fold(row) then return row, run end
+    -- The two rows differ. That is an error for a range or a grid cell. A single seat keeps its text as its number.
     if run.first or self.layout.cells then
         reject(line, column, "correct the row or the seats", "%s is not in row %s", quote(run.text), quote(row))
     end
@@ -310,7 +314,7 @@ function Reader:add_run(line, column, section, row_name, run, aisle_before, seat
     end
     if run.section and #self.section_columns == 0 then section = self.cleaned[run.section] end
     local row, category = rows:row(section, row_name, line), self:category(line)
-    if not row.seats[1] then
+    if not row.seats[1] then -- With its first seats, record how the row is written (see the type LabelRow).
         row.drawn, row.explicit_aisles = self.is_drawn, self.at.aisle ~= nil
         row.counted, row.joined = run.first ~= nil, run.row and run.letters
     elseif aisle_before then
@@ -329,7 +333,8 @@ end
 --- Returns the names of the rows that a line's row cell `text` stands for. `count` is the line's number of seats. A
 --- cell such as A-F is a range of rows if the line has several seats.
 function Reader:rows_of(line, text, count)
-    local names = self.row_ranges[text]
+    local names = self.row_ranges[text] -- False unless the text is a range of rows.
+    -- If the table has columns for the first and the last row (`at.first_row`), a range is expected.
     if self.at.first_row and not names and text:find "%-" then
         reject(line, self.at.first_row, "write rows such as A and F, or 1 and 12", "%s is not a range of rows",
             quote(text))
@@ -379,6 +384,7 @@ function Reader:read_seats(line)
         -- "Row A" becomes "A".
         local word, name = row_text:match "^(%S+)%s+(%S+)$"
         if word and words.ROW[words.fold(word)] then row_text = name end
+        -- Number the row if neither a column nor the seats' labels name it.
         if row_text == "" and not self.has_rows and not runs[1].row then row_text = self:unnamed_row(line, section) end
     else
         runs, column = self:runs(line)
@@ -386,7 +392,7 @@ function Reader:read_seats(line)
     local count = seat_numbers.count(runs)
     if self.at.count or self.at.capacity then self:check_count(line, count) end
     local names = self:rows_of(line, row_text, count)
-    for _ = 1, #names do self.notes:count(count) end
+    for _ = 1, #names do self.notes:count(count) end -- Check the plan's size limit before creating the seats.
     for _, name in ipairs(names) do
         for i, run in ipairs(runs) do
             local entry = entries and entries[i] or run ---@type table
@@ -409,9 +415,9 @@ end
 --- Returns true if a line describes a standing area: it has a capacity, but no row or no seat numbers.
 function Reader:is_area(line)
     local at = self.at
-    if (line[at.capacity] or "") == "" or self.layout.cells then return false end
+    if (line[at.capacity] or "") == "" or self.layout.cells then return false end -- A grid has no areas.
     if (line[self.row_column] or "") == "" then return true end
-    if not self.has_seat_column then return false end
+    if not self.has_seat_column then return false end -- The capacity is then the number of seats in the row.
     local seats = line[at.seat or at.first or at.last or at.count or at.label] or ""
     return not seats:find "%d"
 end
@@ -419,7 +425,7 @@ end
 --- Adds the standing area that a line describes to the plan.
 function Reader:read_area(line)
     local at, name = self.at, ""
-    for _, role in ipairs { "label", "seat", "section", "level" } do
+    for _, role in ipairs { "label", "seat", "section", "level" } do -- The first non-empty one names the area.
         if name == "" and at[role] then
             table_lines.check_name(line, at[role], "standing area")
             name = words.clean(line[at[role]])
@@ -431,7 +437,7 @@ function Reader:read_area(line)
             quote(line[at.capacity]))
     end
     if name == "" then reject(line, nil, "write it in the column 'label' or 'section'", "the area has no name") end
-    if (line[self.row_column] or "") ~= "" then
+    if (line[self.row_column] or "") ~= "" then -- The line names a row, so an area may not be what was meant.
         self.notes:note(line, at.capacity, "the line has a capacity and no seats, so it is the area %s", quote(name))
     end
     table.insert(self.rows.areas, { name = name, capacity = capacity, category = self:category(line) })
@@ -447,8 +453,8 @@ function Reader:row_key(line)
 end
 
 --- Returns whether a spreadsheet column holds numbers of seats, such as "20" or "20 seats", rather than seat names.
---- That is the case if all its non-empty cells are numbers, and no two of their lines have the same key. `key_of`
---- returns a line's key, such as the name of the row of seats that the line describes.
+--- Each non-empty cell must be a number, and no two such lines may have the same key. Standing areas are skipped.
+--- `key_of` returns a line's key, such as the name of the row of seats that the line describes.
 function Reader:has_one_number_each(data, column, key_of)
     local seen, found = {}, false
     for _, line in ipairs(data) do
@@ -475,13 +481,14 @@ function Reader:find_label_form(data, cells)
             if text:find "%d" then
                 -- `number` is "12" for "12A", and `prefix` is "A3" for "A3-7".
                 local number, prefix = text:match "^(%d+)%a$", text:match "^(.*%d)%-%d+$"
+                -- If the table has a row column, the label must agree with it.
                 lettered = lettered and number and (not row or whole_number(row) == number)
                 dashed = dashed and prefix and (not row or prefix:sub(-#row) == row)
                 if not lettered and not dashed then return nil end
                 local key = self:row_key(line) .. "\0" .. (prefix or "")
                 repeated, seen[key] = repeated or seen[key], true
             elseif text ~= "" and not self.layout.cells then
-                return nil
+                return nil -- A seat without digits fits neither form. Only a grid has such cells, for aisles.
             end
         end
     end
@@ -496,7 +503,7 @@ function Reader:choose_mode(data, header)
     local at, layout = self.at, self.layout
     local has_coordinates = at.x and at.y
     local has_seats = self.has_seat_column or at.capacity or layout.cells or has_coordinates
-    if not has_seats and at.alias then
+    if not has_seats and at.alias then -- As a last resort, a column of seat IDs serves as the seat column.
         at.seat, at.alias, self.has_seat_column = at.alias, nil, true
         self.notes:note(header, at.seat, "the column %s was read as 'seat'", quote(layout.names[at.seat]))
     elseif not has_seats then
@@ -509,19 +516,21 @@ function Reader:choose_mode(data, header)
     end
     local has_range_column = (at.first or at.last or at.count) ~= nil
     self.ranged = has_range_column and not at.seat and not layout.cells
-    local column -- a column that may hold the number of seats in each row
-    if layout.plural and at.seat then
-        column = at.seat
+    local count_column -- A column that may hold the number of seats in each row.
+    if layout.plural and at.seat then -- Its header is a plural, such as "seats".
+        count_column = at.seat
     elseif not self.has_seat_column then
-        column = at.capacity
+        count_column = at.capacity
     end
-    self.counts = column and not layout.cells and not at.label and self:has_one_number_each(data, column, self.row_key)
-    if self.counts or self.ranged and not at.first then
+    self.counts = count_column and not layout.cells and not at.label
+        and self:has_one_number_each(data, count_column, self.row_key)
+    if self.counts or self.ranged and not at.first then -- Without a first seat, each row is numbered from 1.
         if not self.has_rows then
-            reject(header, column or at.count, "add a column 'row', or name this column 'capacity' for standing areas",
+            reject(header, count_column or at.count,
+                "add a column 'row', or name this column 'capacity' for standing areas",
                 "the table gives numbers of seats but no rows")
         end
-        self.notes:note(header, column or at.last or at.count,
+        self.notes:note(header, count_column or at.last or at.count,
             "this column was read as the number of seats in each row, numbered from 1")
     elseif at.seat or layout.cells then
         self.label_form = self:find_label_form(data, layout.cells or { at.seat })
@@ -540,6 +549,7 @@ end
 --- Returns the columns that the reader does not use.
 function Reader:unused_columns(data)
     local layout, used, width = self.layout, {}, #self.layout.names
+    -- The "level" column counts as used only if it is also among the section columns below.
     for role, column in pairs(self.at) do used[column] = role ~= "level" or nil end
     for _, list in ipairs { layout.halls, layout.cells or {}, self.section_columns } do
         for _, column in ipairs(list) do used[column] = true end
@@ -554,7 +564,8 @@ function Reader:unused_columns(data)
     return unused
 end
 
---- Adds notes about columns whose role was guessed, and about the `unused` columns, which are ignored.
+--- Adds notes about columns whose role was guessed, and about the `unused` columns, which are ignored. Rejects the plan
+--- if an unused column repeats the name of the row or seat column, which suggests two tables side by side.
 function Reader:note_columns(data, header, unused)
     local layout, named, unnamed = self.layout, {}, {}
     for column, name in ipairs(layout.names) do
@@ -630,6 +641,7 @@ local function new_reader(layout, data, section_columns, rows, default_section)
             or at.aisle,
     }, Reader)
     self.parsed = memo(function(text) return self:parse_seats(text) end)
+    -- Record which of these columns have a value in any line with seats.
     for _, column in pairs { at.section, at.level, at.category, self.row_column } do
         for _, line in ipairs(data) do
             self.filled[column] = (line[column] or "") ~= "" and not self:is_area(line)
@@ -654,12 +666,12 @@ function M.read(lines, layout, rows, options)
     local unused = self:unused_columns(data)
     self:note_columns(data, header, unused)
     function rows.duplicate_hint(line, other) return self:duplicate_hint(data, unused, line, other) end
-    local first, last_total = rows.seats, rows.seats
+    local seats_at_start, seats_at_last_total = rows.seats, rows.seats -- `rows.seats` counts the seats read so far.
     for _, line in ipairs(data) do
         if layout.at.capacity and self:is_area(line) then self:read_area(line) else self:read_seats(line) end
         if line.total then
-            self:check_total(line.total, rows.seats - last_total, rows.seats - first)
-            last_total = rows.seats
+            self:check_total(line.total, rows.seats - seats_at_last_total, rows.seats - seats_at_start)
+            seats_at_last_total = rows.seats
         end
     end
 end

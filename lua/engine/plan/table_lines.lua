@@ -18,7 +18,7 @@ function M.check_cell(line, column, what)
         report.reject(line, column,
             "correct the formula, or open the workbook in a spreadsheet program and save it again",
             "the %s is %s: a formula failed or has no stored result", what, quote(text))
-    elseif words.is_date(text) and (what == "seat" or text:find "^%d") then
+    elseif words.is_date(text) and (what == "seat" or text:find "^%d") then -- Elsewhere, "May 1" may be a real name.
         report.reject(line, column,
             "a spreadsheet turns a range such as 1-12 into a date; format the column as text and type it again",
             "the %s %s is a date", what, quote(text))
@@ -70,25 +70,26 @@ end
 --- Returns a function that checks whether a line of the table is a total. It avoids mistaking a section with a name
 --- such as "Total Arena" for a total. `at` maps column roles to column numbers.
 local function total_detector(at)
-    local sections = {}
-    local rest_of = words.memo(function(text) return #text < 100 and text:find "%a%a" and words.total_of(text)
+    local known_sections = {}
+    -- Maps a cell's text to what it is a total of: "stalls" for "Stalls total", "" for "Total", and otherwise false.
+    local subject_of = words.memo(function(text) return #text < 100 and text:find "%a%a" and words.total_of(text)
         or false end)
-    return function(line, first)
+    return function(line, first) -- `first` is the line's first column with text.
         local section, row = line[at.section] or "", line[at.row] or ""
-        local in_section = rest_of[section]
-        local rest = in_section or rest_of[row] or first ~= at.category and rest_of[line[first]]
-        if not rest then
-            sections[section] = true
+        local total_in_section = subject_of[section]
+        local subject = total_in_section or subject_of[row] or first ~= at.category and subject_of[line[first]]
+        if not subject then
+            known_sections[section] = true
             return false
         end
-        if in_section and row:find "^%a%a?$" then return false end
-        if rest == "" or section == "" or row == "" then return true end
-        if sections[section] and in_section then return false end
-        for name in pairs(in_section and sections or {}) do
-            if words.key(name):gsub("%d", "") == rest then return true end
+        if total_in_section and row:find "^%a%a?$" then return false end -- A row such as "A" means real seats.
+        if subject == "" or section == "" or row == "" then return true end
+        if known_sections[section] and total_in_section then return false end -- It was a section's name before.
+        for name in pairs(total_in_section and known_sections or {}) do -- Is it the total of an earlier section?
+            if words.key(name):gsub("%d", "") == subject then return true end
         end
-        sections[section] = true
-        return not in_section and rest == words.key(section)
+        known_sections[section] = true
+        return not total_in_section and subject == words.key(section) -- As in "Stalls,Stalls total,120".
     end
 end
 
@@ -100,14 +101,15 @@ local function read_heading(line, column, layout, is_last, notes)
     -- Reject a row that has no seats. Text that starts with a word of four or more letters, as in "Stalls 1-12", does
     -- not count as a row.
     local like_row = kind == "row" and not text:find "^%a%a%a%a+%s"
-    local is_row_name = column == at.row and #text <= 2 and kind ~= "rule"
+    local is_separator = kind == "rule" -- A drawn line such as "-----".
+    local is_row_name = column == at.row and #text <= 2 and not is_separator
     local like_heading = kind == "section" or kind == "title"
     local in_section_column = not at.section or column == at.section
     if like_row or is_row_name then
         report.reject(line, column, "write the row's seats, or delete the line", "%s has no seats", quote(text))
     elseif like_heading and in_section_column and not is_last then
         return name, kind
-    elseif kind ~= "rule" then
+    elseif not is_separator then
         notes:note(line, column, "%s has no seats and was ignored", quote(text))
     end
 end
@@ -121,14 +123,14 @@ local function only_cell_is_seat(line, column, layout)
         return column >= layout.cells[1] and not text:find "%a%a%a" and text:find "[%w?#]" ~= nil
             and words.classify(text) ~= "comment"
     end
-    if #layout.names == 1 then return text:find "^[^#]*%d" ~= nil end
+    if #layout.names == 1 then return text:find "^[^#]*%d" ~= nil end -- One column: a digit outside a "#" comment.
     if column ~= at.seat and column ~= at.label then return false end
     -- Headings are usually in the first column, so a seat there must end like a seat number, as in "A12" or "7b".
     return column > 1 or text:find "^[^#].*%d%a?$" ~= nil or text:find "^%d%a?$" ~= nil
 end
 
 --- Returns whether a number that is alone in the table's last line is a total rather than a seat. It counts as a total
---- if every line in `data` has a row name.
+--- if it is in the seat or count column, and `data` has at least two lines, all of which have a row name.
 local function is_bare_total(line, column, data, at)
     if #data < 2 or not at.row then return false end
     if column ~= at.seat and column ~= at.count then return false end
@@ -139,9 +141,10 @@ local function is_bare_total(line, column, data, at)
     return true
 end
 
---- Adds a warning for each heading that does not clearly name a section. If the plan has just one such heading and it
---- is above all seats, the heading is treated as the document's title and ignored.
+--- Adds a warning for each heading that does not clearly name a section. If such a heading is the plan's only heading
+--- and is above all seats, it is treated as the document's title and ignored.
 local function report_headings(headings, data, notes)
+    -- A heading has the field `title` if it does not clearly name a section.
     if #headings == 1 and headings[1].title and data[1].heading then
         notes:note(headings[1], nil, "%s was read as a title and ignored", quote(headings[1].title))
         for _, line in ipairs(data) do line.heading = nil end
@@ -162,8 +165,10 @@ end
 --- Returns the table's lines that describe seats, skipping headings, totals, comments and repeated headers. It sets
 --- `line.heading` to the section heading above the line, and `line.total` to a line of totals that follows it.
 local function select_lines(lines, layout, notes)
-    local data, is_total, heading, unused_heading = {}, total_detector(layout.at), nil, nil
-    local names, has_section, headings = layout.names, layout.at.section, {}
+    local data, is_total = {}, total_detector(layout.at)
+    local heading -- The section name of the latest heading.
+    local unused_heading -- That heading's line, until a line with seats has used it.
+    local names, section_column, headings = layout.names, layout.at.section, {}
     local function drop_unused_heading()
         if not (unused_heading and heading) then return end
         notes:note(unused_heading, nil, "%s has no seats and was ignored", quote(heading))
@@ -171,15 +176,16 @@ local function select_lines(lines, layout, notes)
     end
     for i = layout.header + 1, #lines do
         local line = lines[i]
-        local first, more = first_cell(line)
-        if line.item then
+        local first, has_more_cells = first_cell(line)
+        if line.item then -- An item of a JSON list is never a heading or a total.
             data[#data + 1] = line
         elseif line[first] == names[first] and is_header_again(line, names) then
             goto continue -- Skip the header, which a printed table repeats on each page.
-        elseif is_total(line, first) or i == #lines and not more and is_bare_total(line, first, data, layout.at) then
+        elseif is_total(line, first)
+            or i == #lines and not has_more_cells and is_bare_total(line, first, data, layout.at) then
             notes:note(line, nil, "%s is a total and was ignored", quote(text_of(line)))
             if data[#data] then data[#data].total = line end
-        elseif not more and not only_cell_is_seat(line, first, layout) then
+        elseif not has_more_cells and not only_cell_is_seat(line, first, layout) then
             local name, kind = read_heading(line, first, layout, i == #lines, notes)
             if name then
                 drop_unused_heading()
@@ -190,11 +196,11 @@ local function select_lines(lines, layout, notes)
                 notes:note(line, nil, "%s is a comment and was ignored", quote(text_of(line)))
             end
         else
-            if not has_section then
+            if not section_column then
                 headings[#headings + 1] = unused_heading
                 line.heading, unused_heading = heading, nil
-            elseif unused_heading and (line[has_section] or "") == "" then
-                line[has_section], unused_heading = heading, nil
+            elseif unused_heading and (line[section_column] or "") == "" then
+                line[section_column], unused_heading = heading, nil -- The heading fills the empty section cell.
             end
             drop_unused_heading()
             data[#data + 1] = line
@@ -216,24 +222,25 @@ local function read_titles(lines, layout, data, notes)
         local first_heading_is_missing = data[1] and not data[1].heading and data[#data].heading
         if i == layout.header - 1 and is_heading and first_heading_is_missing then
             for _, line in ipairs(data) do line.heading = line.heading or name end
-        elseif kind ~= "rule" then
+        elseif kind ~= "rule" then -- A drawn line such as "-----" needs no warning.
             notes:note(lines[i], nil, "%s is above the header and was ignored", quote(text))
         end
     end
 end
 
---- Fills each empty cell of a column from the cell above, if the column appears to have merged cells. CSV stores a
---- merged cell only in its first line, so such a column never repeats a value in consecutive lines. Filling stops where
---- the value in the optional column `parent` changes.
+--- Restores a column's merged cells, whose value CSV stores only in the first line, by copying each value down into the
+--- empty cells below it. Standing areas (lines with a capacity and no row) are not filled. A value is not copied past
+--- a change in the optional column `parent`.
 local function fill_merged(data, column, parent, layout, notes)
+    -- First decide whether the column has merged cells. Empty cells in lines with a capacity are no evidence.
     local capacity, previous, first_empty = layout.at.capacity, nil, nil
     for _, line in ipairs(data) do
         local text = line[column] or ""
         if text == "" and (line[capacity] or "") == "" then
-            if not previous then return end
+            if not previous then return end -- The first line has no value to copy.
             first_empty = first_empty or line
         elseif text ~= "" and text == previous then
-            return
+            return -- A column with merged cells does not repeat a value in consecutive lines.
         end
         previous = text
     end
@@ -242,7 +249,7 @@ local function fill_merged(data, column, parent, layout, notes)
     for _, line in ipairs(data) do
         if (line[column] or "") ~= "" then
             value = line[column]
-        elseif (line[capacity] or "") == "" or (line[layout.at.row] or "") ~= "" then
+        elseif (line[capacity] or "") == "" or (line[layout.at.row] or "") ~= "" then -- Not a standing area.
             if parent and above and line[parent] ~= above[parent] then value = "" end
             for blank = #line + 1, column do line[blank] = "" end
             line[column] = value
@@ -275,19 +282,21 @@ local function varying_columns(data, list)
 end
 
 --- Returns the hall name in `names` that matches the text `wanted`. Rejects the plan unless exactly one hall matches.
---- `first_lines` maps each hall to its first table line, and `list` holds the numbers of the columns that name a hall.
-local function find_hall(names, first_lines, list, wanted)
+--- `first_lines` maps each hall to its first table line. If several columns make up a hall's name, `wanted` may also
+--- match just one of those `hall_columns`.
+local function find_hall(names, first_lines, hall_columns, wanted)
     if first_lines[wanted] then return wanted end
     local found, key = {}, words.key(wanted)
     for _, name in ipairs(names) do
         local matches = words.key(name) == key
-        for _, column in ipairs(list) do matches = matches or words.key(first_lines[name][column] or "") == key end
+        for _, column in ipairs(hall_columns) do
+            matches = matches or words.key(first_lines[name][column] or "") == key
+        end
         if matches then found[#found + 1] = name end
     end
     if #found ~= 1 then
         report.reject("--hall", nil, "choose one of them", "%s does not identify a hall; the halls are %s",
-            quote(wanted),
-            report.list(names))
+            quote(wanted), report.list(names))
     end
     return found[1]
 end
@@ -296,27 +305,30 @@ end
 --- The plan is then rejected if two halls have a row with the same name.
 local function select_hall(data, layout, wanted, notes)
     if #layout.halls == 0 or #data == 0 then return data end
-    local at, list = layout.at, varying_columns(data, layout.halls)
-    local names, first_lines, owners, clash = {}, {}, {}, nil
+    local at, hall_columns = layout.at, varying_columns(data, layout.halls)
+    local names, first_lines = {}, {} -- The names of the halls, and the first line of each.
+    local hall_of_row = {} -- Maps a section and row to the hall in which it was last seen.
+    local clash -- The first line whose row also occurs in another hall.
     for _, line in ipairs(data) do
-        local name = values_of(line, list)
+        local name = values_of(line, hall_columns)
         if not first_lines[name] then
-            for _, column in ipairs(list) do M.check_cell(line, column, "hall") end
+            for _, column in ipairs(hall_columns) do M.check_cell(line, column, "hall") end
             names[#names + 1], first_lines[name] = name, line
         end
         local key = (line[at.section] or "") .. "\0" .. (line[at.row or at.table or at.seat or at.label] or "")
-        if not clash and owners[key] and owners[key] ~= name then clash = line end
-        line.hall, owners[key] = name, name
+        if not clash and hall_of_row[key] and hall_of_row[key] ~= name then clash = line end
+        line.hall, hall_of_row[key] = name, name
     end
     if first_lines[""] and #names > 1 and (wanted or clash) then
-        report.reject(first_lines[""], list[1], "write the hall in every line", "the hall is missing")
+        report.reject(first_lines[""], hall_columns[1], "write the hall in every line", "the hall is missing")
     elseif not wanted and clash then
-        report.reject(clash, list[1], ("choose one with --hall, or read them as sections with --columns section=%d")
-            :format(list[1]), "the file has %d halls: %s", #names, report.list(names))
+        report.reject(clash, hall_columns[1],
+            ("choose one with --hall, or read them as sections with --columns section=%d"):format(hall_columns[1]),
+            "the file has %d halls: %s", #names, report.list(names))
     elseif not wanted then
         if #names > 1 then
-            notes:note(first_lines[names[2]], list[1], "the halls %s were read as one chart; choose one with --hall",
-                report.list(names))
+            notes:note(first_lines[names[2]], hall_columns[1],
+                "the halls %s were read as one chart; choose one with --hall", report.list(names))
         end
         return data
     end
@@ -347,11 +359,13 @@ local function section_columns(data, layout)
     local list = { at.section or at.level }
     if at.section and at.level and divides(data, at.level, list) then table.insert(list, 1, at.level) end
     for _, column in ipairs(layout.blocks) do
-        local key = table.move(list, 1, #list, 1, {})
+        local key = table.move(list, 1, #list, 1, {}) -- The columns that identify a line: section, row and seat.
         key[#key + 1] = at.row
-        key[#key + 1] = not layout.cells and not layout.plural and at.seat or nil
+        local names_one_seat = not layout.cells and not layout.plural -- Neither a grid nor a column such as "seats".
+        key[#key + 1] = names_one_seat and at.seat or nil
         if divides(data, column, key) then
-            table.insert(list, column < at.section and 1 or #list + 1, column)
+            local position = column < at.section and 1 or #list + 1 -- Keep it on its side of the section column.
+            table.insert(list, position, column)
         end
     end
     return list
@@ -367,7 +381,7 @@ end
 function M.prepare(lines, layout, hall, notes)
     local at, data = layout.at, select_lines(lines, layout, notes)
     read_titles(lines, layout, data, notes)
-    local merged = table.move(layout.halls, 1, #layout.halls, 1, {})
+    local merged = table.move(layout.halls, 1, #layout.halls, 1, {}) -- The columns that may have merged cells.
     merged[#merged + 1] = at.level
     merged[#merged + 1] = at.section
     for _, column in ipairs(merged) do fill_merged(data, column, nil, layout, notes) end

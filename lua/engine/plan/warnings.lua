@@ -26,13 +26,14 @@ local function variants_of(name)
 end
 
 --- Adds warnings about section or category names that are probably misspelled: names that differ only in case, accents,
---- dots or spaces, and names used by a single row that are one typo from another name.
+--- dots or spaces, and names used by a single row that are one typo from another name. It also warns about HTML in a
+--- name. `uses` lists each name with its number of rows, and `kind` is "sections" or "categories".
 local function note_spellings(uses, kind, notes)
     local by_key, by_variant = {}, {}
     for i, use in ipairs(uses) do
         -- "Upper Circle", "upper_circle" and "Upper circle." all get the key "uppercircle".
         local key = words.fold(use.name):gsub("%.$", ""):gsub("(%a)[%s_%.]+", "%1")
-        local other = by_key[key]
+        local other = by_key[key] -- An earlier name that resembles this one.
         by_key[key] = other or use
         for _, variant in ipairs(i <= TYPO_NAMES_MAX and variants_of(use.name) or {}) do
             local near = by_variant[variant] or use
@@ -68,13 +69,13 @@ end
 local function note_row_names(rows, notes)
     local unusual, seen = {}, {}
     for _, row in ipairs(rows) do
+        -- A usual name is a number, or has at most two characters and no punctuation. Invalid UTF-8 is unusual.
         local is_usual = row.name:find "^%d+$" or (utf8.len(row.name) or 3) <= 2 and not row.name:find "%p"
         if not is_usual then unusual[#unusual + 1] = row end
         local key = row.section .. "\0" .. row.name:lower()
-        if (seen[key] or row.name) ~= row.name then
+        if seen[key] and seen[key] ~= row.name then
             notes:note(row.where, nil, "%s and %s are two rows; if they are the same, spell them alike",
-                quote(seen[key]),
-                quote(row.name))
+                quote(seen[key]), quote(row.name))
         end
         seen[key] = row.name
     end
@@ -91,7 +92,8 @@ end
 function M.note(plan, notes)
     local sections, use_section = use_counter()
     local categories, use_category = use_counter()
-    local placed, unplaced, unplaced_row = false, nil, nil
+    local any_has_position = false
+    local unplaced, unplaced_row -- The first seat without coordinates, and its row.
     for _, row in ipairs(plan.rows) do
         use_section(row.section, row)
         local category = row.category
@@ -101,13 +103,17 @@ function M.note(plan, notes)
                 category = seat.category
                 use_category(category, row)
             end
-            if seat.x and seat.y then placed = true elseif not unplaced then unplaced, unplaced_row = seat, row end
+            if seat.x and seat.y then
+                any_has_position = true
+            elseif not unplaced then
+                unplaced, unplaced_row = seat, row
+            end
         end
     end
     note_spellings(sections, "sections", notes)
     note_spellings(categories, "categories", notes)
     note_row_names(plan.rows, notes)
-    if placed and unplaced and unplaced_row then
+    if any_has_position and unplaced and unplaced_row then
         notes:note(unplaced_row.where, nil, "seats without x or y are drawn at 0; the first is %s",
             quote(unplaced.label))
     end

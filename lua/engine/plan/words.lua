@@ -59,7 +59,8 @@ end
 function M.trim(text)
     text = M.normalize(text)
     local first = text:find "%S"
-    return first and text:match("^.*%S", first) or ""
+    if not first then return "" end
+    return text:match("^.*%S", first) -- From `first` up to the last character that is not whitespace.
 end
 
 --- Returns text in lower case and without accents.
@@ -69,12 +70,14 @@ function M.fold(text)
     return text:find "[\128-\255]" and require("engine.codecs").fold(text) or text:lower()
 end
 
---- Returns a key for comparing names: the text's letters and digits, in lower case and without accents.
+--- Returns a key for comparing names: the text's letters and digits, in lower case and without accents. Other non-ASCII
+--- characters are kept too, except for the degree sign.
 ---@param text string
 ---@return string
 function M.key(text) return (M.fold(text):gsub("\u{b0}", ""):gsub("[^%w\128-\255]+", "")) end
 
---- Replaces the characters that a label cannot contain with underscores.
+--- Makes text usable in a seat's label. It trims the text, replaces each run of forbidden characters with an
+--- underscore, and removes leading dashes.
 ---@param text any
 ---@return string
 function M.clean(text)
@@ -129,7 +132,7 @@ function M.is_row_name(word) return word:find "^%u%u?$" ~= nil or word:find "^%d
 ---"title" is any other text, which may be a section's name or only a heading.
 ---@return string name the text without surrounding marks: "Stalls" for "== Stalls ==" or "Stalls:"
 function M.classify(text)
-    local plain = text:gsub("\u{2500}", "-"):gsub("\u{2550}", "="):gsub("\u{2014}", "-")
+    local plain = text:gsub("\u{2500}", "-"):gsub("\u{2550}", "="):gsub("\u{2014}", "-") -- Line-drawing characters.
     if not plain:find "[%w?\128-\255]" then return "rule", text end
     if text:find "^[#(]" or text:find "^//" or #text > 120 then return "comment", text end
     local name = text:match "^[%-=%*_~%[%s]+(.-)[%-=%*_~%]:%s]*$" or text:match "^(.-)%s*:?$"
@@ -139,7 +142,7 @@ function M.classify(text)
         first = first or word
         if SECTION[word] then known = true end
     end
-    local total = M.total_of(name)
+    local total = M.total_of(name) -- "" for a bare "Total". With other words, as in "Stalls total", it needs a number.
     if total == "" or total and name:find "%d" then return "total", name end
     if text:find ":$" then return "section", name end
     local is_sentence = count > 6 or count > 2 and name:find "[%.!]$"

@@ -94,13 +94,13 @@ function Book:fill_merges(sheet)
     local last_line = sheet.lines[#sheet.lines]
     for _, merge in ipairs(sheet.merges) do
         local text = (sheet.by_number[merge.top] or {})[merge.column] or ""
-        local bottom = text ~= "" and math.min(merge.bottom, last_line.number) or merge.top
+        local bottom = text ~= "" and math.min(merge.bottom, last_line.number) or merge.top -- Skip an empty cell.
         self:count(math.max(0, bottom - merge.top))
         for number = merge.top + 1, bottom do
             if sheet.by_number[number] then self:set(sheet, number, merge.column, text) end
         end
     end
-    sheet.by_number, sheet.merges = nil, nil
+    sheet.by_number, sheet.merges = nil, nil -- Free the memory.
 end
 
 -- ---- .xlsx ----
@@ -117,9 +117,11 @@ local function relationships(unpack, part)
             if not target:find "^/" then target = folder .. target end
             local path = {}
             for segment in target:gmatch "[^/]+" do
+                -- Resolve the segments ".." and ".".
                 if segment == ".." then path[#path] = nil elseif segment ~= "." then path[#path + 1] = segment end
             end
-            local relationship = { type = (attributes.Type or ""):match "^.*/(.*)", path = table.concat(path, "/") }
+            local type_name = (attributes.Type or ""):match "^.*/(.*)" -- The end of a URL, such as "worksheet".
+            local relationship = { type = type_name, path = table.concat(path, "/") }
             found[attributes.Id], found[#found + 1] = relationship, relationship
         end
     end
@@ -139,7 +141,7 @@ local function read_string(next_event, parent)
     for kind, value in next_event do
         if kind == "text" then
             if in_text and not phonetic then parts[#parts + 1] = value end
-        elseif value == "t" then
+        elseif value == "t" then -- <t> holds text, and <rPh> holds a phonetic reading.
             in_text = kind == "open"
         elseif value == "rPh" then
             phonetic = kind == "open"
@@ -150,7 +152,7 @@ local function read_string(next_event, parent)
     -- XLSX escapes characters by their code, as in "_x000D_".
     return words.trim((table.concat(parts):gsub("_x(%x%x%x%x)_", function(hex)
         local code = tonumber(hex, 16)
-        return (code < 0xd800 or code > 0xdfff) and utf8.char(code) or nil
+        return (code < 0xd800 or code > 0xdfff) and utf8.char(code) or nil -- A UTF-16 surrogate stays escaped.
     end)))
 end
 
@@ -172,7 +174,8 @@ end
 local DATE_FORMAT_IDS = { { 14, 22 }, { 27, 36 }, { 45, 47 }, { 50, 58 }, { 71, 81 } }
 
 --- Classifies an .xlsx number format. Returns "date" for a date, the number of digits for a zero-padded format such as
---- "000", and false for any other format.
+--- "000", and false for any other format. `code` is the format string. It is nil for a built-in format, which has only
+--- an `id`.
 local function format_kind(id, code)
     if not code then
         for _, ids in ipairs(DATE_FORMAT_IDS) do
@@ -210,15 +213,15 @@ end
 --- Converts a spreadsheet's date, which is a count of days, to YYYY-MM-DD. `from_1904` is true if the workbook counts
 --- from 1904 instead of 1900.
 local function date_text(serial, from_1904)
-    local days = math.tointeger(math.max(0, math.min(serial, 2958465)) // 1) or 0
+    local days = math.tointeger(math.max(0, math.min(serial, 2958465)) // 1) or 0 -- 2958465 is 9999-12-31.
     -- This is the usual conversion from days to the Gregorian calendar, in eras of 400 years that start on 1 March.
-    local z = days + (from_1904 and 1462 or 0) + 693899
-    local day_of_era = z % 146097
+    local since_year_0 = days + (from_1904 and 1462 or 0) + 693899 -- Days since 0000-03-01.
+    local era, day_of_era = since_year_0 // 146097, since_year_0 % 146097
     local year = (day_of_era - day_of_era // 1460 + day_of_era // 36524 - day_of_era // 146096) // 365
     local day_of_year = day_of_era - (365 * year + year // 4 - year // 100)
-    local month = (5 * day_of_year + 2) // 153
-    return ("%04d-%02d-%02d"):format(year + z // 146097 * 400 + (month >= 10 and 1 or 0), (month + 2) % 12 + 1,
-        day_of_year - (153 * month + 2) // 5 + 1)
+    local month = (5 * day_of_year + 2) // 153 -- 0 is March, so 10 and 11 belong to the next calendar year.
+    local day = day_of_year - (153 * month + 2) // 5 + 1
+    return ("%04d-%02d-%02d"):format(era * 400 + year + (month >= 10 and 1 or 0), (month + 2) % 12 + 1, day)
 end
 
 --- Converts a reference such as "B3" to its column and line.
@@ -227,14 +230,14 @@ local function cell_position(reference)
     local letters, digits = reference:match "^%$?(%u%u?%u?)%$?(%d+)$"
     if not letters then zip.damaged("%s is not a cell", report.quote(reference)) end
     local column = 0
-    for i = 1, #letters do column = column * 26 + letters:byte(i) - 64 end
+    for i = 1, #letters do column = column * 26 + letters:byte(i) - 64 end -- "A" is byte 65 and column 1.
     return column, positive(digits, nil, LINES_MAX)
 end
 
 --- Reads the value of an .xlsx cell (a <c> element) as text, from the XML iterator `next_event`.
 local function read_xlsx_cell(next_event, attributes, context)
     local parts, in_value, formula, inline = {}, false, false, nil
-    for kind, value in next_event do
+    for kind, value in next_event do -- In a cell, <v> is the value, <is> an inline string, and <f> a formula.
         if kind == "text" then
             if in_value then parts[#parts + 1] = value end
         elseif value == "v" then
@@ -247,12 +250,12 @@ local function read_xlsx_cell(next_event, attributes, context)
             formula = true
         end
     end
-    local text, cell_type = table.concat(parts), attributes.t or "n"
+    local text, cell_type = table.concat(parts), attributes.t or "n" -- "n" is a number.
     if inline then return inline end
     if text == "" then -- Only a formula that returns a string can have an empty result.
         return formula and cell_type ~= "str" and NO_RESULT or ""
     end
-    if cell_type == "s" then
+    if cell_type == "s" then -- The value is an index into the shared strings, counted from 0.
         return context.strings[(tonumber(text) or -1) + 1] or zip.damaged("a shared string is missing")
     elseif cell_type == "b" then
         return is_true(text) and "true" or "false"
@@ -270,18 +273,19 @@ end
 local function read_xlsx_sheet(book, sheet, next_event, context)
     local number, column, hidden = 0, 0, false
     for kind, element, attributes in next_event do
-        if kind == "open" and element == "c" then
+        if kind == "open" and element == "c" then -- A cell. The optional attribute `r` is its position, such as "B3".
             column = attributes.r and cell_position(attributes.r) or column + 1
             local text = read_xlsx_cell(next_event, attributes, context)
             if text ~= "" then book:set(sheet, number, column, text, hidden) end
         elseif kind == "open" and element == "row" then
-            number, column, hidden = positive(attributes.r, number + 1, LINES_MAX), 0, is_true(attributes.hidden)
+            number = positive(attributes.r, number + 1, LINES_MAX)
+            column, hidden = 0, is_true(attributes.hidden)
         elseif kind == "open" and element == "mergeCell" then
-            local from, to = (attributes.ref or ""):match "^([^:]*):?(.*)$"
+            local from, to = (attributes.ref or ""):match "^([^:]*):?(.*)$" -- "A1:A5", or only "A1".
             local left, top = cell_position(from)
-            book:count(4)
-            table.insert(sheet.merges,
-                { column = left, top = top, bottom = select(2, cell_position(to ~= "" and to or from)) })
+            book:count(4) -- A merged range takes as much memory as several cells.
+            local _, bottom = cell_position(to ~= "" and to or from)
+            table.insert(sheet.merges, { column = left, top = top, bottom = bottom })
         end
     end
 end
@@ -300,7 +304,8 @@ local function read_xlsx(book, unpack, is_wanted)
         elseif kind == "open" and element == "sheet" then
             local part = parts[attributes.id or ""]
             if not part then zip.damaged("a sheet is missing") end
-            local sheet = book:add_sheet(attributes.name, (attributes.state or "visible") ~= "visible")
+            local is_hidden = (attributes.state or "visible") ~= "visible"
+            local sheet = book:add_sheet(attributes.name, is_hidden)
             paths[sheet] = part.type == "worksheet" and part.path or nil
         end
     end
@@ -320,13 +325,13 @@ local function read_ods_cell(next_event, attributes)
     for kind, value in next_event do
         if kind == "open" then
             depth = depth + 1
-            if not INLINE[value] then
+            if not INLINE[value] then -- Skip any element that is not part of the text, such as a comment.
                 skip_below = skip_below or depth
-            elseif not skip_below and value ~= "span" and value ~= "a" then
+            elseif not skip_below and value ~= "span" and value ~= "a" then -- A paragraph, space, tab or line break.
                 parts[#parts + 1] = " "
             end
         elseif kind == "close" then
-            if depth == 0 then break end
+            if depth == 0 then break end -- The cell itself ends.
             if depth == skip_below then skip_below = nil end
             depth = depth - 1
         elseif depth > 0 and not skip_below then
@@ -335,7 +340,7 @@ local function read_ods_cell(next_event, attributes)
     end
     local text, value_type = #parts > 0 and words.trim(table.concat(parts)) or "", attributes["value-type"]
     if value_type == "date" or value_type == "time" then
-        return (attributes["date-value"] or "1899-12-30"):sub(1, 10)
+        return (attributes["date-value"] or "1899-12-30"):sub(1, 10) -- A time without a date is on day 0.
     end
     if value_type == "boolean" then return is_true(attributes["boolean-value"]) and "true" or "false" end
     if attributes.value and value_type ~= "string" and value_type ~= "error" then
@@ -372,10 +377,10 @@ local function read_ods_row(book, sheet, next_event, number, repeats, hidden)
             break
         end
     end
-    if #cells * repeats > M.CELLS_MAX then book:count(#cells * repeats) end
+    if #cells * repeats > M.CELLS_MAX then book:count(#cells * repeats) end -- Rejects the workbook before the loop.
     if #cells == 0 then return end
     for line = number, number + repeats - 1 do
-        for _, cell in ipairs(cells) do book:set(sheet, line, cell[1], cell[2], hidden) end
+        for _, cell in ipairs(cells) do book:set(sheet, line, cell[1], cell[2], hidden) end -- { column, text }
     end
 end
 
@@ -383,11 +388,9 @@ end
 --- function `is_wanted` accepts the sheet.
 local function read_ods(book, content, is_wanted)
     local next_event = events(content, "content.xml")
-    local hidden_styles, style, sheet, number, is_spreadsheet = {}, nil, nil, 1, false
+    local hidden_styles, style, sheet, row_number, is_spreadsheet = {}, nil, nil, 1, false
     for kind, element, attributes in next_event do
-        if kind ~= "open" then
-            element = nil
-        end
+        if kind ~= "open" then element = nil end -- Only opening tags matter here.
         if element == "style" then
             style = attributes.name
         elseif element == "table-properties" and style then
@@ -395,12 +398,14 @@ local function read_ods(book, content, is_wanted)
         elseif element == "spreadsheet" then
             is_spreadsheet = true
         elseif element == "table" and is_spreadsheet and attributes.name then
-            sheet, number = book:add_sheet(attributes.name, hidden_styles[attributes["style-name"] or ""] == true), 1
+            local is_hidden = hidden_styles[attributes["style-name"] or ""] == true
+            sheet, row_number = book:add_sheet(attributes.name, is_hidden), 1
             sheet = is_wanted(sheet, #book.sheets) and sheet or nil
         elseif element == "table-row" then
             local repeats = positive(attributes["number-rows-repeated"], 1, LINES_MAX)
-            read_ods_row(book, sheet, next_event, number, repeats, (attributes.visibility or "visible") ~= "visible")
-            number = number + repeats
+            local is_hidden = (attributes.visibility or "visible") ~= "visible"
+            read_ods_row(book, sheet, next_event, row_number, repeats, is_hidden)
+            row_number = row_number + repeats
         end
     end
 end
@@ -410,13 +415,13 @@ end
 ---@param is_wanted fun(sheet: WorkbookSheet, index: integer): boolean
 ---@return WorkbookSheet[]
 function M.read(url, is_wanted)
-    local bytes = codecs.crypto.unbase64(url:match "^data:[^,]*;base64,(%S*)%s*$" or "?")
+    local bytes = codecs.crypto.unbase64(url:match "^data:[^,]*;base64,(%S*)%s*$" or "?") -- "?" is invalid base64.
     if not bytes then zip.damaged("the data: URL is not in base64") end
     if bytes:sub(1, 4) == "\xd0\xcf\x11\xe0" then
         zip.damaged("it is in the old .xls format or is protected by a password")
     end
     local book, unpack = setmetatable({ sheets = {}, cells = 0 }, Book), zip.open(bytes)
-    local content = unpack "content.xml"
+    local content = unpack "content.xml" -- Only an .ods file has this member.
     if content then read_ods(book, content, is_wanted) else read_xlsx(book, unpack, is_wanted) end
     if #book.sheets == 0 then zip.damaged("it has no sheets") end
     for _, sheet in ipairs(book.sheets) do book:fill_merges(sheet) end

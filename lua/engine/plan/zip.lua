@@ -18,12 +18,13 @@ function M.damaged(format, ...)
         "the workbook cannot be read: " .. format, ...)
 end
 
---- Reads an unsigned little-endian integer. Offsets count from 0.
+--- Reads an unsigned little-endian integer of `size` bytes. Offsets count from 0. The result is capped at 2^53, so that
+--- adding to it cannot overflow.
 local function integer(bytes, offset, size)
     if offset < 0 or offset > #bytes - size then M.damaged("the file is incomplete") end
     local value = 0
     for i = size, 1, -1 do value = value << 8 | bytes:byte(offset + i) end
-    return value >= 0 and math.min(value, 1 << 53) or 1 << 53
+    return value >= 0 and math.min(value, 1 << 53) or 1 << 53 -- A value of 2^63 or more appears negative.
 end
 
 --- Returns whether the four bytes at `offset`, which counts from 0, are the given signature of a ZIP record.
@@ -34,17 +35,20 @@ end
 --- Returns the offset of the central directory.
 local function find_directory(bytes)
     local tail = math.max(0, #bytes - 22 - 0xffff) -- The end record is 22 bytes plus up to 65,535 of comment.
-    local position = bytes:match("^.*()" .. DIRECTORY_END, tail + 1)
+    local position = bytes:match("^.*()" .. DIRECTORY_END, tail + 1) -- The last occurrence of its signature.
     if not position then M.damaged("the file is incomplete") end
     local record = position - 1
     if has_signature(bytes, record - 20, ZIP64_LOCATOR) then
-        return integer(bytes, integer(bytes, record - 12, 8) + 48, 8)
+        -- The 20-byte locator before the end record points to the ZIP64 end record, which has the offset at byte 48.
+        local zip64_record = integer(bytes, record - 12, 8)
+        return integer(bytes, zip64_record + 48, 8)
     end
-    return integer(bytes, record + 16, 4)
+    return integer(bytes, record + 16, 4) -- An ordinary end record has the offset at byte 16.
 end
 
 --- Replaces an entry's placeholder sizes and offset with the values in the ZIP64 extra field between `at` and `stop`.
 local function read_zip64_fields(bytes, at, stop, entry)
+    -- Each extra field starts with a 2-byte ID and a 2-byte length. Skip to the data of the field with ID 1 (ZIP64).
     while at + 4 <= stop and integer(bytes, at, 2) ~= 1 do at = at + 4 + integer(bytes, at + 2, 2) end
     at = at + 4
     for _, field in ipairs { "size", "packed_size", "offset" } do
@@ -56,12 +60,13 @@ end
 local function read_directory(bytes)
     local entries, at = {}, find_directory(bytes)
     while has_signature(bytes, at, DIRECTORY_ENTRY) do
+        -- An entry has 46 bytes of fixed fields, followed by the name, the extra field and a comment. The lengths of
+        -- those three are at the offsets 28, 30 and 32.
         local name_end = at + 46 + integer(bytes, at + 28, 2)
         local extra_end = name_end + integer(bytes, at + 30, 2)
         local entry = { encrypted = integer(bytes, at + 8, 2) & 1 == 1, method = integer(bytes, at + 10, 2),
             crc = integer(bytes, at + 16, 4), packed_size = integer(bytes, at + 20, 4),
-                size = integer(bytes, at + 24, 4),
-            offset = integer(bytes, at + 42, 4) }
+            size = integer(bytes, at + 24, 4), offset = integer(bytes, at + 42, 4) }
         read_zip64_fields(bytes, name_end, extra_end, entry)
         entries[bytes:sub(at + 47, name_end):lower():gsub("\\", "/")] = entry
         at = extra_end + integer(bytes, at + 32, 2)
@@ -86,6 +91,7 @@ function M.open(bytes)
         if entry.encrypted then M.damaged("it is protected by a password") end
         local offset, content = entry.offset, nil
         if has_signature(bytes, offset, LOCAL_HEADER) then
+            -- The data follows a 30-byte header, the name and the extra field. The header has their two lengths.
             local start = offset + 30 + integer(bytes, offset + 26, 2) + integer(bytes, offset + 28, 2)
             local packed = bytes:sub(start + 1, start + entry.packed_size)
             content = entry.method == STORED and packed
