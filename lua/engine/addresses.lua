@@ -17,9 +17,9 @@ function M.remove_from_text(text, is_erased)
     -- Test the whole text first, because it may be one address with characters that the pattern ADDRESS excludes.
     if is_erased(text) then return REMOVED, true, false end
     local found, others = false, false
-    local rest = text:gsub(ADDRESS, function(before, word)
-        local address, after = word:match "^(.-)(%.*)$"
-        if not address:find "@.*%." then return nil end
+    local rest = text:gsub(ADDRESS, function(before, word) -- `before` is any dots or apostrophes before the address.
+        local address, after = word:match "^(.-)(%.*)$" -- Final dots end a sentence, and are not part of the address.
+        if not address:find "@.*%." then return nil end -- The domain has no dot, so this is not an address.
         if is_erased(address) then
             found = true
             return before .. REMOVED .. after
@@ -32,7 +32,10 @@ end
 --- Returns whether `text` contains an email address.
 ---@param text string
 ---@return boolean
-function M.is_in(text) return (select(3, M.remove_from_text(text, function() return false end))) end
+function M.is_in(text)
+    local _, _, has_address = M.remove_from_text(text, function() return false end) -- Removes nothing.
+    return has_address
+end
 
 --- Returns the list `copy` without the nil gaps that removing elements has left. An element that is also nil in
 --- `original` is a JSON null, and keeps its place.
@@ -40,7 +43,10 @@ local function without_removed(copy, original)
     local list, last, count = json.list {}, 0, 0
     for i in pairs(original) do last = math.max(last, i) end
     for i = 1, last do
-        if copy[i] ~= nil or original[i] == nil then count, list[count + 1] = count + 1, copy[i] end
+        if copy[i] ~= nil or original[i] == nil then
+            count = count + 1
+            list[count] = copy[i]
+        end
     end
     return list
 end
@@ -51,7 +57,9 @@ end
 ---@param value any
 ---@param is_erased AddressTest
 ---@param whole? boolean
----@return any value, boolean found, boolean others
+---@return any value The value without the erased addresses.
+---@return boolean found Whether it had an erased address.
+---@return boolean others Whether it has any other address.
 function M.remove(value, is_erased, whole)
     local found, others, rest = false, false, value
     if type(value) == "string" then
@@ -78,10 +86,11 @@ end
 ---@param b string
 ---@return boolean
 function M.is_same(a, b)
-    local function pattern(address, label) return (address:lower():gsub("%f[^@.]" .. label .. "%f[.\0]", "*")) end
+    -- Replaces each dot-separated part of the address that matches the pattern `label` with "*".
+    local function masked(address, label) return (address:lower():gsub("%f[^@.]" .. label .. "%f[.\0]", "*")) end
     local ASCII_FORM, UNICODE_FORM = "xn%-%-[%w-]+", "[^@.]*[\128-\255][^@.]*"
-    return a:lower() == b:lower() or pattern(a, ASCII_FORM) == pattern(b, UNICODE_FORM)
-        or pattern(a, UNICODE_FORM) == pattern(b, ASCII_FORM)
+    return a:lower() == b:lower() or masked(a, ASCII_FORM) == masked(b, UNICODE_FORM)
+        or masked(a, UNICODE_FORM) == masked(b, ASCII_FORM)
 end
 
 return M

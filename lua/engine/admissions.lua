@@ -23,9 +23,10 @@ function M.read(tx, order)
     for _, row in ipairs(tx:order_field(order, "check_ins")) do stored[row.place] = row end
     if not next(stored) then return out end
     for _, place in ipairs(order.seats) do
-        local one = stored[M.key(place)]
-        if one then
-            out[M.key(place)] = { at = one.at, door = one.door, count = math.min(one.count or 1, place.count) }
+        local row = stored[M.key(place)]
+        if row then
+            local count = math.min(row.count or 1, place.count) -- No more than the order still has tickets there.
+            out[M.key(place)] = { at = row.at, door = row.door, count = count }
         end
     end
     return out
@@ -46,12 +47,11 @@ function M.write(tx, order, admitted)
     tx:set_order_field(order, "check_ins", rows)
 end
 
--- Divides the check-in record `one` when some of its tickets leave the order. `places` is the number of all its
--- tickets, and `leaving` is the number that leave. Tickets that were not admitted leave first. Returns how many
--- admitted tickets stay and how many leave.
-local function divide(one, places, leaving)
-    local stay = math.min(one.count, places - leaving)
-    return stay, one.count - stay
+-- An order has `tickets` tickets for a seat or standing area, of which `check_in.count` were admitted, and gives up
+-- `leaving` of them. Returns how many admitted tickets stay and how many leave. Those not admitted leave first.
+local function divide(check_in, tickets, leaving)
+    local stay = math.min(check_in.count, tickets - leaving)
+    return stay, check_in.count - stay
 end
 
 --- Returns the number of tickets in `seats` for the seat or standing area whose M.key is `key`.
@@ -71,21 +71,21 @@ end
 ---@param from table[] The places that the order gave up.
 ---@param to table[] The new place for each element of `from`.
 function M.follow(tx, order, before, seats, from, to)
-    local got, left = {}, {}
-    for i, place in ipairs(from) do
+    local moved, tickets_left = {}, {}
+    for i, place in ipairs(from) do -- First subtract the admitted tickets that leave their old places.
         local key = M.key(place)
-        local one = before[key]
-        if one then
-            local places = left[key] or M.places_of(seats, key)
-            local stays, goes = divide(one, places, place.count)
-            one.count, left[key] = stays, places - place.count
-            got[#got + 1] = { key = M.key(to[i]), at = one.at, door = one.door, count = goes }
+        local check_in = before[key]
+        if check_in then
+            local tickets = tickets_left[key] or M.places_of(seats, key)
+            local stays, goes = divide(check_in, tickets, place.count)
+            check_in.count, tickets_left[key] = stays, tickets - place.count
+            moved[#moved + 1] = { key = M.key(to[i]), at = check_in.at, door = check_in.door, count = goes }
         end
     end
-    for _, one in ipairs(got) do
-        local existing = before[one.key]
-        one.count = one.count + (existing and existing.count or 0)
-        before[one.key] = { at = one.at, door = one.door, count = one.count }
+    for _, check_in in ipairs(moved) do -- Then add them to their new places.
+        local existing = before[check_in.key]
+        check_in.count = check_in.count + (existing and existing.count or 0)
+        before[check_in.key] = { at = check_in.at, door = check_in.door, count = check_in.count }
     end
     M.write(tx, order, before)
 end
@@ -97,14 +97,14 @@ function M.split(tx, order, new, before, seats)
     local stay, go = {}, {}
     for _, place in ipairs(new.seats) do
         local key = M.key(place)
-        local one = before[key]
-        if one then
-            local stays, goes = divide(one, M.places_of(seats, key), place.count)
-            stay[key] = { at = one.at, door = one.door, count = stays }
-            go[key] = { at = one.at, door = one.door, count = goes }
+        local check_in = before[key]
+        if check_in then
+            local stays, goes = divide(check_in, M.places_of(seats, key), place.count)
+            stay[key] = { at = check_in.at, door = check_in.door, count = stays }
+            go[key] = { at = check_in.at, door = check_in.door, count = goes }
         end
     end
-    for key, one in pairs(before) do stay[key] = stay[key] or one end
+    for key, check_in in pairs(before) do stay[key] = stay[key] or check_in end
     M.write(tx, order, stay)
     M.write(tx, new, go)
 end

@@ -11,8 +11,8 @@ local USED_MAX = 10 -- Skip the search once the transaction has used this percen
 local NEAREST_MAX = 2000
 
 -- Returns three values: the list of the requested seats' events, a map from each seat label to its position in the
--- request, and the number of seats per event. Returns nil unless all events share a chart and the same seats are
--- requested at each.
+-- request, and the number of seats per event. Returns nil if the request includes a standing area, if the events have
+-- different charts, or if the requested seats differ between the events.
 local function by_event(wanted)
     local events, lists = {}, {}
     for _, place in ipairs(wanted) do
@@ -69,7 +69,7 @@ local function score_near(tx, events, seat)
     return { by = "focal", x = seat.x, y = seat.y }
 end
 
---- Counts the wheelchair spaces among some numbered seats.
+--- Counts the wheelchair spaces among `places`, which must not include standing areas.
 local function count_wheelchair_spaces(places)
     local count = 0
     for _, place in ipairs(places) do
@@ -90,7 +90,7 @@ function M.near(tx, wanted, options)
     if wheelchairs == 0 then return tx:near(wanted[1].seat, #wanted, options) end
     options.wheelchairs, options.far, options.any = wheelchairs, true, true
     local blocks = tx:near(wanted[1].seat, #wanted, options)
-    for _, block in ipairs(blocks) do
+    for _, block in ipairs(blocks) do -- Reorder each block, so that its wheelchair spaces line up with the request's.
         local by_access = { [true] = {}, [false] = {} }
         for _, seat in ipairs(block) do table.insert(by_access[seat.accessible], seat) end
         for i, place in ipairs(wanted) do block[i] = table.remove(by_access[place.seat.accessible], 1) end
@@ -116,10 +116,11 @@ function M.find(tx, wanted, request)
         hold = request.hold, order = request.order, leaves = vacated[1] and vacated, orphans = best.orphans,
         score = score_near(tx, events, wanted[1].seat), tries = TRIES })
     if not done or not seats or (has_accessible_seat(seats) and not has_accessible_seat(wanted)) then return nil end
-    local at, out = {}, {}
-    for e, event in ipairs(events) do at[event] = (e - 1) * count end
+    -- `seats` has `count` seats for each event in turn. Put them into the order of the requested seats.
+    local offset, out = {}, {}
+    for e, event in ipairs(events) do offset[event] = (e - 1) * count end
     for i, place in ipairs(wanted) do
-        out[i] = seats[at[place.event] + index[place.label]]
+        out[i] = seats[offset[place.event] + index[place.label]]
         if place.seat.accessible and not out[i].accessible then return nil end
     end
     return out
@@ -148,16 +149,16 @@ end
 -- Returns the order's seats and standing tickets as they would be if the request used the area `other` instead of
 -- `area`. The result has the form that tx:judge accepts.
 local function places_with_other_area(request, area, other)
-    local out, gained = {}, {}
-    for _, place in ipairs(request.gains) do
+    local out, moved_by_type = {}, {}
+    for _, place in ipairs(request.gains) do -- The tickets that the request adds in `area` go to `other`.
         if place.area == area then
             local kind = place.type or ""
-            gained[kind] = (gained[kind] or 0) + place.count
+            moved_by_type[kind] = (moved_by_type[kind] or 0) + place.count
             out[#out + 1] = { area = other, type = place.type, count = place.count }
         end
     end
-    for _, place in ipairs(request.seats) do
-        local kept = place.count - (place.area == area and gained[place.type or ""] or 0)
+    for _, place in ipairs(request.seats) do -- All other tickets stay where they are.
+        local kept = place.count - (place.area == area and moved_by_type[place.type or ""] or 0)
         if kept > 0 then
             out[#out + 1] = { seat = place.seat, area = place.area, type = place.type, count = kept }
         end
@@ -184,7 +185,7 @@ local function judge(tx, request, seats, rules)
 end
 
 -- Returns the request's new seats and standing tickets in the form of command arguments. The standing area `area` is
--- replaced by the area `other`.
+-- replaced by the area `other`. Each argument has the form [EVENT:]LABEL[*COUNT][=TYPE].
 local function arguments_with_area(request, area, other)
     local out = json.list {}
     for i, place in ipairs(request.gains) do
@@ -218,21 +219,24 @@ function M.area(tx, request, label)
     local area, count = rejected_area(request.gains, label)
     if not area or tx:used() >= USED_MAX then return nil end
     local used_areas = areas_of(request)
-    local cost -- The price of the original request. It is nil until it is needed, and false if there is none.
+    local original_price -- The price of the original request. It is nil until it is needed, and false if there is none.
     local other_price_area -- The first allowed area that has the same category but another price.
+    -- tx:near lists the areas of the same category first.
     for _, other in ipairs(tx:near(area, count, AREA_TRIES)) do
-        local same = other.category == area.category
-        if other_price_area and not same then break end
-        local granted, price
+        local same_category = other.category == area.category
+        if other_price_area and not same_category then break end
+        local allowed, price
         if not used_areas[other] then
-            granted, price = judge(tx, request, places_with_other_area(request, area, other))
+            allowed, price = judge(tx, request, places_with_other_area(request, area, other))
         end
-        if granted and same and cost == nil then
-            local priced, total = judge(tx, request, request.seats, false)
-            cost = priced and total or false
+        if allowed and same_category and original_price == nil then
+            local priced, total = judge(tx, request, request.seats, false) -- Only compute the price; run no rules.
+            original_price = priced and total or false
         end
-        if granted and (not same or price == cost) then return arguments_with_area(request, area, other) end
-        if granted and not other_price_area then other_price_area = other end
+        if allowed and (not same_category or price == original_price) then
+            return arguments_with_area(request, area, other)
+        end
+        if allowed and not other_price_area then other_price_area = other end
     end
     return other_price_area and arguments_with_area(request, area, other_price_area) or nil
 end

@@ -27,7 +27,8 @@ local function questions_for(tx, places)
             asked.ticket[event] = {}
             for _, question in ipairs(questions.of(tx, event)) do
                 local set = question.per == "order" and asked.order or asked.ticket[event]
-                set[question.name], asked.any = set[question.name] or question, true
+                set[question.name] = set[question.name] or question -- The first question with a name wins.
+                asked.any = true
             end
         end
     end
@@ -53,8 +54,8 @@ end
 --- per-order answers, but only `members` keeps the answers that are null. If the request has per-ticket answers,
 --- `tickets` lists { values, members } for each ticket.
 local function decode(text)
-    helpers.object_text(text, "answers")
-    local values, members = json.decode(text), require("engine.cjson").decode(text)
+    helpers.object_text(text, "answers") -- Rejects anything but a JSON object.
+    local values, members = json.decode(text), require("engine.cjson").decode(text) -- Only cjson keeps nulls.
     local tickets, ticket_members = values.tickets, members.tickets
     values.tickets, members.tickets = nil, nil
     if tickets ~= nil and not json.is_list(tickets) then reject "tickets must be a list with one object per ticket" end
@@ -70,11 +71,11 @@ end
 --- null or blank answer deletes the stored answer. `whose` names the order or ticket in error messages.
 local function merged(stored, given, asked, whose)
     local out = copy(stored)
-    for name in pairs(given and given.members or {}) do
+    for name in pairs(given and given.members or {}) do -- Unlike `values`, `members` includes the null answers.
         local question, value = asked[name], given.values[name]
         if not question then reject("%s has no question '%s'", whose, name:sub(1, 60)) end
         if type(value) == "string" and not value:find "%S" then value = nil end
-        local expected = value ~= nil and questions.expected(question, value)
+        local expected = value ~= nil and questions.expected(question, value) -- Set only if the answer is invalid.
         if expected then reject("'%s' of %s must be %s", name, whose, expected) end
         out[name] = value
     end
@@ -100,7 +101,7 @@ local function apply(tx, places, order, text)
     if #given.tickets ~= #tickets then
         reject("tickets has %d elements, but the order has %d tickets", #given.tickets, #tickets)
     end
-    for i, place in ipairs(tickets) do
+    for i, place in ipairs(tickets) do -- Replace each ticket's place with that ticket's answers.
         tickets[i] = merged(stored[i], given.tickets[i], asked.ticket[event_of(place)], "ticket " .. i)
     end
     return answers, tickets
@@ -119,7 +120,7 @@ function M.check(tx, places, text) apply(tx, places, nil, text) end
 ---@return boolean
 function M.save(tx, order, text)
     local before = json.encode { order.answers or false, order.ticket_answers or false }
-    tx:set_answers(order, apply(tx, order.seats, order, text))
+    tx:set_answers(order, apply(tx, order.seats, order, text)) -- `order` shows the new answers after this call.
     return json.encode { order.answers or false, order.ticket_answers or false } ~= before
 end
 
@@ -163,7 +164,8 @@ end
 --- Stores the request's answers in a new order, before any hook runs. The engine calls this.
 ---@param tx Tx
 ---@param order Order
----@param text string The request's JSON answers, or "". Without questions, it is an unrelated argument and is ignored.
+---@param text string The request's argument `answers` as JSON, or "". It is ignored if the order has no questions,
+--- because a command may then use that argument for something else.
 ---@param guest_books boolean Whether the command completes a sale for a guest.
 function M.on_take(tx, order, text, guest_books)
     if text ~= "" and questions_for(tx, order.seats).any then M.save(tx, order, text) end
@@ -186,6 +188,7 @@ end
 ---@param ask Ask
 ---@return table<string, any>
 function M.of_order(tx, ask)
+    -- `ask.all` lists the order's places. If there are none, use the questions of the request's event.
     local asked = questions_for(tx, ask.all[1] and ask.all or { { event = ask.event } })
     local answers = merged(ask.order and ask.order.answers, given_for(ask, asked), asked.order, "the order")
     return with_defaults(answers, asked.order)
@@ -203,6 +206,7 @@ end
 local function stored_for(order, tickets)
     local out, old, stored = {}, tickets_of(order.seats), order.ticket_answers or {}
     local used = {}
+    -- Match in two passes: first by the same seat or standing area, and then only by the same event.
     for _, key_of in ipairs { M.key_of, function(place) return place.event.id end } do
         local unused = {} -- Maps each key to the positions of the old tickets that are not matched yet, last first.
         for k = #old, 1, -1 do
@@ -228,9 +232,10 @@ function M.by_place(tx, ask)
     local stored = ask.order and stored_for(ask.order, tickets) or {}
     local given = (given_for(ask, asked) or {}).tickets or {}
     for i, place in ipairs(tickets) do
-        local key, of_event = M.key_of(place), asked.ticket[place.event]
+        local key, ticket_questions = M.key_of(place), asked.ticket[place.event]
+        local answers = merged(stored[i], given[i], ticket_questions, "ticket " .. i)
         out[key] = out[key] or {}
-        table.insert(out[key], with_defaults(merged(stored[i], given[i], of_event, "ticket " .. i), of_event))
+        table.insert(out[key], with_defaults(answers, ticket_questions))
     end
     return out
 end

@@ -51,7 +51,8 @@ local function shortened(value, depth)
     return copy
 end
 
---- Returns the details as they are stored, or nil if there are none.
+--- Returns an audit entry's details in shortened form for storage, or nil if there are none. Details that are still too
+--- large are replaced by { truncated = true }.
 local function stored_details(details)
     if not details or not next(details) then return nil end
     local copy = shortened(details, 0)
@@ -81,6 +82,7 @@ function M.record(tx, kind, action, subject, details)
     tx:set(COUNT, number)
     tx:set(prefix .. position_of(tx.now, number), { number = number, time = tx.now, user = tx.user.name, kind = kind,
         action = action, subject = shortened(subject), details = stored_details(details) })
+    -- Each kind keeps at most ENTRIES_MAX entries. Its keys sort from the newest to the oldest.
     local oldest = number > M.ENTRIES_MAX and tx:key_at(prefix, M.ENTRIES_MAX + 1)
     if oldest then tx:set(oldest, nil) end
 end
@@ -92,11 +94,12 @@ end
 ---@return AuditEntry[] entries
 ---@return string? cursor
 function M.page(tx, query)
+    -- Positions sort newest first. `before(time)` is the position after which all entries are older than `time`.
     local function before(time) return position_of(math.max(0, math.min(time, TIME_MAX)), 0) end
     local first, last = query.after or "", query.from and before(query.from)
     if query.to and before(query.to) > first then first = before(query.to) end
     local positions, keys = {}, {}
-    for _, kind in ipairs(query.kind and { query.kind } or M.KINDS) do
+    for _, kind in ipairs(query.kind and { query.kind } or M.KINDS) do -- Read a page of each kind, then merge them.
         local prefix = PREFIX .. kind .. ":"
         for _, key in ipairs(tx:keys(prefix, prefix .. first, query.limit + 1)) do
             local position = key:sub(#prefix + 1)

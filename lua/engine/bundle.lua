@@ -33,7 +33,8 @@ end
 local function late_xpcall(f, handler, ...)
     local results = table.pack(pcall(f, ...))
     if results[1] then return table.unpack(results, 1, results.n) end
-    return false, (select(2, pcall(handler, results[2])))
+    local _, handled = pcall(handler, results[2]) -- If the handler fails too, its own error is returned.
+    return false, handled
 end
 
 --- Raises the error for reading an undefined global, and suggests a similar name from `globals`.
@@ -60,11 +61,12 @@ local function module_environment(globals, chunks, loaded, try_require)
     for _, name in ipairs(MISSING_FUNCTIONS) do
         env[name] = env[name] or failing("there is no global '%s' in the sandbox", name)
     end
-    env.require = chunks.raising(function(name)
+    env.require = chunks.raising(function(name) -- It returns true and the module, or false and an error to raise.
         if MISSING_LIBRARIES[name] then return true, env[name] end
         return try_require(name)
     end)
     env.xpcall = late_xpcall
+    -- `config` has Lua's default value, which libraries read to find the path separator.
     env.package = lock { config = "/\n;\n?\n!\n-\n", path = "", cpath = "", loaded = loaded, preload = lock {},
         searchpath = failing "there is no package.searchpath in the sandbox" }
     -- Some libraries add missing functions to `_G`, so each policy or plugin gets a separate, writable `_G` table.
@@ -93,13 +95,14 @@ local STANDARD = { math = true, string = true, table = true, utf8 = true }
 function M.run(options, main)
     local files, chunks, prefix = options.files, options.chunks, options.prefix or ""
     local globals = chunks.globals()
-    for name, value in pairs(options.globals or {}) do globals[name] = value or nil end
+    for name, value in pairs(options.globals or {}) do globals[name] = value or nil end -- False removes a global.
     local loaded, loading, module_env, try_require = {}, {}, nil, nil
 
     -- Loads a module from the bundle or from the built-in ones. Returns true and the module, or false and the error.
     local function load_module(name)
         local path = name:gsub("%.", "/")
         local file = files[path .. ".lua"] and path .. ".lua" or path .. "/init.lua"
+        -- "usher.*" is always built in. "engine.*" is built in unless the bundle has a file of that name.
         if name:find "^usher%.." or not files[file] and name:find "^engine%." then
             return pcall(options.builtin, name)
         end
@@ -136,7 +139,8 @@ function M.run(options, main)
     local env = chunks.lock(setmetatable(copy_of(globals), { __index = function(_, name)
         raise_unknown_global(globals, name)
     end }))
-    return (chunks.compile(files[main], prefix .. main, env)((main:gsub("%.lua$", ""))))
+    local module_name = main:gsub("%.lua$", "")
+    return (chunks.compile(files[main], prefix .. main, env)(module_name)) -- Compile the file, and run it.
 end
 
 return M

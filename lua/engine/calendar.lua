@@ -13,6 +13,7 @@ function M.days(year, month, day)
     local era = year // 400
     local year_of_era = year - era * 400
     local day_of_year = (153 * (month + (month > 2 and -3 or 9)) + 2) // 5 + day - 1
+    -- An era of 400 years has 146097 days, and 1970-01-01 is 719468 days after 0000-03-01.
     return era * 146097 + year_of_era * 365 + year_of_era // 4 - year_of_era // 100 + day_of_year - 719468
 end
 
@@ -22,14 +23,14 @@ end
 ---@return integer month
 ---@return integer day
 function M.date(days)
-    days = days + 719468
-    local era = days // 146097
+    days = days + 719468 -- Count from 0000-03-01, so that a leap day is the last day of its year.
+    local era = days // 146097 -- An era is 400 years.
     local day_of_era = days - era * 146097
     local year_of_era = (day_of_era - day_of_era // 1460 + day_of_era // 36524 - day_of_era // 146096) // 365
     local day_of_year = day_of_era - (365 * year_of_era + year_of_era // 4 - year_of_era // 100)
     local month = (5 * day_of_year + 2) // 153
     local day = day_of_year - (153 * month + 2) // 5 + 1
-    month = month < 10 and month + 3 or month - 9
+    month = month < 10 and month + 3 or month - 9 -- Convert from 0 for March to 1 for January.
     return year_of_era + era * 400 + (month <= 2 and 1 or 0), month, day
 end
 
@@ -65,6 +66,7 @@ local function parse_seconds_and_offset(text)
     if found then
         second, text = found, rest
         local fraction, after_fraction = text:match "^[%.,](%d+)(.*)$"
+        -- Pad or cut the fraction to three digits, so that ".25" gives 250 ms.
         if fraction then ms, text = integer((fraction .. "00"):sub(1, 3)), after_fraction end
     end
     if text == "" then return integer(second), ms, false end

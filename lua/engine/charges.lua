@@ -11,34 +11,38 @@ local KEYS = { text = true, price = true, percent = true, per = true, included =
 -- Converts a percentage to thousandths of a percent, so that 7.7 becomes 7700. Returns nil if it is out of range or has
 -- more than three decimals, because rounding it silently could change a price.
 local function rate_of(percent)
-    if type(percent) ~= "number" or percent ~= percent or math.abs(percent) > 100 then return nil end
+    local is_number = type(percent) == "number" and percent == percent -- The comparison excludes NaN.
+    if not is_number or math.abs(percent) > 100 then return nil end
     local rate = math.floor(percent * 1000 + 0.5)
     return math.abs(rate - percent * 1000) < 1e-6 and math.tointeger(rate) or nil
 end
 
 -- Returns an error message if a field of the charge is invalid, and nil otherwise.
-local function charge_error(one)
-    for key in pairs(one) do
+local function charge_error(charge)
+    for key in pairs(charge) do
         if not KEYS[key] then return ("unknown key '%s'%s"):format(tostring(key), did_you_mean.hint(key, KEYS)) end
     end
-    if type(one.text) ~= "string" or one.text == "" or #one.text > TEXT_BYTES_MAX or not utf8.len(one.text) then
+    local text = charge.text
+    if type(text) ~= "string" or text == "" or #text > TEXT_BYTES_MAX or not utf8.len(text) then
         return ("text must be a UTF-8 string of 1 to %d bytes"):format(TEXT_BYTES_MAX)
     end
-    if (one.price == nil) == (one.percent == nil) then return "a charge needs either price or percent" end
-    if one.price ~= nil and (math.type(one.price) ~= "integer" or math.abs(one.price) > 10 ^ 12) then
+    if (charge.price == nil) == (charge.percent == nil) then return "a charge needs either price or percent" end
+    if charge.price ~= nil and (math.type(charge.price) ~= "integer" or math.abs(charge.price) > 10 ^ 12) then
         return "price must be a whole number of minor units"
     end
-    if one.percent ~= nil and (not rate_of(one.percent) or rate_of(one.percent) == 0) then
+    if charge.percent ~= nil and (not rate_of(charge.percent) or rate_of(charge.percent) == 0) then
         return "percent must be a non-zero number up to 100 with at most three decimals, such as 7.5"
     end
-    if one.per ~= nil and one.per ~= "ticket" and one.per ~= "order" then return 'per must be "ticket" or "order"' end
-    if one.per == "ticket" and one.percent then return "percent applies to the whole order, not per ticket" end
-    for _, key in ipairs { "included", "refundable", "same_base", "skip_free" } do
-        if one[key] ~= nil and type(one[key]) ~= "boolean" then return key .. " must be true or false" end
+    if charge.per ~= nil and charge.per ~= "ticket" and charge.per ~= "order" then
+        return 'per must be "ticket" or "order"'
     end
-    if one.skip_free and one.percent then return "skip_free applies only to a fixed price" end
-    if one.included and (one.price or one.percent) < 0 then return "an included charge cannot be negative" end
-    if one.same_base and (one.included or not one.percent) then
+    if charge.per == "ticket" and charge.percent then return "percent applies to the whole order, not per ticket" end
+    for _, key in ipairs { "included", "refundable", "same_base", "skip_free" } do
+        if charge[key] ~= nil and type(charge[key]) ~= "boolean" then return key .. " must be true or false" end
+    end
+    if charge.skip_free and charge.percent then return "skip_free applies only to a fixed price" end
+    if charge.included and (charge.price or charge.percent) < 0 then return "an included charge cannot be negative" end
+    if charge.same_base and (charge.included or not charge.percent) then
         return "same_base applies only to a percentage that is added to the price"
     end
 end

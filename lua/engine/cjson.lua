@@ -68,6 +68,7 @@ local function setter(name, settings)
                 local value, expected = read(given)
                 if not value then error(("bad argument #%d to '%s' (expected %s)"):format(i, name, expected), 2) end
                 settings[field] = value
+                -- `slack` allows extra holes in arrays by default. An explicit limit must apply exactly.
                 if name == "encode_sparse_array" then settings.slack = 0 end
             end
             results[i] = reported(settings, field)
@@ -103,7 +104,7 @@ local function new_instance()
     ---@param text string
     ---@return any
     function M.decode(text)
-        local value, message, code = json.decode(text, true)
+        local value, message, code = json.decode(text, true) -- `true` keeps null values.
         if value == nil and code then error(message, 2) end
         if settings.decode_depth < DECODER_DEPTH_MAX and is_deeper_than(value, settings.decode_depth) then
             error(("JSON: nested more than %d levels deep"):format(settings.decode_depth), 2)

@@ -1,5 +1,5 @@
---- Validates, stores and looks up the definitions of codes, and keeps the counters of their uses. usher/codes.lua is
---- the public interface, and engine/code_uses.lua applies codes to orders.
+--- Validates, stores and looks up codes (vouchers, passes, gift cards and access codes), and counts their uses.
+--- usher/codes.lua is the public interface, and engine/code_uses.lua applies codes to orders.
 ---
 --- The data is in the key-value store, under keys that `get`, `set` and `keys` cannot reach:
 ---   \1code:CODE              the definition of a stored code
@@ -18,13 +18,16 @@ M.PREFIX = "\1code:"
 local USED, CURRENCY = "\1code-used:", "\1code-currency:"
 local CODE_BYTES_MAX, TEXT_BYTES_MAX = 40, 50
 
---- Returns a code in the form that is stored and compared: in upper case, without accents or surrounding spaces.
+--- Converts a voucher or other code that a buyer typed to the form that is stored and compared: in upper case, without
+--- accents or surrounding spaces.
 ---@param text string
 ---@return string
 function M.normalize(text)
     local folded = fold(text)
     local first = folded:find "%S"
-    return first and folded:match("^.*%S", first):upper() or ""
+    if not first then return "" end
+    local trimmed = folded:match("^.*%S", first)
+    return trimmed:upper()
 end
 
 --- Returns the last four characters of a voucher or gift card code, which identify it on a bill without revealing it.
@@ -63,7 +66,8 @@ local function is_event_list(list)
     return true
 end
 
---- Returns true if `value` is a positive percentage that an order's charge can have.
+--- Returns true if `value` is a valid percentage for a discount. It must be positive, and charges.read must accept it
+--- in a made-up charge.
 local function is_percent(value)
     return type(value) == "number" and value > 0 and charges.read { { text = "-", percent = value } } ~= nil
 end
@@ -96,12 +100,12 @@ local NOT_FOR = {
     access = { "amount", "percent", "currency", "text" },
 }
 
--- Returns an error message if a field of a code's definition is unknown or invalid.
+-- Returns an error message if the definition of a voucher or other code has an unknown or invalid field.
 local function field_error(spec)
     if type(spec) ~= "table" then return "a code's definition must be a table" end
     if not NOT_FOR[spec.kind] then return 'kind must be "voucher", "pass", "gift-card" or "access"' end
     for key, value in pairs(spec) do
-        local field = FIELDS[key]
+        local field = FIELDS[key] -- { validator, description of the valid values }
         if not field and key ~= "kind" then
             return ("unknown key '%s'%s"):format(tostring(key), did_you_mean.hint(key, FIELDS))
         end
@@ -112,7 +116,7 @@ local function field_error(spec)
     end
 end
 
--- Returns an error message if the fields of a code's normalized definition contradict each other.
+-- Returns an error message if the fields in the definition of a voucher or other code contradict each other.
 local function combination_error(code)
     if code.kind == "voucher" and (code.amount == nil) == (code.percent == nil) then
         return "a voucher needs either amount or percent"
@@ -124,9 +128,9 @@ local function combination_error(code)
     if code.from and code.to and code.to <= code.from then return "the code ends before it begins" end
 end
 
---- Validates a code's definition. Returns a copy with the defaults filled in and times in milliseconds, or nil and a
---- message.
----@param name string The code in its normal form.
+--- Validates the definition of a voucher or other code. Returns a copy with the defaults filled in and times in
+--- milliseconds, or nil and a message.
+---@param name string The code, as M.normalize returns it.
 ---@param spec CodeSpec
 ---@return CodeSpec|nil
 ---@return string|nil
@@ -137,7 +141,7 @@ function M.read(name, spec)
     local problem = field_error(spec)
     if problem then return nil, problem end
     local code = {}
-    for key, value in pairs(spec) do code[key] = value or nil end
+    for key, value in pairs(spec) do code[key] = value or nil end -- A false value counts as absent.
     for _, key in ipairs { "from", "to" } do
         if type(code[key]) == "string" then code[key] = require("usher.time").ms(code[key]) end
     end
@@ -150,12 +154,13 @@ function M.read(name, spec)
     return code
 end
 
---- Returns the codes that the active policy declares, or nil if it has no key `codes`.
+--- Returns the vouchers and other codes that the active policy declares, or nil if the policy has no key `codes`.
 ---@return table<string, CodeSpec>|nil
 function M.declared(tx) return tx:settings().codes end
 
---- Returns the definition of a declared or stored code, or nil. The caller must not change it.
----@param name string The code in its normal form.
+--- Returns the definition of a voucher or other code, or nil. It looks first among the codes that the policy declares,
+--- and then among the stored ones. The caller must not change the result.
+---@param name string The code, as M.normalize returns it.
 ---@return CodeSpec|nil
 function M.find(tx, name)
     local declared = M.declared(tx)
@@ -166,7 +171,7 @@ end
 
 local function counter_key(name, event) return USED .. name .. (event and "\1" .. event or "") end
 
---- Returns how often a code has been used or, for a gift card, the amount that has been spent.
+--- Returns how often a voucher or other code has been used or, for a gift card, the amount that has been spent.
 ---@param name string
 ---@param event? string Count only the tickets for this event.
 ---@return integer
@@ -182,7 +187,7 @@ function M.add_used(tx, name, change, event)
     tx:set(counter_key(name, event), used > 0 and used or nil)
 end
 
---- Returns the currency that a code is limited to, or nil.
+--- Returns the only currency in which a voucher, gift card or other redeemable code is valid, or nil if it has none.
 ---@param name string
 ---@param code CodeSpec
 ---@return string|nil
@@ -198,8 +203,9 @@ function M.set_currency(tx, name, currency)
     if tx:get(CURRENCY .. name) ~= currency then tx:set(CURRENCY .. name, currency) end
 end
 
---- Returns a code's definition with the fields `used` and `left` added, or nil if there is no such code.
----@param name string The code in its normal form.
+--- Returns the definition of a redeemable code such as a voucher, or nil if there is no such code. It adds how much has
+--- been `used` and how much is `left`, which is money for a gift card and a number of uses otherwise.
+---@param name string The code, as M.normalize returns it.
 ---@return Code|nil
 function M.describe(tx, name)
     local code = M.find(tx, name)
@@ -213,14 +219,14 @@ end
 
 -- ---- Stored codes -----------------------------------------------------------------
 
--- Rejects the request if the code `name` is declared in the policy, because commands cannot change such a code.
+-- Rejects the request if the policy declares a voucher or other code called `name`, because commands cannot change it.
 local function check_not_declared(tx, name)
     if (M.declared(tx) or {})[name] then
         deny { code = "CONFLICT", message = "the policy declares this code", hint = "change it there and deploy again" }
     end
 end
 
---- Stores a code, and returns it as M.describe does.
+--- Creates or replaces a voucher or other code, and returns it as M.describe does.
 ---@param text string The code as it was typed.
 ---@param spec CodeSpec
 ---@return Code
@@ -228,6 +234,7 @@ function M.set(tx, text, spec)
     local name = M.normalize(text)
     local code, problem = M.read(name, spec)
     if not code then deny { code = "BADARG", message = tostring(problem) } end
+    -- Codes work only if the policy has the key `codes` or some price list exists.
     if not M.declared(tx) and not tx:key_at(require("engine.price_lists").PREFIX, 1) then
         deny { code = "CONFLICT", message = "no event accepts codes",
             hint = "give a production a price list, or add `codes = {}` to the policy and deploy it" }
@@ -242,8 +249,8 @@ function M.set(tx, text, spec)
     return (assert(M.describe(tx, name)))
 end
 
---- Deletes a stored code, and returns whether it existed. Its use counters are kept, because orders may still use the
---- code.
+--- Deletes a stored voucher or other code, and returns whether it existed. Its usage counters are kept, because orders
+--- may still use the code.
 ---@param text string The code as it was typed.
 ---@return boolean
 function M.remove(tx, text)

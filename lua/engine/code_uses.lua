@@ -1,5 +1,5 @@
---- Applies codes to orders and counts their uses. Codes apply to events that belong to a production. If the policy has
---- the key `codes`, they apply to all events.
+--- Applies codes (vouchers, passes, gift cards and access codes) to orders, and counts their uses. By default, codes
+--- work only at events that belong to a production. If the policy has the key `codes`, they work at all events.
 ---
 --- Each held or booked order has a record of the codes that it uses, with each code's terms as they were when the code
 --- was applied. After every change of an order, the function `save` adds the difference between the old and the new
@@ -33,7 +33,7 @@ local function is_live(order) return order ~= nil and (order.status == "held" or
 ---@return CodeUse[]
 local function uses_of(tx, order) return is_live(order) and tx:get(USES .. order.id) or {} end
 
---- Returns the entry for the code `name` in an order's list of used codes, or nil.
+--- Returns the entry for the voucher or other code `name` in an order's list of used codes, or nil.
 local function find_use(uses, name)
     for _, use in ipairs(uses) do
         if use.code == name then return use end
@@ -55,12 +55,12 @@ end
 
 -- ---- The codes of a request -------------------------------------------------------
 
---- The codes that the current request has already used. Each request gets a new `tx.user` table, so that table
---- identifies the request.
+--- The vouchers and other codes that the current request has already used. Each request gets a new `tx.user` table, so
+--- that table identifies the request.
 local current = { user = nil, used = {} }
 
--- Returns whether the current request has already used up a code on another order. If so, further orders ignore the
--- code instead of failing, so that a customer can confirm several holds with one voucher.
+-- Returns whether the current request has already used up a voucher, pass or gift card on another order. If so, further
+-- orders ignore it instead of failing, so that a customer can confirm several holds with one voucher.
 local function is_spent_by_request(tx, name, code)
     return current.used[name] and current.user == tx.user and code.kind ~= "access"
         and code_data.describe(tx, name).left == 0
@@ -83,10 +83,10 @@ local function discount_text(uses, name, code)
     return text
 end
 
---- Returns a CodeUse for a code that is being added to an order, without storing it. `uses` lists the order's other
---- codes.
----@param uses CodeUse[]
----@param name string The code in its normal form.
+--- Creates the record for a voucher or other code that is being added to an order, but does not store it. A pass is a
+--- discount of 100 percent.
+---@param uses CodeUse[] The order's other codes.
+---@param name string The code, as code_data.normalize returns it.
 ---@param code CodeSpec
 ---@return CodeUse
 function M.new_use(uses, name, code)
@@ -97,8 +97,8 @@ function M.new_use(uses, name, code)
     return use
 end
 
---- Returns the codes that an order will use, as a list of CodeUse: its current ones, followed by the request's new
---- codes. It stores nothing.
+--- Returns the vouchers and other codes that an order will use: its current ones, followed by those that the request
+--- adds. Unknown codes are ignored. It stores nothing.
 ---@param order Order|nil
 ---@return CodeUse[] uses
 ---@return table<string, true> new The codes that the order does not use yet.
@@ -127,10 +127,11 @@ end
 ---@field places Place[]
 ---@field given? boolean True if the order is being transferred to `customer`.
 
--- Counts how often the customer's other held or booked orders use a code. A per-ticket code counts once per ticket. A
--- per-order code counts once for all orders that were split from the same purchase.
+-- Counts how often the customer's other held or booked orders use a voucher or other code. A per-ticket code counts
+-- once per ticket. A per-order code counts once for all orders that were split from the same purchase.
 local function customer_uses(tx, request, use)
-    local count, purchases = 0, { [use.purchase or ""] = true }
+    local count = 0
+    local purchases = { [use.purchase or ""] = true } -- The purchases not to count again, starting with this one.
     for order in tx:each_order { customer = request.customer, status = "live" } do
         local other = order ~= request.order and find_use(uses_of(tx, order), use.code)
         if other and other.tickets then
@@ -142,7 +143,7 @@ local function customer_uses(tx, request, use)
     return count
 end
 
--- Returns an error message if the code is not valid for the events or the currency of these tickets, and nil otherwise.
+-- Returns an error message if a voucher or other code is not valid for the events or the currency of these tickets.
 local function event_problem(tx, name, code, places)
     local currency, allowed = code_data.currency(tx, name, code), {}
     for _, id in ipairs(code.events or {}) do allowed[id] = true end
@@ -156,30 +157,31 @@ local function event_problem(tx, name, code, places)
     end
 end
 
--- Returns an error message if `more` additional uses would exceed the code's total limit, or if `tickets` would exceed
--- its limit per event. Otherwise returns nil. `tickets` maps each event ID to the order's number of tickets.
-local function count_problem(tx, use, code, more, tickets)
+-- Checks the usage limits of a redeemable code such as a voucher, and returns an error message or nil. `new_uses` is
+-- checked against the total limit. `tickets`, the order's number of tickets by event ID, is checked against the limit
+-- per event.
+local function count_problem(tx, use, code, new_uses, tickets)
     local left = code_data.describe(tx, use.code).left
-    if left == 0 and more > 0 then
+    if left == 0 and new_uses > 0 then
         return code.kind == "gift-card" and "the gift card is empty" or "the code has already been used"
     end
-    if left and more > left then return ("the code is valid for only %d more tickets"):format(left) end
+    if left and new_uses > left then return ("the code is valid for only %d more tickets"):format(left) end
     for event, count in pairs(code.per_event and tickets or {}) do
-        local added = count - (use.tickets and use.tickets[event] or 0)
+        local added = count - (use.tickets and use.tickets[event] or 0) -- `use.tickets` are already counted.
         if added > 0 and code_data.used(tx, use.code, event) + added > code.per_event then
             return ("the code is valid for at most %d tickets at event %s"):format(code.per_event, event)
         end
     end
 end
 
---- Returns an error message if the current time is outside the code's period of validity, and nil otherwise.
+--- Returns an error message if a voucher or other code is not valid yet or has expired, and nil otherwise.
 local function period_problem(tx, code)
     if code.from and tx.now < code.from then return "the code is not valid yet" end
     if code.to and tx.now >= code.to then return "the code is no longer valid" end
 end
 
---- Returns the rejection if the request would exceed a limit of the code in `use`, and nil otherwise. `is_new` is true
---- if the order does not use that code yet.
+--- Checks that the request may use the voucher or other code in `use`, and returns a rejection or nil. `is_new` is true
+--- if the order does not use that code yet. `request.given` is true if the order is going to another customer.
 ---@param request CodeRequest
 ---@param use CodeUse
 ---@param is_new boolean
@@ -195,7 +197,7 @@ local function check_use(tx, request, use, is_new)
         more = count - sum(use.tickets)
     end
     local code = code_data.find(tx, use.code)
-    if not code or code.kind ~= use.kind or code.per ~= use.per then
+    if not code or code.kind ~= use.kind or code.per ~= use.per then -- It was deleted or redefined after it was used.
         return more > 0 and { code = "DENIED", message = "the code is no longer valid for more tickets" } or nil
     end
     local problem
@@ -210,8 +212,8 @@ local function check_use(tx, request, use, is_new)
     end
 end
 
--- Checks the limits of all codes in `uses`, and returns the first rejection or nil. `new` is the set of codes that the
--- order does not use yet.
+-- Checks the limits of all vouchers and other codes in `uses`, and returns the first rejection or nil. `new` is the set
+-- of codes that the order does not use yet.
 local function check_uses(tx, request, uses, new)
     for _, use in ipairs(uses) do
         local denial = check_use(tx, request, use, new[use.code] == true)
@@ -219,8 +221,8 @@ local function check_uses(tx, request, uses, new)
     end
 end
 
---- The rule that checks the limits of codes early, so that dry runs and `tx:judge` show a rejection. The hooks enforce
---- the limits again, because a command can skip the rules.
+--- The rule that checks the limits of vouchers and other codes early, so that dry runs and `tx:judge` show a rejection.
+--- The hooks enforce the limits again, because a command can skip the rules.
 local RULE = policy.rule {
     name = RULE_NAME, on = { "take", "reseat" },
     check = function(tx, ask)
@@ -235,10 +237,11 @@ local RULE = policy.rule {
 
 -- ---- Discounts --------------------------------------------------------------------
 
---- Returns the discounts of an order's codes as negative charges. Percentages come first, so that they apply only to
---- the ticket prices.
+--- Returns the discounts of an order's vouchers and passes as negative charges. Percentages come first, so that they
+--- apply only to the ticket prices.
 ---@param uses CodeUse[]
----@param is_first boolean False omits the fixed per-order discounts, which only the order's first event gets.
+---@param is_first boolean Whether these are the charges of the order's first event. Only that event gets the fixed
+--- per-order discounts.
 ---@return Charge[]
 function M.discounts(uses, is_first)
     local list, percentages = {}, 0
@@ -259,18 +262,19 @@ local function with_discounts(own)
     local fixed = {}
     for i, one in ipairs(type(own) == "table" and own or {}) do fixed[i] = charges.describe(one) end
     return function(tx, ask, event)
-        local uses, rest = planned_uses(tx, ask.order), fixed
-        local list = uses[1] and M.discounts(uses, event == ask.seats[1].event) or {}
-        if type(own) == "function" then rest = own(tx, ask, event) end
-        if #list == 0 or not charges.read(rest) then return rest end -- If `rest` is invalid, the caller reports it.
-        if #list + #(rest or {}) > charges.MOST then
+        local uses, own_charges = planned_uses(tx, ask.order), fixed
+        local discounts = uses[1] and M.discounts(uses, event == ask.seats[1].event) or {}
+        if type(own) == "function" then own_charges = own(tx, ask, event) end
+        -- Invalid charges are returned unchanged, so that the caller reports them.
+        if #discounts == 0 or not charges.read(own_charges) then return own_charges end
+        if #discounts + #(own_charges or {}) > charges.MOST then
             policy.deny { code = "TOOBIG", message = "the order has too many codes" }
         end
-        return table.move(rest or {}, 1, #(rest or {}), #list + 1, list)
+        return table.move(own_charges or {}, 1, #(own_charges or {}), #discounts + 1, discounts) -- Appends them.
     end
 end
 
--- Returns how much the code in `use` lowers the order's price.
+-- Returns how much the voucher or pass in `use` lowers the order's price. Its lines on the bill have negative totals.
 local function discount_of(order, use)
     local amount = 0
     for _, line in ipairs(order.lines) do
@@ -281,18 +285,19 @@ end
 
 -- ---- Counting ---------------------------------------------------------------------
 
--- Adds `change` (1 or -1) to the number of orders that share one use of a code after a split. The use counts toward the
--- code's limit while any of those orders is held or booked. `begins` is true when the use is first recorded.
+-- When an order is split, its parts share one use of a voucher or other code. This function adds `change` (1 or -1) to
+-- the number of orders that share the use. `begins` is true when the use is first recorded.
 local function add_part(tx, use, change, begins)
     local key = PARTS .. use.code .. "\1" .. use.purchase
     local default_parts = begins and 0 or 1 -- The number is stored only while it is above 1.
     local parts = (tx:get(key) or default_parts) + change
     if parts > 1 or tx:get(key) then tx:set(key, parts > 1 and parts or nil) end
+    -- The use counts toward the code's limit from its first order until the last of its orders has ended.
     if begins or parts == 0 then code_data.add_used(tx, use.code, change) end
 end
 
--- Sets use.tickets to `tickets`, the number of tickets at each event, and updates the code's counters by the
--- difference.
+-- Records that a voucher or pass now covers `tickets`, the order's number of tickets at each event. It adds the
+-- difference from `use.tickets` to the code's total counter and to its counter for each event.
 local function count_tickets(tx, use, tickets)
     local before = use.tickets or {}
     code_data.add_used(tx, use.code, sum(tickets) - sum(before))
@@ -310,7 +315,7 @@ local function save(tx, order, uses)
     for _, use in ipairs(uses) do
         if use.per == "ticket" then
             count_tickets(tx, use, tickets_by_event(order.seats))
-        elseif use.per == "order" and not use.purchase then
+        elseif use.per == "order" and not use.purchase then -- A new use, which has not been counted yet.
             use.purchase = order.id
             add_part(tx, use, 1, true)
         end
@@ -318,14 +323,14 @@ local function save(tx, order, uses)
     if #uses > 0 or tx:get(USES .. order.id) then tx:set(USES .. order.id, #uses > 0 and uses or nil) end
 end
 
--- Removes a released, cancelled or expired order from the use counters of its codes, so that the codes can be used
--- again. It also deletes the order's list of codes.
+-- Removes a released, cancelled or expired order from the usage counters of its vouchers and other codes, so that they
+-- can be used again. It also deletes the order's list of codes.
 local function end_uses(tx, order)
     local uses = tx:get(USES .. order.id)
     if not uses then return end
     for _, use in ipairs(uses) do
-        if use.tickets then count_tickets(tx, use, {}) end
-        if use.purchase then add_part(tx, use, -1) end
+        if use.tickets then count_tickets(tx, use, {}) end -- The code counts per ticket, and no tickets remain.
+        if use.purchase then add_part(tx, use, -1) end -- The code counts per order.
     end
     tx:set(USES .. order.id, nil)
 end
@@ -338,8 +343,8 @@ local function filter(list, keep)
     return out
 end
 
--- Rejects the request if the order exceeds a limit of one of its codes. `new` is the set of codes that the order did
--- not use before. `given` is true if the order has just been transferred to another customer.
+-- Rejects the request if the order exceeds a limit of one of its vouchers or other codes. `new` is the set of codes
+-- that it did not use before. `given` is true if the order has just been transferred to another customer.
 local function enforce(tx, order, uses, new, given)
     local denial = check_uses(tx, { order = order, customer = order.customer, places = order.seats, given = given },
         uses, new)
@@ -348,12 +353,13 @@ local function enforce(tx, order, uses, new, given)
     policy.deny(denial)
 end
 
--- Adds the code, as the buyer typed it, to the response's `codes_applied`, and remembers that the request has used it.
+-- Adds a voucher or other code to the response's `codes_applied`, spelled as the buyer typed it. It also remembers that
+-- the request has used the code.
 local function report_applied(tx, name)
     for typed in pairs(tx:codes()) do
         if code_data.normalize(typed) == name then tx:code_applied(typed) end
     end
-    if current.user ~= tx.user then current = { user = tx.user, used = {} } end
+    if current.user ~= tx.user then current = { user = tx.user, used = {} } end -- Each request has a new `tx.user`.
     current.used[name] = true
 end
 
@@ -361,19 +367,24 @@ end
 -- something now, or if the order already used the card before this request (`is_new` is false).
 local function pay_with_card(tx, order, use, is_new)
     local card = code_data.find(tx, use.code)
-    local valid = card and card.kind == "gift-card" and not (card.to and tx.now >= card.to)
+    local has_expired = card and card.to and tx.now >= card.to
+    local valid = card and card.kind == "gift-card" and not has_expired
         and not event_problem(tx, use.code, card, order.seats)
-    return card and valid and gift_cards.pay(tx, order, use.code, card) or not is_new
+    local has_paid = card and valid and gift_cards.pay(tx, order, use.code, card)
+    return has_paid or not is_new
 end
 
--- Applies the request's codes to an order that was created, moved or confirmed, and updates the counters of all its
--- codes.
+-- Applies the request's vouchers and other codes to an order that was created, moved or confirmed. It then updates the
+-- usage counters of all the order's codes.
 local function update(tx, order)
     if not is_live(order) then return end
-    local uses, new = planned_uses(tx, order)
+    local uses, new = planned_uses(tx, order) -- `new` is the set of the codes that this request adds.
     if #uses == 0 then return end
     -- A newly entered discount code is not used up if it does not lower the price, for example on free tickets.
-    uses = filter(uses, function(use) return not (new[use.code] and use.text) or discount_of(order, use) > 0 end)
+    uses = filter(uses, function(use)
+        local is_new_discount = new[use.code] and use.text -- Only a code that gives a discount has a text.
+        return not is_new_discount or discount_of(order, use) > 0
+    end)
     enforce(tx, order, uses, new)
     uses = filter(uses, function(use)
         local applies = use.kind ~= "gift-card" or pay_with_card(tx, order, use, new[use.code])
@@ -384,7 +395,7 @@ local function update(tx, order)
     save(tx, order, uses)
 end
 
--- Updates the counters of an order's codes after places were released or cancelled, or after a hold has expired.
+-- Updates the usage counters of an order's vouchers and other codes after it has lost places, or has expired.
 -- `remaining` is the order that keeps the other places, if there is one.
 local function shrink(tx, order, _, remaining)
     if not is_live(order) then end_uses(tx, order) end
@@ -393,13 +404,13 @@ end
 
 local function is_not_card(use) return use.kind ~= "gift-card" end
 
--- Copies the order's codes, except gift cards, to `part`, the new order of a split. A fixed discount per order is
--- divided between the two orders.
+-- Copies an order's vouchers and other codes, except gift cards, to `part`, the new order of a split. A fixed discount
+-- per order is divided between the two orders.
 local function split(tx, order, _, part)
     local uses, shared = uses_of(tx, order), filter(uses_of(tx, order), is_not_card)
     for _, use in ipairs(shared) do
-        use.tickets = nil
-        if use.purchase then add_part(tx, use, 1) end
+        use.tickets = nil -- `save` counts the new order's tickets from zero.
+        if use.purchase then add_part(tx, use, 1) end -- A code that counts per order: both orders share one use.
         if use.purchase and use.amount then
             local original_use = find_use(uses, use.code)
             use.amount = math.min(discount_of(part, use), original_use.amount)
@@ -410,20 +421,21 @@ local function split(tx, order, _, part)
     save(tx, part, shared)
 end
 
--- Handles the transfer of an order to another customer. It checks the new customer against the codes' limits, and
--- detaches the previous customer's gift cards so that they make no further payments.
+-- Handles the transfer of an order to another customer. It checks the new customer against the limits of the order's
+-- vouchers and other codes, and detaches the previous customer's gift cards so that they make no further payments.
 local function give(tx, order)
     local uses = filter(uses_of(tx, order), is_not_card)
-    enforce(tx, order, uses, {}, true)
+    enforce(tx, order, uses, {}, true) -- No code is new, and `true` marks a transfer.
     save(tx, order, uses)
 end
 
---- Returns the codes that a held or booked order uses.
+--- Returns the vouchers and other codes that an order uses. The list is empty unless the order is held or booked.
 ---@param order Order
 ---@return CodeUse[]
 function M.of(tx, order) return uses_of(tx, order) end
 
--- Returns whether another held or booked order of the customer shares the per-order use `use` after a split.
+-- Returns whether another held or booked order of the customer shares this use of a voucher or other code. That happens
+-- when an order with a per-order code is split, and `use.purchase` then names the original order in both parts.
 local function is_shared(tx, order, use)
     for other in tx:each_order { customer = order.customer, status = "live" } do
         local other_use = find_use(uses_of(tx, other), use.code)
@@ -432,8 +444,8 @@ local function is_shared(tx, order, use)
     return false
 end
 
---- Counts the codes of a restored booking again. Rejects the request if other orders have used up one of them since
---- the booking was cancelled. A code that has expired or was deleted meanwhile is no obstacle.
+--- Marks the vouchers and other codes of a cancelled booking as used again when the booking is restored. Rejects the
+--- request if other orders have used up one of them meanwhile. Codes that have expired or been deleted are accepted.
 ---@param order Order
 ---@param uses CodeUse[] The result of `of` before the booking was cancelled.
 function M.restore(tx, order, uses)
@@ -447,7 +459,7 @@ function M.restore(tx, order, uses)
         elseif use.purchase and not shared then
             more = 1
         end
-        use.tickets = nil
+        use.tickets = nil -- None of the order's tickets are counted yet. `save` counts them.
         local problem = code and count_problem(tx, use, code, more, tickets)
         if problem then policy.deny { code = "CONFLICT", message = problem, rule = RULE_NAME } end
         if use.purchase then add_part(tx, use, 1, not shared) end
@@ -473,7 +485,8 @@ local HOOKS = {
 ---@return string|nil problem An error message if that value is invalid.
 function M.install(validated, specs)
     if specs ~= nil and type(specs) ~= "table" then return "a table of codes is expected" end
-    local declared, sets = {}, { specs and validated or validated.rulesets[price_lists.RULESET] }
+    local declared = {}
+    local sets = { specs and validated or validated.rulesets[price_lists.RULESET] } -- The rulesets to change.
     for text, spec in pairs(specs or {}) do
         if type(text) ~= "string" then return "each key must be a code" end
         local name = code_data.normalize(text)

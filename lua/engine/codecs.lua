@@ -5,7 +5,8 @@
 ---@class Codecs
 --- Returns the text in Unicode Normalization Form C. Invalid text, or text over 1,024 bytes, is returned unchanged.
 ---@field nfc fun(text: string): string
---- Returns the text in lower case and without accents, for comparisons. It has the same limits as `nfc`.
+--- Returns the text in lower case and without accents, for comparisons. Invalid text, or text over 1,024 bytes, is
+--- returned unchanged.
 ---@field fold fun(text: string): string
 --- Returns the edit distance, ignoring ASCII case. Swapping two adjacent bytes counts as one edit. The result is 64 if
 --- either text is longer than 63 bytes.

@@ -26,6 +26,7 @@ end
 -- Returns whether the text is an address that <input type="email"> accepts, with a dot in its domain.
 local function is_email(text)
     if #text > EMAIL_BYTES_MAX then return false end
+    -- The part before the "@" must not have control characters, spaces or any of "(),:;<>@[\].
     local user, domain = text:match '^([^\0- \127"(),:;<>@%[\\%]]+)@(.*)$'
     return user and #user <= EMAIL_LOCAL_BYTES_MAX and is_domain(domain)
 end
@@ -59,8 +60,8 @@ function M.normalize(text)
     if #text > JSON_BYTES_MAX or not text:find "^%s*{" then
         return nil, "expected an object with a name and an email"
     end
-    local decoded, contact = pcall(require("engine.cjson").decode, text) -- Unlike json, cjson keeps null members.
-    local problem = not decoded and "the JSON is not valid" or contact_error(contact)
+    local is_json, contact = pcall(require("engine.cjson").decode, text) -- Unlike json, cjson keeps null members.
+    local problem = not is_json and "the JSON is not valid" or contact_error(contact)
     if problem then return nil, problem end
     local language = (contact.language or "") ~= "" and ',"language":' .. json.encode(contact.language) or ""
     return ('{"name":%s,"email":%s%s,"consent":true}'):format(json.encode(contact.name), json.encode(contact.email),

@@ -12,7 +12,7 @@ function M.read_quoted(text, at)
         local quote = text:find('"', at + 1, true)
         if not quote then return nil, #text + 1 end
         parts[#parts + 1], at = text:sub(at + 1, quote - 1), quote + 1
-    until text:sub(at, at) ~= '"'
+    until text:sub(at, at) ~= '"' -- A doubled quote stands for one quote character and does not end the text.
     return table.concat(parts, '"'), at
 end
 

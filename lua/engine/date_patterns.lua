@@ -65,6 +65,7 @@ local function weekdays_of(values)
     for _, item in ipairs(values and items_of(values) or { "mon-sun" }) do
         local from, to = item:match "^(%a+)%-(%a+)$"
         local first, last = weekday_number(from or item), weekday_number(to or item)
+        -- The days are numbered 1 to 7. A range such as "fri-mon" wraps around the end of the week.
         for step = 0, (last - first) % 7 do selected[(first + step - 1) % 7 + 1] = true end
     end
     return selected
@@ -84,7 +85,7 @@ local function times_of(values)
     return times
 end
 
---- Appends the local times that the request's pattern describes to `texts`.
+--- Expands a weekly pattern (--from, --to, --days, --times and --except) into local times, and appends them to `texts`.
 local function expand_pattern(req, texts)
     if not (req.from and req.to and req.times) then reject(nil, "a pattern needs --from, --to and --times") end
     local first, last = M.day("--from", req.from), M.day("--to", req.to)
@@ -98,7 +99,8 @@ local function expand_pattern(req, texts)
         skipped[day] = true
     end
     for day = first, last do
-        if weekdays[(day + 3) % 7 + 1] and not skipped[day] then -- 1970-01-01 was a Thursday.
+        local weekday = (day + 3) % 7 + 1 -- 1 is Monday. Day 0, which is 1970-01-01, was a Thursday.
+        if weekdays[weekday] and not skipped[day] then
             local date = ("%04d-%02d-%02d "):format(calendar.date(day))
             for _, time in ipairs(times) do texts[#texts + 1] = date .. time end
         end
@@ -109,8 +111,10 @@ end
 --- Each date is normalized, so that "2027-03-05, 9:30" becomes "2027-03-05 09:30".
 local function listed_dates(arguments)
     local texts = {}
-    for line in table.concat(arguments, "\n"):gsub("\u{a0}", " "):gmatch "%S[^\r\n]*" do
-        texts[#texts + 1] = line:match "^.*%S":gsub("^([%d-]+)[%s,;]+(%d%d?):", function(day, hour)
+    local all_lines = table.concat(arguments, "\n"):gsub("\u{a0}", " ") -- Replace no-break spaces.
+    for line in all_lines:gmatch "%S[^\r\n]*" do
+        local trimmed = line:match "^.*%S"
+        texts[#texts + 1] = trimmed:gsub("^([%d-]+)[%s,;]+(%d%d?):", function(day, hour)
             return ("%s %02d:"):format(day, tonumber(hour))
         end)
     end

@@ -19,8 +19,8 @@ local M = {}
 
 local function integer(value, default) return math.tointeger(value == nil and default or value) end
 
--- Converts a date, given as text or as a table, to seconds since 1970. Any further results are those of calendar.parse.
--- Returns nil if the date is invalid.
+-- Converts a date, given as text or as a table, to seconds since 1970, or returns nil if it is invalid. It also returns
+-- whether the date has its own UTC offset, and any fraction of a second in milliseconds.
 local function seconds_of(date)
     if type(date) == "string" then return calendar.parse(date) end
     if type(date) ~= "table" then return nil end
@@ -53,8 +53,9 @@ function M.new(options)
             local text, name = time_zone.split(date)
             if name then date, zone = text, name end
         end
-        local seconds, utc, ms = seconds_of(date)
-        if not seconds or (utc and zone ~= nil and zone ~= "UTC") then
+        local seconds, has_offset, ms = seconds_of(date)
+        -- A text that has its own offset, such as "Z" or "+02:00", cannot also be given a zone.
+        if not seconds or (has_offset and zone ~= nil and zone ~= "UTC") then
             error((options.time or "time") .. ' takes "2026-05-01 10:00" (seconds may follow) or { year =, month =, '
                 .. 'day = }, and a zone: "Europe/Helsinki"', user_level)
         end

@@ -29,7 +29,8 @@ local MEMBERS_MAX = 1000
 --- A list of `{ name, value }` pairs.
 ---@alias Variables [string, any][]
 
---- Returns the members of a table or an object.
+--- Returns the members of a table or a userdata object, as { name, value } pairs. Userdata cannot be iterated, so each
+--- key of `field_names` is tried.
 ---@return Variables
 local function members_of(value, field_names)
     local list = {}
@@ -60,8 +61,10 @@ local function summary_of(value)
     local parts, bytes = {}, 0
     for i, member in ipairs(members_of(value)) do
         if bytes > SUMMARY_BYTES then break end
-        local text = type(member[2]) == "table" and "{...}" or inspect(member[2])
-        parts[i] = member[1] == "[" .. i .. "]" and text or member[1] .. " = " .. text
+        local name, item = member[1], member[2]
+        local text = type(item) == "table" and "{...}" or inspect(item)
+        local is_list_item = name == "[" .. i .. "]"
+        parts[i] = is_list_item and text or name .. " = " .. text
         bytes = bytes + #parts[i] + 2
     end
     return parts[1] and shortened("{ " .. table.concat(parts, ", ") .. " }") or "{}"
@@ -78,7 +81,7 @@ end
 ---@param variables Variables
 ---@return Variables
 local function named_variables(variables)
-    local last, list = {}, {}
+    local last, list = {}, {} -- `last` has the innermost { name, value } pair for each name.
     for _, variable in ipairs(variables) do last[variable[1]] = variable end
     for _, variable in ipairs(variables) do
         local name = variable[1]
@@ -89,7 +92,7 @@ end
 
 --- Evaluates an expression as if it were on the frame's current line, and returns its values.
 local function evaluate(frame, expression, chunks)
-    local visible = {}
+    local visible = {} -- Maps each name to its { name, value } pair. Locals hide upvalues of the same name.
     for _, variable in ipairs(frame.upvalues) do visible[variable[1]] = variable end
     for _, variable in ipairs(frame.locals) do visible[variable[1]] = variable end
     local globals = chunks.globals()
@@ -112,7 +115,7 @@ local function inspect_frame(query, frame, field_names, chunks)
         local values = table.pack(evaluate(frame, query.expression, chunks))
         answer, members = describe(nil, values[1]), members_of(values[1], field_names)
         answer.truthy = not not values[1]
-        if query.text then
+        if query.text then -- A single string is shown in quotes. Anything else is shown as `print` would show it.
             answer.text = type(values[1]) == "string" and values.n == 1 and inspect(values[1])
                 or print_line.format(field_names, table.unpack(values, 1, math.max(values.n, 1)))
         end
@@ -120,6 +123,7 @@ local function inspect_frame(query, frame, field_names, chunks)
         members = named_variables(frame[query.scope])
     end
     if query.path then
+        -- Each member is a { name, value } pair. Each step of the path descends into the value of one member.
         for _, position in ipairs(query.path) do members = members_of(members[position][2], field_names) end
         answer.members = json.list()
         for i, member in ipairs(members) do answer.members[i] = describe(member[1], member[2]) end
@@ -148,9 +152,10 @@ function M.answer(query_text, frames, field_names, chunks)
     local query = json.decode(query_text)
     if not query.frame then return json.encode(stack_of(frames)) end
     if not frames[query.frame] then return json.encode { error = "there is no such frame" } end
-    local ok, answer = pcall(inspect_frame, query, frames[query.frame], field_names, chunks)
-    if ok then return json.encode(answer) end
-    local message = type(answer) == "string" and utf8.len(answer) and answer or inspect(answer)
+    local ok, result = pcall(inspect_frame, query, frames[query.frame], field_names, chunks)
+    if ok then return json.encode(result) end
+    -- `result` is the error here. JSON can hold only valid UTF-8, so any other value is formatted first.
+    local message = type(result) == "string" and utf8.len(result) and result or inspect(result)
     return json.encode { error = (message:gsub("^expression:1: ", "")) }
 end
 

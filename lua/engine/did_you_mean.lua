@@ -27,16 +27,17 @@ end
 ---@param names table<string, any> a set; names whose value is false are not offered
 ---@return string|nil
 function M.nearest(word, names)
-    local best, least, short = nil, #word // 3 + 2, nil
+    local best, abbreviated
+    local least = #word // 3 + 2 -- A name is close if its edit distance is below this.
     if #word > 63 then return nil end -- The cost of a comparison grows with the length of both words.
     -- The module is loaded only here, so that plain Lua needs the C library only when there is a suggestion to make.
     local distance = require("engine.codecs").distance
     for _, name in ipairs(sorted(names)) do
         local d = distance(word, name)
         if d < least then best, least = name, d end
-        if abbreviates(word, name) then short = short or name end
+        if abbreviates(word, name) then abbreviated = abbreviated or name end
     end
-    return best or short
+    return best or abbreviated
 end
 
 --- Returns the end of an error message about an unknown name. If a known name is similar, the text is like "; did you

@@ -32,7 +32,8 @@ local function is_wanted(scan, kind, text, since)
     return time ~= nil and time >= (since or 0)
 end
 
---- Returns a true value if the scan must erase this customer ID, either as an ID or because it is an email address.
+--- Returns a true value if a customer ID is on the scan's list of things to erase, either as a customer or as an email
+--- address. If `since` is given, an erasure that was requested before that time does not count.
 local function is_wanted_customer(scan, customer, since)
     return is_wanted(scan, "customer", customer, since)
         or customer:find("@", 1, true) and is_wanted(scan, "email", customer:lower(), since)
@@ -52,7 +53,7 @@ local function forget_customer(scan, customer)
     local tx, ids = scan.tx, {}
     local replacement = erasures.anonymous_id(tx)
     leave_lists(scan, customer)
-    tx:forget_kept(customer, replacement)
+    tx:forget_kept(customer, replacement) -- Lets the policy anonymize the customer in its own data.
     for order in tx:each_order { customer = customer } do ids[#ids + 1] = order.id end
     for _, id in ipairs(ids) do tx:forget_order(id, replacement) end
     count(scan, "orders", #ids)
@@ -83,7 +84,8 @@ local function address_of(order, metadata)
     return type(address) == "string" and address:lower() or nil
 end
 
---- Returns the buyer's name in lower case and the digits of their phone number. Either may be absent.
+--- Returns { name, phone } for an order's buyer, from its contact details or else its metadata. The name is in lower
+--- case, and the phone number has only digits. Either may be nil.
 local function details_of(order)
     local contact, metadata = order.contact or {}, order.metadata and json.decode(order.metadata)
     metadata = type(metadata) == "table" and metadata or {}
@@ -92,10 +94,11 @@ local function details_of(order)
         phone = type(phone) == "string" and phone:gsub("%D", "") or nil }
 end
 
---- Returns whether several buyers share this customer ID, as the clients of an agency do. That is the case if an order
---- has an email address that is not being erased, or has no address and a different name or phone number than another.
+--- Returns whether several buyers share this customer ID, as the clients of an agency do. There are two signs of that:
+--- one of its orders has an email address that is not being erased, or its orders differ in the buyer's name or phone
+--- number and not all of them have an email address.
 local function is_shared(scan, customer)
-    local first, differs, without_address = {}, {}, {}
+    local first, differs, without_address = {}, {}, {} -- Each is indexed by "name" or "phone".
     for order in scan.tx:each_order { customer = customer } do
         local address = address_of(order, metadata_of(order))
         if address and not scan.is_erased(address) then return true end
@@ -120,7 +123,8 @@ local function forget_orders_by_address(scan, customer)
     for _, id in ipairs(ids) do forget_order(scan, scan.tx:order(id)) end
 end
 
---- Removes the erased email addresses from another buyer's order, for example from the answers for a friend's ticket.
+--- Removes the email addresses of erased people from an order that belongs to someone else. For example, a buyer may
+--- have entered a friend's address in the answers for a ticket.
 local function remove_mentions(scan, order, metadata)
     local tx = scan.tx
     local rest, found = addresses.remove(metadata, scan.is_erased)
@@ -131,8 +135,8 @@ local function remove_mentions(scan, order, metadata)
     end
 end
 
---- Anonymizes an order, or all orders of its customer, if the scan must erase the order or its buyer. From any other
---- order, it removes the erased email addresses, and anonymizes the order if that is not possible.
+--- Erases listed people from one order. If its buyer is on the scan's list, all the buyer's orders are anonymized. If
+--- the order itself is listed, only that order is. Otherwise any listed email addresses are removed from its data.
 local function visit_order(scan, order)
     local tx, since, metadata = scan.tx, order.first_held_at, metadata_of(order)
     local address = address_of(order, metadata)
@@ -142,11 +146,13 @@ local function visit_order(scan, order)
         return forget_customer(scan, order.customer)
     end
     if is_wanted(scan, "order", order.id) then return forget_order(scan, order) end
-    local _, found, others = addresses.remove({ metadata or false, tx:order_field(order, "answers") or false,
-        tx:order_field(order, "ticket_answers") or false, tx:order_field(order, "ticket_data") or false },
-        function(text) return is_wanted(scan, "email", text:lower(), since) end)
+    local order_data = { metadata or false, tx:order_field(order, "answers") or false,
+        tx:order_field(order, "ticket_answers") or false, tx:order_field(order, "ticket_data") or false }
+    local function is_listed(text) return is_wanted(scan, "email", text:lower(), since) end
+    local _, found, others = addresses.remove(order_data, is_listed)
     if not found then return end
-    -- Removing only the addresses fails for an order that has ended. The whole order is then anonymized.
+    -- If the order also has someone else's address, remove only the listed ones. Otherwise anonymize the whole order.
+    -- That also happens if the order has ended, because its data cannot be edited then.
     if (address or others) and tx:attempt(remove_mentions, scan, order, metadata) then return count(scan, "orders") end
     forget_order(scan, order)
 end
@@ -182,12 +188,13 @@ local function visit_key(scan, key)
         end
     end
     local _, in_key = addresses.remove_from_text(key, scan.is_erased)
-    local rest, in_value = addresses.remove(value, scan.is_erased, true)
+    local rest, in_value = addresses.remove(value, scan.is_erased, true) -- `true` drops all parts about that person.
     if value == nil or not (in_key or in_value) then return end
-    if in_key then rest = nil end
+    if in_key then rest = nil end -- Delete the whole entry.
     tx:set(key, rest)
     count(scan, "values")
-    -- A plugin keeps the address of a guest who waits for seats under that guest's ID.
+    -- A plugin may store a waiting guest's email address under a key with the guest's ID. If such an entry was
+    -- deleted, remove that guest from the waiting lists too.
     local guest = rest == nil and key:match("guest%-" .. ("%x"):rep(32))
     if guest then leave_lists(scan, guest) end
 end
@@ -222,10 +229,11 @@ local function visit_job(scan, job)
     local message, in_message = addresses.remove(job.error, scan.is_erased)
     if in_key or in_data then
         tx:job_change(job.queue, "drop", job.id)
-        if data ~= nil and not in_key and job.state ~= "dead" then
+        if data ~= nil and not in_key and job.state ~= "dead" then -- `data` is what remains without the address.
             tx:job_add(job.queue, data, { at = job.due_at, key = job.key, attempts = job.attempts })
         end
     elseif in_message then
+        -- Failing the job again replaces its message. A dead job must be revived for that, and then dies again.
         if job.state == "dead" then tx:job_change(job.queue, "retry", job.id) end
         tx:job_fail(job.queue, job.id, message, job.state == "dead")
     end
@@ -235,7 +243,7 @@ end
 --- Visits one page of jobs. Its cursor is "QUEUE STATE ID". The states are visited in the order in which a job moves
 --- through them.
 local function scan_jobs(scan, after)
-    local lists = {}
+    local lists = {} -- One { "QUEUE STATE ", queue, state } for each list of jobs. STATE is a number, for sorting.
     for _, one in ipairs(scan.tx:job_queues()) do
         for i, state in ipairs { "waiting", "failing", "dead" } do
             if one[state] > 0 then lists[#lists + 1] = { ("%s %d "):format(one.queue, i), one.queue, state } end

@@ -78,7 +78,8 @@ end
 ---@param limit integer
 ---@return Erasure[]
 function M.list(tx, after, limit)
-    local list, keys = {}, { after and PREFIX .. after }
+    local list = {}
+    local keys = { after and PREFIX .. after } -- The previous page of keys. Its last key is the cursor for the next.
     repeat
         keys = tx:keys(PREFIX, keys[#keys], math.min(1000, limit - #list))
         for _, key in ipairs(keys) do

@@ -13,7 +13,8 @@ local function quote(tx, place, kind)
     if granted then return total, price, list end
 end
 
---- Returns the ticket types of an event as a list of `{ type =, name =, staff_only = }`.
+--- Returns the ticket types of an event as a list of `{ type =, name =, staff_only = }`. They come from the policy's
+--- `types`, or else from the event's price list, or else from the types that the policy's price function supports.
 local function types_of(tx, event, settings)
     local list = not settings.types and price_lists.of_event(tx, event)
     if list then return list.types end
@@ -30,7 +31,7 @@ end
 ---@param list table[] The charges on an order of only this ticket, as charges.read returns them.
 ---@return table
 function M.describe(tx, category, kind, price, list)
-    local for_each_ticket = {}
+    local for_each_ticket = {} -- All charges except the fixed amounts per order.
     for _, one in ipairs(list) do
         if one.per_ticket or one.rate ~= 0 then for_each_ticket[#for_each_ticket + 1] = one end
     end
@@ -50,8 +51,8 @@ function M.tickets(tx, event, for_staff)
     local out, settings = json.list {}, tx:settings(event)
     if not settings.price then return out end
     local types = types_of(tx, event, settings)
-    types = table.move(types, 1, #types, 2, { {} })
-    for _, place in ipairs(event:samples()) do
+    types = table.move(types, 1, #types, 2, { {} }) -- Prepend an empty entry, which stands for the standard price.
+    for _, place in ipairs(event:samples()) do -- One sample ticket for each seat category.
         for _, kind in ipairs(types) do
             if for_staff or not kind.staff_only then
                 local total, price, list = quote(tx, place, kind.type)
@@ -71,7 +72,7 @@ function M.charges(tx, event)
     local out, list = json.list {}, tx:settings(event).charges
     if type(list) == "function" then
         for _, place in ipairs(event:samples()) do
-            list = select(3, quote(tx, place))
+            list = select(3, quote(tx, place)) -- The charges, or nil if this category is not for sale.
             if list then break end
         end
     end

@@ -10,15 +10,15 @@ local M = {}
 local METHOD = "gift-card"
 local PAYMENT, PAYMENTS = "\1code-payment:", "\1code-payments"
 
---- Pays as much of the order's balance as the card covers. Returns whether it paid anything.
+--- Pays as much of the order's balance as a gift card covers. Returns whether it paid anything.
 ---@param order Order
----@param name string The card's code in its normal form.
+---@param name string The card's code, as code_data.normalize returns it.
 ---@param card CodeSpec
 ---@return boolean
 function M.pay(tx, order, name, card)
     local amount = math.min(order.balance, card.amount - code_data.used(tx, name))
     if amount <= 0 then return false end
-    local number = (tx:get(PAYMENTS) or 0) + 1
+    local number = (tx:get(PAYMENTS) or 0) + 1 -- This counter makes the payment's reference unique.
     tx:set(PAYMENTS, number)
     code_data.add_used(tx, name, amount)
     code_data.set_currency(tx, name, order.currency)

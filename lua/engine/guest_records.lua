@@ -1,4 +1,4 @@
---- Stores what `web.guests` needs to know about the addresses of guests, and deletes it when it no longer matters.
+--- Stores the records that enforce `web.guests`, the limit on seats per IP address, and deletes the outdated ones.
 ---
 --- A network is the keyed hash of an IPv4 address or an IPv6 /64. A record only points to an order or a waiting list
 --- entry, whose current state decides whether it counts. Payments, expiry and changes by staff need no bookkeeping.
@@ -31,8 +31,8 @@ local UNDATED_MS = 90 * 86400000 -- How long a booking counts if its event has n
 local OVERRUN_MS = 60000
 local USED_MAX = 10 -- The percentage of the transaction's budget that one call of M.sweep may use.
 
---- Returns the key of a record about a network's guests at an event. If `name` is "", it returns the prefix of all
---- records of that kind.
+--- Returns the storage key of a record about the guests from one IP network at an event. If `name` is "", it returns
+--- the prefix of all records of that kind.
 ---@param network string
 ---@param event Event
 ---@param kind "claim"|"clock"|"slot"|"total"
@@ -42,7 +42,7 @@ function M.key(network, event, kind, name)
     return ("%s%s %s %s%s"):format(PREFIX, network, event.id, kind, name and " " .. name or "")
 end
 
---- Makes a hold that the waiting list has offered to a guest count toward the seat limit of the guest's network.
+--- Makes a hold that the waiting list has offered to a guest count toward the seat limit of the guest's IP network.
 ---@param tx Tx
 ---@param network string
 ---@param event Event
@@ -57,16 +57,17 @@ end
 ---@return boolean
 function M.is_held(tx, order) return order.status == "held" and order.expires_at > tx.now end
 
---- Returns whether `order` is an unpaid or free booking that still counts toward the limit at `event`. It counts until
---- the event ends, or for UNDATED_MS if the event has no start time.
+--- Returns whether `order` is an unpaid or free booking that still counts toward the seat limit per IP network at
+--- `event`. It counts until the event ends, or for UNDATED_MS if the event has no start time.
 local function is_counted_booking(tx, claim, order, event)
     if order.status ~= "booked" then return false end
-    if not claim.free and order.balance <= 0 then return false end
+    if not claim.free and order.balance <= 0 then return false end -- It has been paid for.
     local booked_at = order.booked_at or order.first_held_at
     return tx.now < (productions.ends_at(event) or booked_at + UNDATED_MS)
 end
 
---- Returns how many places of an order or a waiting list entry (`claim`) currently count toward its network's limit.
+--- Returns how many places of a guest's order or waiting list entry (`claim`) currently count toward the seat limit of
+--- the guest's IP network.
 ---@param tx Tx
 ---@param claim Claim
 ---@return integer
@@ -82,8 +83,8 @@ function M.places_of(tx, claim)
     return count
 end
 
---- Returns how long a network has held a place according to `clock`. Returns nil if there is no clock, or if the place
---- has been booked or was released long enough ago.
+--- Returns how long guests from one IP network have held a place, according to the stored record `clock`. Returns nil
+--- if there is no record, if the place has been booked, or if it was released at least `clock.rest_ms` ago.
 ---@param tx Tx
 ---@param clock? Clock
 ---@return integer? held_ms
@@ -93,17 +94,19 @@ function M.read_clock(tx, clock)
     if not clock or not order or order.status == "booked" and not clock.stopped_at then return nil end
     local ends_at = clock.stopped_at or order.expires_at or order.changed_at
     if tx.now >= ends_at + clock.rest_ms then return nil end
-    return math.min(tx.now, ends_at + OVERRUN_MS) - clock.since, not clock.stopped_at and M.is_held(tx, order)
+    local held_ms = math.min(tx.now, ends_at + OVERRUN_MS) - clock.since
+    return held_ms, not clock.stopped_at and M.is_held(tx, order)
 end
 
---- Returns whether a stored record (a Clock, a Claim, or a value with `expires_at`) can be deleted.
+--- Returns whether a stored record about a guest's IP network no longer affects any limit, and so can be deleted.
 local function is_outdated(tx, record)
-    if record.since then return not M.read_clock(tx, record) end
-    if record.event then return M.places_of(tx, record) == 0 end
+    if record.since then return not M.read_clock(tx, record) end -- A Clock, which times how long a place is held.
+    if record.event then return M.places_of(tx, record) == 0 end -- A Claim: an order or a waiting list entry.
     return record.expires_at <= tx.now
 end
 
---- Examines up to `most` records, continuing where the last sweep stopped, and deletes those that are outdated.
+--- Deletes outdated records about the IP networks of guests. It examines up to `most` records, and continues where the
+--- previous call stopped.
 ---@param tx Tx
 ---@param most integer
 function M.sweep(tx, most)
@@ -115,7 +118,7 @@ function M.sweep(tx, most)
         for _, key in ipairs(keys) do
             if is_outdated(tx, tx:get(key)) then tx:set(key, nil) end
         end
-        after, most = keys[limit], most - limit
+        after, most = keys[limit], most - limit -- `after` is nil if the page was not full, so the end was reached.
     until not after or most == 0 or tx:used() >= stop
     if after ~= cursor then tx:set(PREFIX, after) end
 end

@@ -39,12 +39,12 @@ local M = {}
 ---@field details? fun(tx: Tx, event: Event, order?: Order): table Returns the parts of the form that depend on the
 --- state: `text`, and `choices`, which maps an argument to a list of `{ value =, label = }`.
 
--- Returns the value of the argument `name` in a request, or nil. `name` may be nil.
+-- Returns the value that a request gives for the command's argument called `name`, or nil. `name` may be nil.
 local function argument(req, name) return name and req[name:gsub("%-", "_")] end
 
 -- Rejects the request if the order belongs to another guest, or if the command needs a hold and the order is not one.
 local function check_order(declaration, order, customer)
-    if customer ~= "" and order.customer ~= customer then
+    if customer ~= "" and order.customer ~= customer then -- `customer` is "" if the guest's ID is unknown.
         deny { code = "NOPERM", message = "this order belongs to another guest",
             hint = "open the buyer's own link, which ends with # and a key" }
     end
@@ -61,6 +61,7 @@ local function check_events(tx, req, command, order)
     end
     if command.guest.books and order and order.status == "expired" then return check_places(order.seats) end
     if not command.guest.reserves then return end
+    -- Parsed events and seats are userdata. The command `best` also accepts a comma-separated list of event IDs.
     if type(req.event) == "userdata" then sale_dates.check_guest(tx, req.event) end
     if type(req.seats) == "table" and type(req.seats[1]) == "userdata" then check_places(req.seats) end
     for id in (command.name == "best" and req.events or ""):gmatch "[^,]+" do
@@ -83,8 +84,8 @@ function M.run(tx, req, command, customer, share)
     -- Required questions must be answered when the guest books the hold or sends contact details. Sending contact
     -- details counts because, with an external checkout, it is the guest's last request before paying.
     local completes = order and order.status == "held" and (declaration.books or declaration.contact)
-    local before = share and guest_share.before(tx, req, command, customer, share)
-    local response, message, code = command.run(tx, req)
+    local before = share and guest_share.before(tx, req, command, customer, share) -- For the limit per IP address.
+    local response, message, code = command.run(tx, req) -- `message` is nil on success.
     if before and message == nil then guest_share.enforce(tx, req, command, before, response) end
     if completes and message == nil then answers.require_all(tx, order) end
     return response, message, code
@@ -101,15 +102,15 @@ local function choices_for(definition, event, order)
     local seats = {}
     for i, place in ipairs(order.seats) do
         local event_prefix = place.event ~= event and place.event.id .. ":" or ""
-        seats[i] = event_prefix .. place.label .. (place.area and "*1" or "")
+        seats[i] = event_prefix .. place.label .. (place.area and "*1" or "") -- "AREA*1" is one standing ticket.
     end
     return seats
 end
 
--- Returns the form field for an argument, in the same format as a question.
+-- Returns the shop's form field for a command's argument, in the same format as a checkout question.
 local function field_for(definition, label, event, order)
     local field = { name = definition.name, type = FIELD_TYPES[definition.type] or "text",
-        label = label or definition.name:gsub("[_-]", " "):gsub("^%l", string.upper),
+        label = label or definition.name:gsub("[_-]", " "):gsub("^%l", string.upper), -- "new-seat" gives "New seat".
         default = definition.default,
         required = definition.required and definition.type ~= "bool" }
     if field.type == "checkbox" then field.default = field.default == "true" end
@@ -121,8 +122,8 @@ local function field_for(definition, label, event, order)
     return field
 end
 
--- Returns the shop's form for one guest command. The page fills in the order argument and the first event argument. The
--- other allowed arguments become fields for the guest.
+-- Returns the form with which a guest runs one command in the shop. Two of the command's arguments get fixed values:
+-- the one that names the order, and the first that names an event. Its other allowed arguments become input fields.
 local function form_for(tx, declaration, definition, event, order)
     local form, allowed = declaration.form, {}
     local details = form.details and form.details(tx, event, order) or {}
@@ -131,23 +132,25 @@ local function form_for(tx, declaration, definition, event, order)
     local out = { route = definition.guest.route, title = form.title or default_title, text = details.text or form.text,
         button = form.button, done = form.done, contact = definition.guest.contact, values = {}, fields = json.list {} }
     local has_event = false
-    for _, one in ipairs(definition.args) do
-        if one.name == declaration.order then
-            out.values[one.name] = order.id
-        elseif allowed[one.name] and (details.choices or {})[one.name] then
-            local field = field_for(one, (form.labels or {})[one.name], event, order)
-            field.type, field.choices = "choice", details.choices[one.name]
+    for _, arg in ipairs(definition.args) do
+        if arg.name == declaration.order then
+            out.values[arg.name] = order.id
+        elseif allowed[arg.name] and (details.choices or {})[arg.name] then
+            local field = field_for(arg, (form.labels or {})[arg.name], event, order)
+            field.type, field.choices = "choice", details.choices[arg.name]
             table.insert(out.fields, field)
-        elseif allowed[one.name] and one.type == "event" and not has_event then
-            out.values[one.name], has_event = event.id, true
-        elseif allowed[one.name] then
-            table.insert(out.fields, field_for(one, (form.labels or {})[one.name], event, order))
+        elseif allowed[arg.name] and arg.type == "event" and not has_event then
+            out.values[arg.name], has_event = event.id, true
+        elseif allowed[arg.name] then
+            table.insert(out.fields, field_for(arg, (form.labels or {})[arg.name], event, order))
         end
     end
     return out
 end
 
--- Returns whether a command's form belongs on the page of this order, or on the event's page if `order` is nil.
+-- Returns whether a guest command's form belongs on the shop page that is being shown. That is the page of `order`, or
+-- the event's page if `order` is nil. `declaration.order` is set if the command acts on an order, and
+-- `declaration.held` if that order must be a hold rather than a booking.
 local function belongs_on(declaration, order)
     if not order then return not declaration.order end
     return declaration.order and order.status == (declaration.held and "held" or "booked")

@@ -103,7 +103,10 @@ end
 function M.release(tx, event, is_chosen)
     local seats, chosen = M.of(tx, event), {}
     for label, before_ms in pairs(seats) do
-        if is_chosen(label, before_ms) then chosen[#chosen + 1], seats[label] = event:seat(label), nil end
+        if is_chosen(label, before_ms) then
+            chosen[#chosen + 1] = event:seat(label)
+            seats[label] = nil
+        end
     end
     if #chosen > 0 then tx:unblock(chosen) end
     if tx:get(PREFIX .. event.id) then save(tx, event, seats) end
@@ -114,9 +117,9 @@ end
 --- the key-value data. Returns true if any seats were due.
 local function release_key(tx, key)
     local event = tx:event(key:sub(#PREFIX + 1))
-    if not event then return tx:set(key, nil) end
-    local left_ms = (event.starts_at or math.maxinteger) - tx.now
-    for _, before_ms in pairs(tx:get(key)) do
+    if not event then return tx:set(key, nil) end -- The event has been removed.
+    local left_ms = (event.starts_at or math.maxinteger) - tx.now -- The time until the event starts.
+    for _, before_ms in pairs(tx:get(key)) do -- Each seat goes on sale `before_ms` before the start.
         if before_ms >= left_ms then
             M.release(tx, event, function(_, own_ms) return own_ms >= left_ms end)
             return true
@@ -128,7 +131,7 @@ end
 --- leader calls this once a minute.
 ---@param tx Tx
 function M.release_due(tx)
-    local released, keys = 0, {}
+    local released, keys = 0, {} -- `released` counts events. The last of `keys` is the cursor for the next page.
     repeat
         keys = tx:keys(PREFIX, keys[#keys], KEYS_PER_PAGE)
         for _, key in ipairs(keys) do

@@ -14,7 +14,8 @@ local function escape(byte) return ESCAPES[byte] or ("\\x%02X"):format(byte:byte
 
 --- Returns a string as a Lua literal that is valid UTF-8 and has no control characters.
 local function quoted(text)
-    return '"' .. text:gsub(utf8.len(text) and '[%c"\\]' or '[%c"\\\128-\255]', escape) .. '"'
+    local to_escape = utf8.len(text) and '[%c"\\]' or '[%c"\\\128-\255]' -- In invalid UTF-8, also all non-ASCII bytes.
+    return '"' .. text:gsub(to_escape, escape) .. '"'
 end
 
 local format_value

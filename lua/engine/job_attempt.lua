@@ -2,11 +2,11 @@
 local UNITS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
 local DELAY_MS_MAX = 3650 * UNITS.d
 
---- Converts milliseconds, or text such as "30s", to milliseconds. Returns nil if the value is invalid.
+--- Returns a delay in milliseconds, or nil if it is invalid. `delay` is a number of milliseconds or text such as "30s".
 local function delay_ms(delay)
     local ms = math.type(delay) == "integer" and delay or nil
     local number, unit = tostring(delay):match "^(%d+)(%a+)$"
-    if UNITS[unit] then ms = tonumber(number) * (UNITS[unit] + 0.0) end -- A float cannot wrap around.
+    if UNITS[unit] then ms = tonumber(number) * (UNITS[unit] + 0.0) end -- Use a float to avoid overflow.
     if not ms or ms < 0 or ms > DELAY_MS_MAX then return nil end
     return math.tointeger(ms)
 end
@@ -15,8 +15,10 @@ end
 --- bytes.
 local function message_of(problem)
     local text = tostring(type(problem) == "table" and problem.message or problem)
-    local valid, at = utf8.len(text)
-    return (valid and text or text:sub(1, at - 1)):sub(1, 1000):gsub("[\xC0-\xFF][\x80-\xBF]*$", function(last)
+    local is_valid, invalid_at = utf8.len(text)
+    if not is_valid then text = text:sub(1, invalid_at - 1) end
+    -- Drop the last character if the length limit has cut it.
+    return text:sub(1, 1000):gsub("[\xC0-\xFF][\x80-\xBF]*$", function(last)
         return utf8.len(last) and last or ""
     end)
 end

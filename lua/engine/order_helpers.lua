@@ -108,7 +108,7 @@ function M.merge_text(text, changes)
         deny { code = "BADARG", message = "--merge is empty", hint = "name the members to change" }
     end
     if type(object) ~= "table" then object = {} end
-    for key in pairs(given) do object[key] = new[key] end
+    for key in pairs(given) do object[key] = new[key] end -- For a null member, new[key] is nil.
     return next(object) == nil and "{}" or json.encode(object)
 end
 
@@ -144,11 +144,13 @@ end
 ---@return table[] rest The remaining places, in the form that tx:reseat accepts.
 ---@return table[] found The removed places, with the ticket types that they have in the order.
 function M.without(order, given)
-    local left, places, found = {}, order.seats, {}
+    local places, found = order.seats, {}
+    local left = {} -- left[i] is the number of tickets that remain of places[i].
     for i, place in ipairs(places) do left[i] = place.count end
     for _, want in ipairs(given) do
         local unmatched = want.count
         for i, place in ipairs(places) do
+            -- A place that is given without a ticket type matches any type.
             local same = key_of(place) == key_of(want)
                 or (want.type == nil and place.event == want.event and place.label == want.label)
             if same and unmatched > 0 and left[i] > 0 then
@@ -207,8 +209,8 @@ function M.party(count, words)
     return count, types
 end
 
---- Assigns a party's ticket types to seats, in the form that tx:take accepts. Seats of several events must be grouped
---- by event.
+--- Pairs each seat with one of a party's ticket types, in the form that tx:take accepts. The type "" means no type.
+--- If the seats are at several events, they must be grouped by event, because the list of types repeats for each event.
 ---@param seats Seat[]
 ---@param types string[]|nil
 ---@return table[]
@@ -225,13 +227,13 @@ end
 -- Returns the `seats` argument of tx:take for `count` tickets in a standing area, with one entry per ticket type.
 local function area_places(area, count, types)
     if not types then return { { area = area, count = count } } end
-    local out, of = {}, {}
+    local out, by_type = {}, {}
     for _, kind in ipairs(types) do
-        if not of[kind] then
-            of[kind] = { area = area, count = 0, type = kind ~= "" and kind or nil }
-            out[#out + 1] = of[kind]
+        if not by_type[kind] then
+            by_type[kind] = { area = area, count = 0, type = kind ~= "" and kind or nil }
+            out[#out + 1] = by_type[kind]
         end
-        of[kind].count = of[kind].count + 1
+        by_type[kind].count = by_type[kind].count + 1
     end
     return out
 end
@@ -265,14 +267,14 @@ end
 ---@return Order|nil
 ---@return Denial|nil denial If all choices were rejected, the last rejection.
 function M.take_first(tx, choices, ask)
-    local given, order
+    local ok, result -- The result is the order on success, and otherwise the error.
     for _, seats in ipairs(choices) do
         ask.seats = seats
-        given, order = pcall(tx.take, tx, ask)
-        if given then return order end
-        if type(order) ~= "table" then error(order, 0) end -- This is a bug in a rule, not a rejection.
+        ok, result = pcall(tx.take, tx, ask)
+        if ok then return result end
+        if type(result) ~= "table" then error(result, 0) end -- This is a bug in a rule, not a rejection.
     end
-    return nil, order
+    return nil, result
 end
 
 local PAGE = 500
@@ -302,7 +304,7 @@ function M.drop_keys(tx, prefix)
     return true
 end
 
---- Marks `list` as a JSON list. If it was truncated, appends a row with the command that fetches the next page.
+--- Marks `list` as a JSON list. If `more` rows exist, appends a row with the command that fetches the next page.
 ---@param list table At most LIST_MAX rows.
 ---@param more boolean
 ---@param command? string|false The command line for the next page.

@@ -19,6 +19,7 @@ local current = { user = nil, rules = {} }
 ---@return boolean
 function M.skips(tx, rule)
     if not current.user or current.user ~= tx.user or rule.name == "codes" or rule.overbook then return false end
+    -- `current.rules` is both a list and a set of the skipped rules' names.
     if not current.rules[rule.name] then table.insert(current.rules, rule.name) end
     current.rules[rule.name] = true
     return true
@@ -34,6 +35,7 @@ local function run_overriding(tx, req, run)
     end
     current = { user = tx.user, rules = {} }
     local response = run(tx, req)
+    -- The order is either an argument of the command, or the command's response.
     local order = req.order or type(response) == "userdata" and response ---@type any
     if order and current.rules[1] then
         audit.record(tx, "override", "overridden", order.id,

@@ -40,21 +40,22 @@ local function order_prefix(order_id) return ("\1payment-order:%s:"):format(orde
 local function open_prefix(provider) return ("\1payment-open:%s:"):format(provider) end
 local function reference_key(provider, reference) return ("\1payment-ref:%s:%s"):format(provider, reference) end
 
---- Formats the lowest `5 * count` bits of a number as `count` digits.
+--- Formats the lowest `5 * count` bits of a number as `count` base-32 digits.
 local function base32(number, count)
     local digits = {}
     for i = count, 1, -1 do
-        digits[i], number = DIGITS:sub((number & 31) + 1, (number & 31) + 1), number >> 5
+        local at = (number & 31) + 1
+        digits[i], number = DIGITS:sub(at, at), number >> 5
     end
     return table.concat(digits)
 end
 
---- Returns the attempt with this ID, or nil.
+--- Returns the payment attempt with this ID, or nil. Text over 64 bytes cannot be an ID, and is not looked up.
 ---@param id string
 ---@return Attempt|nil
 function M.find(tx, id) return #id <= 64 and tx:get(ATTEMPT_PREFIX .. id) or nil end
 
---- Returns the attempt that has this reference at this provider, or nil.
+--- Returns the payment attempt that a payment provider knows by this reference, or nil.
 ---@param provider string
 ---@param reference string
 ---@return Attempt|nil
@@ -96,17 +97,18 @@ local function write(tx, attempt, keep)
     end
 end
 
---- Stores an attempt that has changed.
+--- Stores a payment attempt that has changed.
 ---@param attempt Attempt
 function M.save(tx, attempt) write(tx, attempt, true) end
 
---- Gives a new attempt its ID and stores it. It also deletes up to two attempts that expired more than KEEP_MS ago, so
---- old attempts are deleted faster than new ones are added.
+--- Gives a new payment attempt its ID and stores it. It also deletes up to two attempts that expired more than KEEP_MS
+--- ago, so old attempts are deleted faster than new ones are added.
 ---@param attempt Attempt
 function M.add(tx, attempt)
     for _, old in ipairs(M.list(tx, {}, nil, 2)) do
-        if old.expires_at + KEEP_MS < tx.now then write(tx, old, nil) end
+        if old.expires_at + KEEP_MS < tx.now then write(tx, old, nil) end -- Nil deletes it.
     end
+    -- The ID is "P", the time and 60 random bits, so IDs sort by age.
     attempt.payment = "P" .. base32(tx.now, 9) .. base32(tx:random(0, (1 << 60) - 1), 12)
     M.save(tx, attempt)
 end
@@ -162,8 +164,8 @@ end
 ---@param attempt Attempt
 function M.discard(tx, attempt)
     attempt.status, attempt.closed_at = "failed", tx.now
-    write(tx, attempt, nil)
-    M.update_locks(tx, attempt, 1)
+    write(tx, attempt, nil) -- Nil deletes it.
+    M.update_locks(tx, attempt, 1) -- Allow only 1 ms for another try.
 end
 
 return M

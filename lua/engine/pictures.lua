@@ -25,6 +25,7 @@ end
 
 --- Returns the width and height of a complete PNG file, or nil.
 local function png_size(bytes)
+    -- A PNG file starts with a signature and the chunk IHDR, which has the size. It ends with the chunk IEND.
     if #bytes < 45 or bytes:sub(1, 16) ~= "\137PNG\r\n\26\n\0\0\0\rIHDR" then return nil end
     if not bytes:find("\0\0\0\0IEND\174B`\130", 34, true) then return nil end
     return number_at(bytes, 17, 20), number_at(bytes, 21, 24)
@@ -35,29 +36,31 @@ local NOT_A_FRAME = { [0xC4] = true, [0xC8] = true, [0xCC] = true }
 
 --- Returns the width and height of a complete JPEG file, or nil.
 local function jpeg_size(bytes)
-    if bytes:sub(1, 2) ~= "\255\216" then return nil end
+    if bytes:sub(1, 2) ~= "\255\216" then return nil end -- The start-of-image marker.
     local at = 3
     while at + 9 <= #bytes and bytes:byte(at) == 0xFF do
         local marker = bytes:byte(at + 1)
-        if marker & 0xF0 == 0xC0 and not NOT_A_FRAME[marker] then
-            if not bytes:find("\255\217", at, true) then return nil end
+        if marker & 0xF0 == 0xC0 and not NOT_A_FRAME[marker] then -- A frame header, which has the picture's size.
+            if not bytes:find("\255\217", at, true) then return nil end -- The end-of-image marker is missing.
             return number_at(bytes, at + 7, at + 8), number_at(bytes, at + 5, at + 6)
         end
-        at = at + (marker == 0xFF and 1 or 2 + number_at(bytes, at + 2, at + 3)) -- 0xFF is a fill byte.
+        -- Skip a fill byte (0xFF), or the two-byte marker and its segment, which starts with its own length.
+        at = at + (marker == 0xFF and 1 or 2 + number_at(bytes, at + 2, at + 3))
     end
 end
 
 --- Returns the width and height of a complete WebP file, or nil.
 local function webp_size(bytes)
     if #bytes < 30 or bytes:sub(1, 4) ~= "RIFF" or bytes:sub(9, 12) ~= "WEBP" then return nil end
-    if number_at(bytes, 8, 5) + 8 > #bytes then return nil end
+    -- The numbers are little-endian, so number_at gets the position of their last byte first.
+    if number_at(bytes, 8, 5) + 8 > #bytes then return nil end -- The file is shorter than its header declares.
     local format = bytes:sub(13, 16)
-    if format == "VP8X" then
+    if format == "VP8X" then -- Extended format: width - 1 and height - 1 in three bytes each.
         return number_at(bytes, 27, 25) + 1, number_at(bytes, 30, 28) + 1
-    elseif format == "VP8L" and bytes:byte(21) == 0x2F then
+    elseif format == "VP8L" and bytes:byte(21) == 0x2F then -- Lossless: width - 1 and height - 1 in 14 bits each.
         local bits = number_at(bytes, 25, 22)
         return (bits & 0x3FFF) + 1, (bits >> 14 & 0x3FFF) + 1
-    elseif format == "VP8 " and bytes:sub(24, 26) == "\157\1\42" then
+    elseif format == "VP8 " and bytes:sub(24, 26) == "\157\1\42" then -- Lossy: 14 bits each, after a start code.
         return number_at(bytes, 28, 27) & 0x3FFF, number_at(bytes, 30, 29) & 0x3FFF
     end
 end
@@ -75,12 +78,13 @@ local function media_type_of(bytes)
         reject("TOOBIG", ("the file is larger than %d KiB"):format(BYTES_MAX // 1024), "scale the picture down")
     end
     for _, format in ipairs(FORMATS) do
-        local width, height = format[2](bytes)
+        local media_type, read_size = format[1], format[2]
+        local width, height = read_size(bytes) -- Nil if the file is not in this format.
         if width and math.max(width, height) > SIDE_PIXELS_MAX then
             reject("TOOBIG", ("the picture has %d by %d pixels"):format(width, height),
                 ("scale it down to at most %d pixels on each side"):format(SIDE_PIXELS_MAX))
         elseif width and math.min(width, height) > 0 then
-            return format[1]
+            return media_type
         end
     end
     reject("BADARG", "this is not a complete PNG, JPEG or WebP file", "give @FILE or a data: URL in base64")
@@ -98,7 +102,8 @@ local function part_key(name, number) return ("%s%s/%02d"):format(PREFIX, name, 
 ---@return string name
 function M.store(tx, owner, source)
     local encoded_at = source:sub(1, 100):match "^data:[^,]*;base64,()"
-    local bytes = encoded_at and (decode_base64(source:sub(encoded_at)) or "") or source
+    local bytes = source
+    if encoded_at then bytes = decode_base64(source:sub(encoded_at)) or "" end -- media_type_of rejects "".
     local record = { type = media_type_of(bytes), parts = (#bytes - 1) // PART_BYTES + 1 }
     local name = ("%s.%s"):format(owner, crypto.hex(crypto.sha256(bytes):sub(1, 8)))
     for i = 1, record.parts do
@@ -123,7 +128,7 @@ end
 ---@return string
 function M.path(name) return "/shop/pictures/" .. name end
 
---- Sets whether the shop serves a picture.
+--- Sets whether the shop serves a picture to guests. It does so while the picture's record has a `public_type`.
 ---@param tx Tx
 ---@param name string
 ---@param public boolean

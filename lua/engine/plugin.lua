@@ -23,6 +23,7 @@ local function check_type(what, value, wanted)
     return value
 end
 
+--- Raises an error if `t` has a key that is not in `known`. The message starts with `what`.
 local function check_keys(what, t, known)
     for key in pairs(t) do
         if not known[key] then fail("%sunknown key '%s'%s", what, tostring(key), did_you_mean.hint(key, known)) end
@@ -107,11 +108,12 @@ local function read_rules(list)
     if rawget(list, "check") or rawget(list, "seat") then fail "rules is a rule, not a list of rules" end
     local out = {}
     for i, entry in ipairs(check_list("rules", list)) do
-        local ok, one = pcall(policy.rule, entry)
-        if not ok then fail("rules[%d]: %s", i, tostring(one)) end
-        if one.overbook then fail("rules[%d]: only a policy's rule can allow overbooking", i) end
-        one.name = one.name or ("rule " .. i)
-        out[i] = one
+        local ok, rule_or_error = pcall(policy.rule, entry)
+        if not ok then fail("rules[%d]: %s", i, tostring(rule_or_error)) end
+        local rule = rule_or_error
+        if rule.overbook then fail("rules[%d]: only a policy's rule can allow overbooking", i) end
+        rule.name = rule.name or ("rule " .. i)
+        out[i] = rule
     end
     return out
 end
@@ -122,7 +124,9 @@ local function read_commands(list, out)
     if list.name ~= nil then fail "commands is a command, not a list of commands" end
     out = out or {}
     for i, entry in ipairs(check_list("commands", list)) do
-        if check_type(("commands[%d]"):format(i), entry, "table").name == nil and entry[1] ~= nil then
+        check_type(("commands[%d]"):format(i), entry, "table")
+        local is_nested_list = entry.name == nil and entry[1] ~= nil
+        if is_nested_list then
             read_commands(entry, out)
         else
             local name = check_type(("commands[%d].name"):format(i), entry.name, "string")
@@ -214,7 +218,7 @@ end
 function M.load(options)
     local prefix = options.name and options.name .. "/" or ""
     if not options.files["plugin.lua"] then fail "there is no plugin.lua in the bundle" end
-    local declared
+    local declared -- The table that plugin.lua has passed to plugin{...}.
     -- `command{...}` returns its argument unchanged here. The VM that will run a command validates it after loading.
     local globals = { policy = false, command = unchanged, rule = policy.rule, deny = policy.deny,
         plugin = function(spec)
@@ -227,12 +231,13 @@ function M.load(options)
     if type(spec) ~= "table" or not rawequal(spec, declared) then
         fail("%splugin.lua must return plugin{...}", prefix)
     end
-    local ok, definition = pcall(function()
+    local ok, result = pcall(function()
         local defined = M.define(spec)
         page.complete(defined, options.files)
         return defined
     end)
-    if not ok then fail("%splugin.lua: %s", prefix, tostring(definition)) end
+    if not ok then fail("%splugin.lua: %s", prefix, tostring(result)) end
+    local definition = result
     if options.name and definition.name ~= options.name then
         fail("%splugin.lua: the name is now '%s'", prefix, definition.name)
     end
@@ -251,21 +256,21 @@ end
 function M.manifest(definition)
     local d, commands = definition, json.list {}
     for _, kind in ipairs { "commands", "node_commands" } do
-        for _, one in ipairs(d[kind]) do
-            commands[#commands + 1] = { name = one.name, kind = kind == "commands" and "transaction" or "node",
-                access = one.guest and "guest" or one.access, staff_role = one.staff_role }
+        for _, entry in ipairs(d[kind]) do
+            commands[#commands + 1] = { name = entry.name, kind = kind == "commands" and "transaction" or "node",
+                access = entry.guest and "guest" or entry.access, staff_role = entry.staff_role }
         end
     end
     return {
         name = d.name, version = d.version, summary = d.summary,
         settings = d.settings, secrets = d.secrets, needs = d.needs, commands = commands,
         hooks = sorted_keys(d.hooks), jobs = sorted_keys(d.jobs), timers = sorted_keys(d.timers),
-        rules = map(d.rules, function(one) return { name = one.name, on = sorted_keys(one.on) } end),
-        routes = map(d.routes, function(one)
-            return { method = one.method, path = one.path, access = one.access, staff_role = one.staff_role }
+        rules = map(d.rules, function(entry) return { name = entry.name, on = sorted_keys(entry.on) } end),
+        routes = map(d.routes, function(entry)
+            return { method = entry.method, path = entry.path, access = entry.access, staff_role = entry.staff_role }
         end),
         questions = #d.questions,
-        price = d.price and true,
+        price = d.price and true, -- True if the plugin has a price function.
         page = next(d.page) and d.page or nil,
     }
 end

@@ -30,7 +30,7 @@ local function fail(where, text, ...) error(("%s: %s"):format(where, text:format
 --- Converts seconds, or text such as "30s", to milliseconds. Returns nil if the value is neither.
 local function milliseconds(duration)
     if type(duration) == "number" then return math.tointeger(duration * 1000 // 1) end
-    local number, unit = tostring(duration):match "^(%d%d?%d?%d?%d?%d?%d?%d?%d?)(%a+)$"
+    local number, unit = tostring(duration):match "^(%d%d?%d?%d?%d?%d?%d?%d?%d?)(%a+)$" -- Up to nine digits.
     return UNIT_MS[unit] and tonumber(number) * UNIT_MS[unit]
 end
 
@@ -44,7 +44,8 @@ local function integer_field(where, route, key, default, low, high)
     return value
 end
 
---- Converts a route's path to a Lua pattern. Returns the pattern and the names of the path's parameters.
+--- Converts a route's path to a Lua pattern. Returns the pattern (nil if the path has no parameters) and the names of
+--- the parameters. ":NAME" matches one segment of the path, and "*NAME" matches the rest.
 local function compile_path(where, path)
     if type(path) ~= "string" or path:sub(1, 1) ~= "/" or #path > PATH_BYTES_MAX then
         fail(where, 'the path must start with "/" and have at most %d bytes, such as "/orders/:id"', PATH_BYTES_MAX)
@@ -58,7 +59,7 @@ local function compile_path(where, path)
             seen[name], names[#names + 1] = true, name
             parts[#parts + 1] = sign == ":" and "([^/]+)" or "(.*)"
         elseif segment:find "^[%w._~-]*$" then
-            parts[#parts + 1] = segment:gsub("%p", "%%%0")
+            parts[#parts + 1] = segment:gsub("%p", "%%%0") -- Escape punctuation, so that it matches literally.
         else
             fail(where, "`%s` is not a valid part of a path; use letters, digits and ._~-, or :NAME or *NAME", segment)
         end
@@ -87,7 +88,7 @@ local function compile_route(where, route)
     end
     local pattern, names = compile_path(where, route[2])
     local access = route.access or "operator"
-    local anonymous = ANONYMOUS[access]
+    local anonymous = ANONYMOUS[access] -- True if no login is needed, false if one is, and nil for an unknown level.
     if anonymous == nil then fail(where, "`access` must be public, guest, client, operator or admin") end
     if route.staff_role ~= nil and (anonymous or not staff.is_requirement(route.staff_role)) then
         fail(where, "`staff_role` must be door, cashier, manager or none, and the route must need a login")
@@ -181,7 +182,7 @@ function M.read_timers(timers)
         if not is_schedule(timer.every) then
             fail(where, '`every` must be a duration of 10ms to 7d, or a time such as "24h at 03:00 Europe/Berlin"')
         end
-        local zone = tostring(timer.every):match ":%d%d (%S+)$"
+        local zone = tostring(timer.every):match ":%d%d (%S+)$" -- As in "24h at 03:00 Europe/Berlin".
         local known, problem = require("engine.time_zone").check(zone or "UTC")
         if not known then fail(where, "%s", problem) end
         if type(timer.run) ~= "function" then fail(where, "`run` must be a function(ctx)") end

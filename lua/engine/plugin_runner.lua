@@ -71,9 +71,9 @@ end
 --- Adds `get`, `set` and `keys` to `own`, the methods of a plugin's `tx`. They reach only that plugin's keys.
 local function add_data_methods(own, name, tx)
     local prefix = DATA_PREFIX .. name .. "/"
-    local function full_key(key, shortest)
+    local function full_key(key, min_bytes)
         if type(key) == "number" then key = tostring(key) end
-        if type(key) ~= "string" or #key < shortest or #key > KEY_BYTES_MAX then
+        if type(key) ~= "string" or #key < min_bytes or #key > KEY_BYTES_MAX then
             error(("a key must be a string of 1 to %d bytes"):format(KEY_BYTES_MAX), 3)
         end
         return prefix .. key
@@ -104,6 +104,7 @@ local function new_tx(record)
         { __index = function(_, key)
             error(key == "secrets" and OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)
         end }))
+    -- Other fields are read from the real `tx` if they are safe to share. The rest raise an error that explains why.
     return M.native.new_tx(name, setmetatable(members, { __index = function(_, key)
         if SHARED_FIELDS[key] then return tx[key] end
         if key == "user" then return copy(tx.user) end
@@ -146,6 +147,7 @@ local function prepare_rule(original, name, guard)
     local what = ("rule '%s'"):format(original.name)
     local out = copy(original) ---@type any
     out.name, out.plugin, out.where = name .. "/" .. original.name, name, {}
+    -- The rule runner calls `fail` to report a bug in the rule as an error of this plugin.
     out.fail = guard(what, function(message) error(message, 0) end)
     -- The proxy `view` is reused while the request stays the same, because tx:best calls `seat` many times, and a rule
     -- may cache values in the request.
@@ -241,8 +243,8 @@ end
 
 --- Replaces a plugin that failed to load with a stub whose hooks and rules always raise an error, so that no sale
 --- bypasses them.
----@param i integer
----@param message string The error of `load`.
+---@param i integer The plugin's position among the enabled plugins.
+---@param message string The error that M.load raised.
 ---@return string name The plugin's name.
 function M.replace_broken(i, message)
     local record = records[i]
@@ -263,24 +265,25 @@ end
 ---@return table<string, function[]> hooks, Rule[] rules, table<string, table> commands, function|nil price
 function M.finish()
     local hooks, rules, commands, by_verb, prices = {}, {}, {}, {}, {}
-    for _, one in ipairs(prepared) do
-        for name, f in pairs(one.hooks) do
+    for _, loaded in ipairs(prepared) do
+        for name, f in pairs(loaded.hooks) do
             hooks[name] = hooks[name] or {}
             table.insert(hooks[name], f)
         end
-        prices[#prices + 1] = one.price
-        table.move(one.rules, 1, #one.rules, #rules + 1, rules)
-        table.move(one.questions, 1, #one.questions, #M.questions + 1, M.questions)
-        if next(one.shop) then table.insert(M.shop, { plugin = one.name, section = one.shop }) end
-        for _, definition in ipairs(one.commands) do
+        prices[#prices + 1] = loaded.price
+        table.move(loaded.rules, 1, #loaded.rules, #rules + 1, rules)
+        table.move(loaded.questions, 1, #loaded.questions, #M.questions + 1, M.questions)
+        if next(loaded.shop) then table.insert(M.shop, { plugin = loaded.name, section = loaded.shop }) end
+        for _, definition in ipairs(loaded.commands) do
             commands[definition.name] = commands[definition.name] or definition
         end
     end
-    for _, one in ipairs(rules) do
-        M.seat_rules = M.seat_rules or one.seat ~= nil
-        for verb in pairs(one.on) do
+    for _, rule in ipairs(rules) do
+        M.seat_rules = M.seat_rules or rule.seat ~= nil
+        for verb in pairs(rule.on) do
+            -- `after` is the cache of M.add_rules. It maps a ruleset's rules to those rules followed by the plugins'.
             by_verb[verb] = by_verb[verb] or { after = setmetatable({}, { __mode = "k" }) }
-            table.insert(by_verb[verb], one)
+            table.insert(by_verb[verb], rule)
         end
     end
     records, prepared = {}, {}
@@ -305,9 +308,10 @@ end
 function M.add_rules(own, verb)
     local added = M.rules[verb] ---@type table?
     if not added then return own end
-    local all = added.after[own]
+    local all = added.after[own] -- The combined list is cached for each `own`.
     if not all then
-        all = table.move(added, 1, #added, #own + 1, table.move(own, 1, #own, 1, {}))
+        all = table.move(own, 1, #own, 1, {})
+        table.move(added, 1, #added, #own + 1, all)
         added.after[own] = all
     end
     return all
@@ -319,10 +323,13 @@ end
 function M.inspect(files)
     local definition = load_definition(nil, files)
     for kind, list in pairs { transaction = definition.commands, node = definition.node_commands } do
-        for _, one in ipairs(list) do M.native.check_command(copy(one, function(f) return f end), kind, true) end
+        for _, one in ipairs(list) do
+            local with_functions = copy(one, function(f) return f end)
+            M.native.check_command(with_functions, kind, true) -- `true` also rejects reserved names.
+        end
     end
     require("engine.plugin_sharing").check(definition, files["plugin.lua"], M.native)
-    return json.decode(json.encode(plugin.manifest(definition))), definition
+    return json.decode(json.encode(plugin.manifest(definition))), definition -- The round trip leaves only plain data.
 end
 
 return M

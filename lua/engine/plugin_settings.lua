@@ -51,8 +51,8 @@ function M.fault(field, value)
     if field.choices then
         return not contains(field.choices, value) and "must be one of " .. table.concat(field.choices, ", ") or nil
     end
-    local kind = TYPES[field.type]
-    if not kind[3](value) then return "must be " .. kind[1] end
+    local description, is_valid = TYPES[field.type][1], TYPES[field.type][3]
+    if not is_valid(value) then return "must be " .. description end
     if field.min and value < field.min then return "must be at least " .. field.min end
     if field.max and value > field.max then return "must be at most " .. field.max end
     if #json.encode(value) > VALUE_BYTES_MAX then return ("must have at most %d bytes"):format(VALUE_BYTES_MAX) end
@@ -66,7 +66,7 @@ local function read_field(name, spec)
     if type(name) ~= "string" or not name:find "^%a[%w_]*$" then fail "a name has letters, digits and underscores" end
     if type(spec) == "string" then spec = { spec } end
     if type(spec) ~= "table" then fail 'a table such as { "string", help = "..." } is expected' end
-    for key, value in pairs(spec) do
+    for key, value in pairs(spec) do -- KEYS gives each key's Lua type, or true if several types are allowed.
         if not KEYS[key] then fail("unknown key '%s'%s", tostring(key), did_you_mean.hint(key, KEYS)) end
         if KEYS[key] ~= true and type(value) ~= KEYS[key] then fail("%s must be a %s", key, KEYS[key]) end
     end
@@ -121,7 +121,10 @@ function M.assign(schema, assignment, values)
     local field, unknown = M.find(schema, name)
     if not field then return nil, unknown end
     local value = text
-    if not field.choices then value = TYPES[field.type][2](text) end
+    if not field.choices then
+        local parse = TYPES[field.type][2]
+        value = parse(text)
+    end
     local fault = M.fault(field, value)
     if fault then return nil, ("the setting '%s' %s"):format(name, fault) end
     values[name] = value
@@ -145,7 +148,8 @@ function M.resolve(schema, values)
             fault = "needs a value" .. (field.help and (" (%s)"):format(field.help) or "")
         end
         if fault then return nil, ("the setting '%s' %s"):format(field.name, fault), field.name end
-        out[field.name] = value and field.type == "duration" and policy.duration(value) or value
+        local duration_ms = value and field.type == "duration" and policy.duration(value)
+        out[field.name] = duration_ms or value
     end
     return out
 end

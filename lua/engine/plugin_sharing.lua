@@ -23,7 +23,7 @@ local function reachable_variables(describe, roots)
             end
         else
             local file, first, last, upvalues = describe(value)
-            for _, one in ipairs(file == MAIN and upvalues or {}) do
+            for _, one in ipairs(file == MAIN and upvalues or {}) do -- Only functions from plugin.lua count.
                 variables[one.id] = variables[one.id] or { name = one.name, users = {} }
                 table.insert(variables[one.id].users, { first, last })
                 if one.name ~= "_ENV" then visit(one.value) end
@@ -33,9 +33,9 @@ local function reachable_variables(describe, roots)
     return variables
 end
 
---- Returns true if `line` is within one of the { first, last } line ranges in `users`.
-local function is_inside(users, line)
-    for _, range in ipairs(users) do
+--- Returns true if `line` is within one of the { first, last } line ranges in `ranges`.
+local function is_inside(ranges, line)
+    for _, range in ipairs(ranges) do
         if line >= range[1] and line <= range[2] then return true end
     end
     return false
@@ -61,20 +61,22 @@ local function assigning_line(compile, lines, name)
     return line_number and math.tointeger(line_number)
 end
 
---- Returns whether a line of code changes a field of the table `name`.
+--- Returns a true value if a line of Lua source assigns to a field of the table `name`, or passes that table to
+--- table.insert or table.remove.
 local function changes_field(line, name)
+    -- Empty the strings, drop the comment, and rewrite an index such as t[k] as the field t.x.
     local code = " " .. line:gsub('"[^"]*"', '""'):gsub("%-%-.*", ""):gsub("%b[]", ".x")
     return code:find("[^%w_.]" .. name .. "%.[%w_.]+%s*=[^=]") or code:find("table%.insert%(%s*" .. name .. "[,.]")
         or code:find("table%.remove%(%s*" .. name .. "[,.)]")
 end
 
 --- Returns the number of a source line that assigns to the variable `name` or its fields, or nil. It considers only the
---- { first, last } line ranges in `users`, which are the functions that refer to the variable.
-local function changing_line(compile, lines, name, users)
+--- lines of the functions that refer to the variable. `function_ranges` has the { first, last } lines of each.
+local function changing_line(compile, lines, name, function_ranges)
     local line = assigning_line(compile, lines, name)
-    if line and is_inside(users, line) then return line end
+    if line and is_inside(function_ranges, line) then return line end
     for i, text in ipairs(lines) do
-        if text:find(name, 1, true) and is_inside(users, i) and changes_field(text, name) then return i end
+        if text:find(name, 1, true) and is_inside(function_ranges, i) and changes_field(text, name) then return i end
     end
 end
 
@@ -85,12 +87,13 @@ end
 ---@param native table The functions of src/policy/engine/loading/plugin_load.c.
 function M.check(definition, source, native)
     local d, lines, found = definition, {}, nil
-    local inside = reachable_variables(native.describe, { d.hooks, d.rules, d.commands, d.price })
-    local outside = reachable_variables(native.describe, { d.jobs, d.timers, d.routes, d.node_commands })
+    local in_policy_vm = reachable_variables(native.describe, { d.hooks, d.rules, d.commands, d.price })
+    local in_script_vm = reachable_variables(native.describe, { d.jobs, d.timers, d.routes, d.node_commands })
     for line in (source .. "\n"):gmatch "([^\n]*)\n" do lines[#lines + 1] = line end
-    for id, variable in next, inside do
-        if outside[id] and variable.name ~= "_ENV" then
-            local users = table.move(outside[id].users, 1, #outside[id].users, #variable.users + 1, variable.users)
+    for id, variable in next, in_policy_vm do
+        if in_script_vm[id] and variable.name ~= "_ENV" then
+            local script_users = in_script_vm[id].users -- The line ranges of the functions that use the variable.
+            local users = table.move(script_users, 1, #script_users, #variable.users + 1, variable.users)
             local line = changing_line(native.chunks.compile, lines, variable.name, users)
             if line and (not found or line < found.line) then found = { line = line, name = variable.name } end
         end

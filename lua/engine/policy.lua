@@ -56,6 +56,7 @@ end
 local function raise(level, text, ...) error(text:format(...), level + 1) end
 
 --- Raises an error if `t` has a key that is not in `known`. A misspelled key is the most common mistake in a policy.
+--- `what` names the table in the message, and `level` is the stack level to blame, as for `error`.
 local function check_keys(what, t, known, level)
     for key in pairs(t) do
         if known[key] == nil then
@@ -123,12 +124,12 @@ local function name_set(list, what, level)
     local set = {}
     if type(list) == "string" then list = { list } end
     check_type(what, list, "table", level + 1)
-    local numbered = list and has_number(list)
-    if numbered then check_list(what, list, level + 1) end
+    local is_list = list and has_number(list) -- A list has numeric keys, and a set does not.
+    if is_list then check_list(what, list, level + 1) end
     for key, value in pairs(list or {}) do
-        local name = numbered and value or key
+        local name = is_list and value or key
         if type(name) ~= "string" then raise(level + 1, "%s: a list of names is expected", what) end
-        if not numbered and value ~= true then
+        if not is_list and value ~= true then
             raise(level + 1, "%s.%s is a %s, not true", what, name, type(value))
         end
         set[name] = true
@@ -147,7 +148,7 @@ end
 local DENIAL = { code = true, message = true, hint = true, otherwise = true, seat = true, alternative = true,
     rule = false, policy = false, singles = false }
 
---- Returns an error message if `code` is not a valid rejection code, and nil otherwise.
+--- Returns an error message if `code` is given but is not one of the error codes that a rejection may have.
 local function code_error(code)
     if code == nil or CODES[code] then return nil end
     return ("there is no code '%s'%s"):format(tostring(code), did_you_mean.hint(code, CODES))
@@ -165,12 +166,12 @@ function M.wrong_members(denial)
             return ("%s is a %s, not a string"):format(key, kind)
         end
     end
-    local seat, alternative = type(denial.seat), type(denial.alternative)
-    if seat == "number" or seat == "boolean" or seat == "function" then
-        return ("seat is a %s, not a seat or its label"):format(seat)
+    local seat_type, alternative_type = type(denial.seat), type(denial.alternative)
+    if seat_type == "number" or seat_type == "boolean" or seat_type == "function" then
+        return ("seat is a %s, not a seat or its label"):format(seat_type)
     end
-    if alternative ~= "table" and alternative ~= "nil" then
-        return ("alternative is a %s, not a list of seats"):format(alternative)
+    if alternative_type ~= "table" and alternative_type ~= "nil" then
+        return ("alternative is a %s, not a list of seats"):format(alternative_type)
     end
     return code_error(denial.code)
 end
@@ -211,6 +212,7 @@ local VERBS = { take = true, reseat = true, confirm = true, extend = true, wait 
 ---@return Rule
 function M.rule(spec)
     if type(spec) == "function" then spec = { check = spec } end
+    -- The argument 2 in these calls is the stack level, so that errors point at the line that defines the rule.
     if type(spec) ~= "table" then error("rule: a table or a function is expected", 2) end
     check_keys("rule", spec, RULE_KEYS, 2)
     check_type("rule: seat", spec.seat, "function", 2)
@@ -239,7 +241,7 @@ function M.rule(spec)
     for key, value in pairs(spec) do out[key] = value end
     out.code = spec.code or "DENIED"
     out.exempt = name_set(spec.exempt, what .. ": exempt", 2)
-    out.exempts = next(out.exempt) ~= nil or nil
+    out.exempts = next(out.exempt) ~= nil or nil -- A quick test for whether any role is exempt.
     out.on = on
     return out
 end
@@ -345,6 +347,7 @@ for key in pairs(SETTINGS) do POLICY[key] = true end
 local function charge_list(list, what, level)
     if type(list) == "function" then return list end
     local out, problem = charges.read(list)
+    -- A problem with one charge starts with its index, which gives "charges[2]: ...".
     if problem then raise(level + 1, "%s: charges%s%s", what, problem:find "^%[" and "" or ": ", problem) end
     return out
 end
@@ -356,7 +359,7 @@ local function settings(spec, base, what, level)
     for key, value in pairs(spec) do out[key] = value end
     out.hold_ttl = duration_of(spec, "hold_ttl", base.hold_ttl, what, level + 1)
     out.hold_max = duration_of(spec, "hold_max", base.hold_max, what, level + 1)
-    if out.hold_max < out.hold_ttl then
+    if out.hold_max < out.hold_ttl then -- An explicit hold_max is then an error, and an inherited one is increased.
         if spec.hold_max then raise(level + 1, "%s: hold_max is shorter than hold_ttl", what) end
         out.hold_max = out.hold_ttl
     end
@@ -373,6 +376,7 @@ local function settings(spec, base, what, level)
     end
     if spec.waiting_room then
         local is_valid, room = pcall(require("engine.room.install").read, spec.waiting_room)
+        -- On failure, `room` is the error. The pattern drops the file and line that precede its text.
         if not is_valid then raise(level + 1, "%s: %s", what, tostring(room):match "waiting_room:.*" or room) end
         out.waiting_room = room
     end
@@ -380,7 +384,7 @@ local function settings(spec, base, what, level)
     check_type(what .. ": late_confirm", spec.late_confirm, "boolean", level + 1)
     out.best = spec.best and best_settings(spec.best, what .. ": best", level + 1) or base.best
     out.rules = spec.rules ~= nil and rule_list(spec.rules, what .. ": rules", level + 1) or base.rules
-    out.judges = rules_by_verb(out.rules)
+    out.judges = rules_by_verb(out.rules) -- The rules for each kind of request.
     out.hooks = spec.hooks ~= nil and hook_table(spec.hooks, what .. ": hooks", level + 1) or base.hooks
     return out
 end
@@ -395,11 +399,15 @@ function M.prepend(set, rule, hooks)
     set.judges = rules_by_verb(set.rules)
     local combined = {}
     for name, hook in pairs(set.hooks) do combined[name] = hook end
-    for name, first in pairs(hooks or {}) do
-        local second = combined[name]
-        combined[name] = not second and first or function(...)
-            first(...)
-            return second(...)
+    for name, built_in in pairs(hooks or {}) do
+        local own = combined[name]
+        if own then
+            combined[name] = function(...)
+                built_in(...)
+                return own(...)
+            end
+        else
+            combined[name] = built_in
         end
     end
     set.hooks = combined
@@ -434,6 +442,7 @@ end
 ---@param spec table
 ---@return table
 function M.policy(spec)
+    -- The argument 2 in these calls is the stack level, so that errors point at the line in policy.lua.
     if type(spec) ~= "table" then error("policy: a table is expected", 2) end
     check_keys("policy", spec, POLICY, 2)
     check_type("policy: name", spec.name, "string", 2)

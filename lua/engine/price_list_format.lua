@@ -53,6 +53,7 @@ end
 
 --- Validates a required single-line text field, and returns it without surrounding spaces.
 local function read_text(path, value, bytes_max)
+    -- The first length check avoids trimming a huge string. An invalid value becomes "", which is rejected below.
     local text = type(value) == "string" and #value <= 2 * bytes_max and value:match "^%s*(.-)%s*$" or ""
     if text == "" or #text > bytes_max or text:find "%c" then
         reject(path, "must be a line of text with 1 to %d bytes", bytes_max)
@@ -84,8 +85,10 @@ end
 local function read_percent(path, value)
     local number = value
     if type(value) == "string" then
-        number = #value <= 16 and tonumber(((value:match "^%s*(%d+[.,]?%d*)%s*$" or ""):gsub(",", ".")))
+        local digits = #value <= 16 and value:match "^%s*(%d+[.,]?%d*)%s*$"
+        number = digits and tonumber((digits:gsub(",", ".")))
     end
+    -- charges.read checks the upper limit and the number of decimals, here for a made-up charge.
     if type(number) ~= "number" or number <= 0 or not charges.read { { text = "-", percent = number } } then
         reject(path, "must be a percentage above 0 and up to 100, with at most three decimals")
     end
@@ -134,6 +137,7 @@ end
 
 --- Replaces each run of spaces and punctuation with one hyphen, and removes hyphens from both ends.
 local function hyphenate(text)
+    -- In UTF-8, these are the Latin-1 symbols, general punctuation, CJK punctuation and the byte order mark.
     for _, unicode_punctuation in ipairs { "\194[\128-\191]", "\226[\128\129].", "\227\128.", "\239\187\191" } do
         text = text:gsub(unicode_punctuation, " ")
     end
@@ -199,7 +203,7 @@ local function read_code(path, entry, currency)
     local valid, problem = code_data.read(name, spec)
     if not valid then
         ---@cast problem string
-        local field = problem:match "^(%l+) must be a time"
+        local field = problem:match "^(%l+) must be a time" -- Find the field to blame: "from" or "to".
         -- If both times are readable, assume that the problem is an end before the start.
         if not field and spec.from and spec.to then field = "to" end
         reject(field and child_path(path, field) or path, "%s", problem)
@@ -238,7 +242,8 @@ function M.read(text)
     if #list.fees + #list.taxes > CHARGES_MAX then
         reject("taxes", "a price list can have at most %d fees and taxes together", CHARGES_MAX)
     end
-    local codes, specs, texts = entries("codes", CODES_MAX, read_code), {}, {}
+    local codes, specs = entries("codes", CODES_MAX, read_code), {}
+    local texts = {} -- Shared by fees and taxes, so that a fee and a tax cannot have the same text.
     check_unique("types", list.types, "type", "name", {})
     check_unique("fees", list.fees, "text", "text", texts)
     check_unique("taxes", list.taxes, "text", "text", texts)

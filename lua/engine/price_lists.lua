@@ -17,7 +17,7 @@ M.PREFIX = "\1price-list:"
 M.RULESET = policy.PRODUCTIONS_RULESET
 local RULE_NAME = "price_list"
 
---- Returns a stored price list, or nil.
+--- Returns the stored price list with this ID, or nil. No ID is longer than 128 bytes.
 ---@param tx Tx
 ---@param id string
 ---@return StoredPriceList|nil
@@ -59,7 +59,7 @@ end
 ---@param kind? string The ticket type, or nil for the standard ticket.
 ---@return integer|nil
 function M.ticket_price(list, category, kind)
-    local entry = kind == nil and list or M.find_type(list, kind)
+    local entry = kind == nil and list or M.find_type(list, kind) -- The standard prices are in the list itself.
     return entry and (entry.prices[category] or entry.prices.default)
 end
 
@@ -70,6 +70,7 @@ end
 ---@return Charge[]
 function M.charges_of(list)
     local out, fees, taxes = {}, list.fees, list.taxes
+    -- `same_base` makes a percentage apply to the same amount as the one before it. `skip_free` exempts free tickets.
     local function add_fees(percentages)
         for i = 1, #fees do
             local fee = fees[i]
@@ -90,10 +91,10 @@ function M.charges_of(list)
             end
         end
     end
-    add_fees(true)
-    add_fees(false)
-    add_taxes(false)
-    add_taxes(true)
+    add_fees(true) -- Percentages.
+    add_fees(false) -- Fixed amounts.
+    add_taxes(false) -- Taxes that the prices include.
+    add_taxes(true) -- Taxes that are added.
     return out
 end
 
@@ -136,6 +137,7 @@ end
 --- member's request triggered it.
 local function may_use_staff_type(ask, kind)
     if not ask.waiting and M.is_staff(ask.user) then return true end
+    -- The order must not end up with more tickets of this type than it has now.
     return ask.order ~= nil and count_of_type(ask.all, kind) <= count_of_type(ask.order.seats, kind)
 end
 
@@ -148,6 +150,7 @@ end
 function M.price(tx, ask, place)
     local list, kind = list_for_sale(tx, ask, place.event), place.type
     local price = M.ticket_price(list, place.category, kind)
+    -- In the messages, the engine replaces SEAT with the seat's label.
     if kind and (not price or M.find_type(list, kind).staff_only and not may_use_staff_type(ask, kind)) then
         deny { code = "BADARG", rule = RULE_NAME, seat = place,
             message = ("there is no ticket type '%s' for SEAT"):format(kind) }

@@ -24,7 +24,8 @@ local function group_events(tx, candidate)
     local groups, by_zones, count, page = {}, {}, 0, tx:events()
     while page[1] and count < EVENTS_MAX do
         for _, event in ipairs(page) do
-            local zones = M.zones[(candidate.rulesets[event.ruleset] or candidate).price or false]
+            local ruleset = candidate.rulesets[event.ruleset] or candidate
+            local zones = M.zones[ruleset.price or false] -- Nil unless the price function is from rules.price_zones.
             local group = zones and by_zones[zones]
             if zones and not group then
                 group = { zones = zones, categories = {}, charts = {} }
@@ -49,7 +50,7 @@ function M.of_policy(tx, candidate)
     local groups, complete = group_events(tx, candidate)
     for _, group in ipairs(groups) do
         local unknown, unpriced = {}, {}
-        for name in pairs(group.zones) do
+        for name in pairs(group.zones) do -- A price counts as unused only if all events have been examined.
             unknown[name] = complete and name ~= "default" and not group.categories[name] or nil
         end
         for name in pairs(group.categories) do

@@ -26,7 +26,8 @@ function M.format(field_names, ...)
         if type(value) == "userdata" then
             parts[i] = object_text(value, field_names)
         else
-            parts[i] = type(value) == "string" and utf8.len(value) and value or inspect(value)
+            local is_text = type(value) == "string" and utf8.len(value)
+            parts[i] = is_text and value or inspect(value)
         end
     end
     return table.concat(parts, "\t", 1, parts.n)

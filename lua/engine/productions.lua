@@ -37,7 +37,8 @@ M.DATES_MAX = 500
 ---@field dates_added integer The number in the ID of the newest date.
 ---@field ends_at? integer The end of its last date, which is its key in the indexes. TIME_MAX if it has no dates.
 
---- Returns when an event ends, or nil if it has no start time.
+--- Returns when an event ends, or nil if it has no start time. An event without a valid `duration` attribute lasts
+--- DURATION_MINUTES_DEFAULT.
 ---@param event Event
 ---@return integer|nil
 function M.ends_at(event)
@@ -48,7 +49,7 @@ function M.ends_at(event)
     return start + math.floor(minutes * 60000)
 end
 
---- Returns a production, or nil.
+--- Returns the production with this ID, or nil. No ID is longer than 128 bytes.
 ---@param tx Tx
 ---@param id string
 ---@return Production|nil
@@ -74,13 +75,15 @@ function M.of_event(tx, event)
     return M.shared_of_event(tx, event) and M.get(tx, shortcuts.attributes(event).production)
 end
 
---- Works like `of_event`, but is faster because it makes no copy. The caller must not change the result.
+--- Returns the production that an event belongs to, or nil. Unlike `of_event`, it returns a cached table instead of a
+--- copy, so the caller must not change the result.
 ---@param tx Tx
 ---@param event Event
 ---@return Production|nil
 function M.shared_of_event(tx, event)
     local id = shortcuts.attributes(event).production
     local production = type(id) == "string" and #id <= 128 and shortcuts.get(tx, RECORD .. id)
+    -- The event's attribute is not enough. The event must also be recorded as one of the production's dates.
     return production and tx:get(DATE .. id .. ":" .. event.id) and production or nil
 end
 
@@ -91,7 +94,7 @@ end
 function M.events(tx, id)
     local prefix, events, starts = DATE .. id .. ":", {}, {}
     for _, key in ipairs(tx:keys(prefix)) do
-        local event = tx:event(key:sub(#prefix + 1))
+        local event = tx:event(key:sub(#prefix + 1)) -- Nil if the user may not see it.
         if event then events[#events + 1], starts[event] = event, event.starts_at or TIME_MAX end
     end
     table.sort(events, function(a, b)
@@ -116,14 +119,14 @@ end
 ---@param production Production
 function M.save(tx, production)
     local events = M.events(tx, production.id)
-    if not production.ends_at then tx:set(LATEST, production.id) end
-    set_indexed(tx, production, nil)
+    if not production.ends_at then tx:set(LATEST, production.id) end -- It is being saved for the first time.
+    set_indexed(tx, production, nil) -- Remove the index entry for the old end.
     production.ends_at = events[1] and M.ends_at(events[#events]) or TIME_MAX
     set_indexed(tx, production, true)
     tx:set(RECORD .. production.id, production)
 end
 
---- Returns whether a production has at least one performance.
+--- Returns whether a production has at least one performance. Without any, M.save sets its `ends_at` to TIME_MAX.
 ---@param production Production
 ---@return boolean
 function M.has_dates(production) return production.ends_at ~= TIME_MAX end
@@ -150,13 +153,14 @@ function M.link(tx, production, event_id, linked) tx:set(DATE .. production.id .
 ---@return fun(): Production|nil, string|nil
 function M.each(tx, past, after)
     local prefix = past and ENDED or ENDS
+    -- Start at the current time. The index of ended productions is sorted by TIME_MAX minus the end time.
     local cursor = index_position(past and TIME_MAX - tx.now or tx.now + 1)
     if after and after > cursor then cursor = after end
     return function()
         local key = tx:keys(prefix, prefix .. cursor, 1)[1]
         if not key then return nil end
         cursor = key:sub(#prefix + 1)
-        return M.get(tx, cursor:match ":(.*)"), cursor
+        return M.get(tx, cursor:match ":(.*)"), cursor -- The cursor has the form TIME:ID.
     end
 end
 

@@ -7,7 +7,7 @@ local sale_dates = require "engine.sale_dates"
 
 local M = {}
 
---- Returns whether the current user may see a production.
+--- Returns whether the current user may see a production. Only the box office may see drafts.
 ---@param tx Tx
 ---@param production Production
 ---@return boolean
@@ -25,8 +25,8 @@ end
 
 --- Returns the lowest and highest price of an event as a list, which is empty if the event cannot be priced.
 local function price_range(tx, event)
-    local priced, from, to = pcall(event_prices.range, tx, event)
-    return priced and { from, to } or {}
+    local ok, lowest, highest = pcall(event_prices.range, tx, event)
+    return ok and { lowest, highest } or {}
 end
 
 --- Returns a function that describes an event as the response type ProgrammeDate. It computes the prices of each
@@ -37,6 +37,7 @@ function M.date_describer(tx)
     local ranges = {}
     return function(event)
         local production, attributes = productions.of_event(tx, event), event.attributes
+        -- A production's events share a price range if they have the same chart. Any other event has its own.
         local key = production and production.id .. ":" .. event.chart or event
         ranges[key] = ranges[key] or price_range(tx, event)
         local free, capacity = sale_dates.availability(event)
@@ -57,7 +58,8 @@ end
 local STATE_RANKS = { on_sale = 1, presale = 2, scheduled = 3, sold_out = 4, closed = 5, cancelled = 6, over = 7,
     draft = 8 }
 
---- Returns the sale state of a production, and its next performance that is neither over nor cancelled.
+--- Returns the sale state of a production, and its next performance that is neither over nor cancelled. The state is
+--- that of the performance whose sale is most open, according to STATE_RANKS.
 local function sale_of(tx, production, events)
     local best, next_date = { state = events[1] and "over" or "closed" }, nil
     for _, event in ipairs(events) do
@@ -65,6 +67,7 @@ local function sale_of(tx, production, events)
             local sale = sale_dates.state(tx, event, production)
             if sale.state ~= "cancelled" then next_date = next_date or event end
             if STATE_RANKS[sale.state] < STATE_RANKS[best.state] then best = sale end
+            -- Stop at the first performance that is on sale or will be, or if the production is a draft.
             if STATE_RANKS[best.state] <= STATE_RANKS.scheduled or sale.state == "draft" then break end
         end
     end
@@ -76,7 +79,7 @@ local function add_private_fields(response, production, events)
     response.price_list, response.presale_code = production.price_list, production.presale_code
     response.free, response.capacity = 0, 0
     for _, event in ipairs(events) do
-        if event.status == "open" or event.attributes.cancelled ~= true then
+        if event.status == "open" or event.attributes.cancelled ~= true then -- Skip cancelled performances.
             local free, capacity = sale_dates.availability(event)
             response.free, response.capacity = response.free + free, response.capacity + capacity
         end

@@ -74,7 +74,7 @@ function M.expected(question, value) return EXPECTED[question.type](question, va
 
 -- ---- Declarations ---------------------------------------------------------------------------
 
---- Returns whether the value is nil or a valid Label.
+--- Returns whether the value is nil or a valid Label: a UTF-8 string, or a table of such strings by language.
 ---@param value any
 ---@return boolean
 function M.is_label(value)
@@ -136,10 +136,11 @@ local function common_error(spec)
     for key in pairs(spec) do
         if not KEYS[key] then return ("unknown key '%s'%s"):format(tostring(key), did_you_mean.hint(key, KEYS)) end
     end
-    if type(spec[1]) ~= "string" or #spec[1] > 40 or not spec[1]:find "^%l[%l%d_]*$" or spec[1] == "tickets" then
+    local name, question_type = spec[1], spec[2]
+    if type(name) ~= "string" or #name > 40 or not name:find "^%l[%l%d_]*$" or name == "tickets" then
         return "the name must have up to 40 lowercase letters, digits and underscores, and must not be 'tickets'"
     end
-    if not EXPECTED[spec[2]] then return "the type must be text, choice, amount, date or checkbox" end
+    if not EXPECTED[question_type] then return "the type must be text, choice, amount, date or checkbox" end
     if not M.is_label(spec.label) or not M.is_label(spec.help) then
         return 'label and help must be strings, or tables such as { en = "Meal", de = "Essen" }'
     end
@@ -157,13 +158,13 @@ local function read_question(spec)
     local question = { name = spec[1], type = spec[2], label = spec.label or spec[1], help = spec.help,
         per = spec.per or "order", required = spec.required or false, default = spec.default, show = spec.show }
     problem = READ_LIMITS[question.type](question, spec)
-    for _, key in ipairs { "choices", "min", "max" } do
+    for _, key in ipairs { "choices", "min", "max" } do -- READ_LIMITS has copied only those that apply to the type.
         if spec[key] ~= nil and question[key] == nil then
             problem = problem or ("a question of type %s has no %s"):format(question.type, key)
         end
     end
     if problem then return nil, problem end
-    local expected = spec.default ~= nil and M.expected(question, spec.default)
+    local expected = spec.default ~= nil and M.expected(question, spec.default) -- Set only if it is invalid.
     if expected then return nil, "the default must be " .. expected end
     return question
 end
@@ -190,7 +191,7 @@ function M.read(list)
 end
 
 --- Returns the questions for an event: first the policy's, and then those of plugins. If two questions have the same
---- name, only the first is returned.
+--- name, only the first is returned. A question is omitted if its `show` function returns false for the event.
 ---@param tx Tx
 ---@param event Event
 ---@return table[]

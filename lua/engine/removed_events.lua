@@ -47,8 +47,10 @@ local function part_prefix(id) return PART .. id .. "\1" end
 ---@param id string
 ---@return Removal|nil
 function M.get(tx, id)
-    local removal = #id <= 128 and tx:get(RECORD .. id) or nil
-    return removal and removal.at + M.WINDOW_MS > tx.now and removal or nil
+    if #id > 128 then return nil end -- No event has such a long ID.
+    local removal = tx:get(RECORD .. id)
+    local is_restorable = removal and removal.at + M.WINDOW_MS > tx.now
+    return is_restorable and removal or nil
 end
 
 --- Returns the removals that can still be undone among the next `limit` records after the event ID `after`. The second
@@ -67,7 +69,8 @@ end
 ---@param removal Removal
 function M.put(tx, removal) tx:set(RECORD .. removal.event, removal) end
 
---- Deletes the record of a removed event, including the batches of its orders and seats that were not restored.
+--- Deletes the record of a removed event, including the batches of its orders and seats that were not restored. If the
+--- transaction's budget does not suffice for all batches, the record stays so that a later call can continue.
 ---@param tx Tx
 ---@param id string
 function M.delete(tx, id)
@@ -113,11 +116,12 @@ end
 
 --- Returns an event's blocked seats, each with its label, the reason and any time for its automatic release.
 local function blocked_seats(tx, event)
-    local blocked, house = {}, house_seats.of(tx, event)
+    local blocked, release_ms_by_label = {}, house_seats.of(tx, event)
     for _, row in ipairs(event.counts.blocked > 0 and event:rows() or {}) do
         for _, seat in ipairs(row) do
             if seat.status == "blocked" then
-                blocked[#blocked + 1] = { seat = seat.label, reason = seat.reason, release_ms = house[seat.label] }
+                local release_ms = release_ms_by_label[seat.label]
+                blocked[#blocked + 1] = { seat = seat.label, reason = seat.reason, release_ms = release_ms }
             end
         end
     end
@@ -130,11 +134,12 @@ end
 ---@param event Event
 ---@return { cancel: fun(order: Order, places: Place[]), finish: fun() }
 function M.begin(tx, event)
-    for _, key in ipairs(tx:keys(RECORD)) do
+    for _, key in ipairs(tx:keys(RECORD)) do -- Delete the records of removals that can no longer be undone.
         local id = key:sub(#RECORD + 1)
         if tx:used() < CLEANUP_USED_MAX and not M.get(tx, id) then M.delete(tx, id) end
     end
     local earlier = M.get(tx, event.id)
+    -- If this event is still being restored from an earlier removal, keep the parts that have not been restored yet.
     if not (earlier and earlier.restoring) then M.delete(tx, event.id) end
     local removal = { event = event.id, at = tx.now, chart = event.chart, attributes = event.attributes_text,
         ruleset = event.ruleset, currency = event.currency, open = event.status == "open",
@@ -156,7 +161,7 @@ function M.begin(tx, event)
         local partial = #places < #order.seats -- The order keeps its places at other events.
         local codes = code_uses.of(tx, order)
         order = tx:finish(order, "cancelled", partial and places or nil)
-        if not booked then return end
+        if not booked then return end -- Holds are not restored.
         if not partial then
             if #codes > 0 then return add_part(tx, removal, { order = order.id, codes = codes }) end
             cancelled[#cancelled + 1] = order.id
@@ -166,7 +171,7 @@ function M.begin(tx, event)
         for i, place in ipairs(places) do
             saved[i] = { label = place.label, area = place.area and true, count = place.count, type = place.type }
         end
-        -- The total itself would be outdated if the order changed again before the event is restored.
+        -- Store how much the price fell, and not the old price, because the order may change again before the restore.
         add_part(tx, removal, { order = order.id, places = saved, reduction = price - order.price })
     end
     function recorder.finish()

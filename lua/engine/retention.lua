@@ -1,5 +1,5 @@
---- The erasure work that the leader does once a minute: removing contact details after the profile's `keep_contacts`,
---- deleting outdated records about the addresses of guests, and starting automatic purges.
+--- Erases old personal data. Once a minute, the leader removes contact details whose retention time (the configuration
+--- key `keep_contacts`) has passed, deletes outdated records about guests' IP addresses, and starts automatic purges.
 ---
 --- A sweep visits all orders once a day, a few thousand each minute. The key `\1retention` holds the progress. During a
 --- sweep, its field `after` is the last order visited. Between sweeps, `next_at` is when the next one starts. `keep_ms`
@@ -24,6 +24,7 @@ local function has_ended(event, cutoff) return (productions.ends_at(event) or ma
 --- last change is used as its end.
 local function is_past(order, cutoff)
     for _, place in ipairs(order.seats) do
+        -- Using the event of a place raises an error if that event has been removed.
         local exists, ended = pcall(function() return has_ended(place.event, cutoff) end)
         if not exists then ended = order.changed_at <= cutoff end
         if not ended then return false end
@@ -49,6 +50,7 @@ local function sweep_orders(tx, after, cutoff)
         for _, order in ipairs(orders) do
             if has_personal_data(tx, order) and is_past(order, cutoff) then
                 local customer = order.customer
+                -- The order keeps its customer ID, unless that ID contains an email address.
                 tx:forget_order(order.id, addresses.is_in(customer) and erasures.anonymous_id(tx) or customer)
                 erasures.schedule_purge(tx)
             end
@@ -69,17 +71,17 @@ local function sweep_waiting_lists(tx, cutoff)
 end
 
 --- Continues the daily pass that erases the contact details of past events. It also requests the purge of erased data
---- from the nodes' files if that is due.
+--- from the nodes' files if that is due, and deletes outdated records of guests.
 ---@param tx Tx
 ---@param keep_ms integer How long after the end of an event contact details are kept, or 0 for no limit.
 function M.tick(tx, keep_ms)
-    if tx.feature_level < 3 then return end
+    if tx.feature_level < 3 then return end -- Some nodes may still run a version without this feature.
     erasures.purge_if_due(tx)
     guest_records.sweep(tx, math.maxinteger)
     local sweep = tx:get(SWEEP) or {}
     local is_due = sweep.keep_ms ~= keep_ms or (sweep.next_at or 0) <= tx.now
     if keep_ms == 0 or not is_due then return end
-    local after = sweep_orders(tx, sweep.after, tx.now - keep_ms)
+    local after = sweep_orders(tx, sweep.after, tx.now - keep_ms) -- The cursor, or nil once all orders are done.
     if not after then sweep_waiting_lists(tx, tx.now - keep_ms) end
     tx:set(SWEEP, { keep_ms = keep_ms, after = after, next_at = not after and tx.now + DAY_MS or nil })
 end

@@ -107,7 +107,7 @@ end
 ---@param seat Seat|Place The seat.
 ---@return "free"|"held"|"booked"|"blocked" status The seat's status after the request.
 function Ask:status(seat)
-    return planned_statuses(self)[seat.seat] or seat.status
+    return planned_statuses(self)[seat.seat] or seat.status -- For a Seat, the field `seat` is the seat itself.
 end
 
 ---@class (partial) Ask
@@ -133,7 +133,8 @@ local function at_event(places, event)
     return out, size
 end
 
---- Returns the metatable that `complete` sets, so that C can set it without calling Lua.
+--- Returns the metatable of booking requests, so that C can set it without calling M.complete. Like that function, it
+--- remembers `tx` for computing a request's lazy fields.
 ---@param tx Tx
 ---@return table
 function M.ask_metatable(tx)
@@ -155,13 +156,13 @@ end
 -- Returns a copy of the booking request `ask` that is restricted to one of its events. `gains` and `leaves` are the
 -- seats and standing tickets that the request adds and releases.
 local function ask_for_event(ask, event)
-    local one = {}
-    for key, value in next, ask do one[key] = value end
-    one.event, one.plan, one.all = event, nil, ask.seats
-    one.seats, one.size = at_event(ask.seats, event)
-    one.gains = at_event(ask.gains, event)
-    one.leaves = at_event(ask.leaves, event)
-    return setmetatable(one, ask_meta)
+    local copy = {}
+    for key, value in next, ask do copy[key] = value end
+    copy.event, copy.plan, copy.all = event, nil, ask.seats -- `plan` is a cache, and `all` keeps every event's places.
+    copy.seats, copy.size = at_event(ask.seats, event)
+    copy.gains = at_event(ask.gains, event)
+    copy.leaves = at_event(ask.leaves, event)
+    return setmetatable(copy, ask_meta)
 end
 
 --- Returns true if any of the places is at `event`.
@@ -172,7 +173,8 @@ local function any_at(places, event)
     return false
 end
 
--- Returns whether two lists have the same places, ticket types and data.
+-- Returns whether two lists have the same places, ticket types and counts, in the same order. A place's `data` is
+-- compared only if the place in `after` has some.
 local function same_places(before, after)
     if #before ~= #after then return false end
     for i, place in ipairs(after) do
@@ -270,6 +272,7 @@ end
 -- rejection.
 local function returned_denial(rule, count, granted, denial)
     if count == 0 then raise_rule_error(rule, "check", "returned nothing: %s", CHECK_ADVICE) end
+    -- A true value gets here only if it is a table or a string, which was probably meant as a rejection.
     if granted then raise_rule_error(rule, "check", "returned a %s: %s", type(granted), CHECK_ADVICE) end
     if denial == nil then return { message = rule.message } end
     if type(denial) == "string" then return { message = denial } end
@@ -285,11 +288,11 @@ end
 -- nil or false allows the request. The exception is a table or a string, which the rule's author probably meant as a
 -- rejection.
 local function check_result(rule, ok, ...)
-    local granted = ...
-    if ok and granted then
-        if granted == true or (type(granted) ~= "table" and type(granted) ~= "string") then return nil end
+    local result = ... -- The function's first result, or the error if it failed.
+    if ok and result then
+        if result == true or (type(result) ~= "table" and type(result) ~= "string") then return nil end
     elseif not ok then
-        return raised_denial(rule, "check", granted)
+        return raised_denial(rule, "check", result)
     end
     return returned_denial(rule, select("#", ...), ...)
 end
@@ -312,9 +315,9 @@ local function judge_seats(tx, ask, rule)
     for _, place in ipairs(places) do
         local seat = place.seat
         if seat then
-            local ok, allowed = M.protected_call(rule.seat, tx, ask, seat, place)
-            if not ok then return with_seat(seat, raised_denial(rule, "seat", allowed)) end
-            if not allowed then return { seat = seat, message = rule.message } end
+            local ok, result = M.protected_call(rule.seat, tx, ask, seat, place)
+            if not ok then return with_seat(seat, raised_denial(rule, "seat", result)) end -- It raised `result`.
+            if not result then return { seat = seat, message = rule.message } end
         end
     end
 end
@@ -337,7 +340,7 @@ end
 local function add_trace(trace, rule, event, denial, exempt)
     local message = denial and denial.message
     if message then
-        local seat = (denial.seat or "a seat"):gsub("%%", "%%%%")
+        local seat = (denial.seat or "a seat"):gsub("%%", "%%%%") -- Escape "%", which is special in a replacement.
         message = tostring(message):gsub("%f[%w_]SEAT%f[^%w_]", seat)
     end
     trace[#trace + 1] = { rule = rule.name, event = event.id, ok = denial == nil,
@@ -359,6 +362,7 @@ local function judge_at(tx, ask, event, trace, passed)
             if not denial and rule.check then
                 denial = check_result(rule, M.protected_call(rule.check, tx, ask))
             end
+            -- A manager's --override can cancel the rejection.
             if denial then denial = not overrides.skips(tx, rule) and with_defaults(tx, rule, denial) end
             if trace then
                 add_trace(trace, rule, event, denial or nil)
@@ -373,7 +377,8 @@ local function judge_at(tx, ask, event, trace, passed)
     return first
 end
 
---- Converts the results of a `check` function that C has called to a rejection, or to nil if the request is allowed.
+--- Interprets the results of a rule's `check` function, for C code that has called that function itself. Returns the
+--- rejection, or nil if the rule allows the request or a manager overrides the rule.
 ---@param tx Tx
 ---@param rule Rule
 ---@param ... any The results, as `pcall` returns them.
@@ -467,18 +472,19 @@ end
 
 -- Returns a copy of the booking request `ask` that requests `seats` instead of its new seats (`ask.gains`).
 local function ask_with_seats(ask, seats)
-    local one, gained = {}, {}
-    for key, value in next, ask do one[key] = value end
-    one.plan, one.all, one.answers_by_place, one.seats, one.gains = nil, nil, nil, {}, {}
-    for i, seat in ipairs(seats) do one.gains[i] = place_of(seat, type_of(ask, seats, i)) end
-    for _, place in ipairs(ask.gains) do gained[place.seat] = true end
+    local copy, replaced = {}, {}
+    for key, value in next, ask do copy[key] = value end
+    copy.plan, copy.all, copy.answers_by_place = nil, nil, nil -- These cached fields depend on the seats.
+    copy.seats, copy.gains = {}, {}
+    for i, seat in ipairs(seats) do copy.gains[i] = place_of(seat, type_of(ask, seats, i)) end
+    for _, place in ipairs(ask.gains) do replaced[place.seat] = true end
     for _, place in ipairs(ask.seats) do
-        if not gained[place.seat] then one.seats[#one.seats + 1] = place end
+        if not replaced[place.seat] then copy.seats[#copy.seats + 1] = place end
     end
-    for _, place in ipairs(one.gains) do one.seats[#one.seats + 1] = place end
+    for _, place in ipairs(copy.gains) do copy.seats[#copy.seats + 1] = place end
     local size = rawget(ask, "size") -- The number of tickets. It is nil if the request spans several events.
-    one.size = size and size - #ask.gains + #seats
-    return one
+    copy.size = size and size - #ask.gains + #seats
+    return copy
 end
 
 -- Converts the labels in a rule's list of suggested seats to Seat objects. Other entries are returned unchanged.
@@ -502,8 +508,9 @@ end
 -- request was rejected because the buyer may not book a wheelchair space.
 local function candidates(tx, ask, denial)
     local options = { most = TRIES, singles = denial.singles, leaves = ask.leaves }
-    local named = denial.rule == "accessible" and denial.seat and ask.event:seat(denial.seat)
-    if named and named.accessible then return tx:near(ask.gains[1].seat, #ask.gains, options) end
+    local rejected_seat = denial.rule == "accessible" and denial.seat and ask.event:seat(denial.seat)
+    -- The buyer may not book this wheelchair space, so look for ordinary seats.
+    if rejected_seat and rejected_seat.accessible then return tx:near(ask.gains[1].seat, #ask.gains, options) end
     local list = alternatives.near(tx, ask.gains, options)
     local suggested = type(denial.alternative) == "table" and resolve_seats(ask, denial.alternative)
     if suggested and keeps_access(ask, suggested) then table.insert(list, 1, suggested) end
@@ -515,9 +522,9 @@ local function has_price(tx, ask)
     for _, place in ipairs(ask.seats) do
         local price = tx:settings(place.event).price
         if price then
-            local ok, amount = pcall(price, tx, ask, place)
-            if not ok and type(amount) ~= "table" then error(amount, 0) end
-            amount = ok and math.tointeger(amount)
+            local ok, result = pcall(price, tx, ask, place)
+            if not ok and type(result) ~= "table" then error(result, 0) end -- A raised table is a rejection, not a bug.
+            local amount = ok and math.tointeger(result)
             if not amount or amount < 0 then return false end
         end
     end
@@ -535,7 +542,8 @@ local function allowed(tx, ask, seats)
     return M.judge(tx, alternative_ask) == nil and has_price(tx, alternative_ask)
 end
 
---- Adds alternative seats, given as command arguments, to a rejection and its hint.
+--- Adds a suggestion of other seats to a rejection, and appends it to the rejection's hint. `words` lists the seats in
+--- the form of command arguments.
 local function propose(denial, words)
     denial.alternative = words
     local own_hint = denial.hint
@@ -545,8 +553,8 @@ end
 
 -- Returns the duration of a new hold in milliseconds, or nil if the request does not create a hold.
 local function hold_duration(tx, ask)
-    local held = ask.verb == "take" and ask.after == "held" and ask.expires_at
-    return held and held - tx.now or nil
+    local expires_at = ask.verb == "take" and ask.after == "held" and ask.expires_at
+    return expires_at and expires_at - tx.now or nil
 end
 
 -- Searches the whole venue for an alternative to the requested seats (`ask.gains`), and returns the seats or nil. It is
@@ -571,11 +579,13 @@ end
 ---@param ask table The ask that was rejected.
 ---@param denial table
 function M.alternative(tx, ask, denial)
-    if not denial.seat and not denial.alternative then
+    -- `denial.otherwise` is the hint to use if nothing can be suggested.
+    if not denial.seat and not denial.alternative then -- The rejection is not about particular seats.
         denial.hint = denial.hint or denial.otherwise
         return
     end
-    local tries, numbered = {}, false
+    local tries = {} -- The blocks of seats to try.
+    local numbered = false -- Whether all requested places are numbered seats.
     if ask.verb ~= "confirm" and not ask.exchange and #ask.gains > 0 then
         local one_type = true
         numbered = true
@@ -616,7 +626,7 @@ end
 function M.filter(tx, ask, seat)
     local event = seat.event
     if rawget(ask, "event") ~= event then
-        ask.event, ask.plan = event, nil
+        ask.event, ask.plan = event, nil -- `plan` caches the seats' statuses at the previous event.
         M.complete(tx, ask)
     end
     local rules = tx:settings(event).judges[ask.verb]
@@ -624,9 +634,9 @@ function M.filter(tx, ask, seat)
     for _, rule in ipairs(rules) do
         if rule.seat and not (rule.exempts and is_exempt(rule, ask)) then
             M.begin_rule(rule.name)
-            local ok, yes = M.protected_call(rule.seat, tx, ask, seat)
-            if not ok then raised_denial(rule, "seat", yes) end
-            if not ok or not yes then return false, rule.name end
+            local ok, result = M.protected_call(rule.seat, tx, ask, seat)
+            if not ok then raised_denial(rule, "seat", result) end -- This raises again unless it was a rejection.
+            if not ok or not result then return false, rule.name end
         end
     end
     return true

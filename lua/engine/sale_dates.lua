@@ -34,7 +34,7 @@ M.periods = setmetatable({}, { __mode = "k" })
 ---@return boolean
 function M.is_box_office(user) return not user.guest and (user.access == "operator" or user.access == "admin") end
 
---- Formats a time for a message, in the event's time zone.
+--- Formats a time for a message, in the event's time zone, for example "2026-05-01 20:00 (Europe/Berlin)".
 ---@param event? Event Without an event or a zone, the time is in UTC.
 ---@param ms integer
 ---@return string
@@ -48,7 +48,7 @@ end
 local function period_of(production, event)
     local start = event.starts_at
     return { opens_at = production.on_sale_at, presale_at = production.presale_at,
-        closes_at = start and start - (production.online_until or 0) * 60000,
+        closes_at = start and start - (production.online_until or 0) * 60000, -- That many minutes before the start.
         accepts = function(ask) return code_data.has(ask, production.presale_code) end }
 end
 
@@ -58,7 +58,7 @@ end
 local function restriction_in(period, now)
     if period.closes_at and now >= period.closes_at then return { state = "closed" } end
     if not period.opens_at or now >= period.opens_at then return nil end
-    local at = period.opens_at ~= math.maxinteger and period.opens_at or nil
+    local at = period.opens_at ~= math.maxinteger and period.opens_at or nil -- Nil if no general sale is planned.
     if period.presale_at and now >= period.presale_at then return { state = "presale", at = at } end
     return { state = "scheduled", at = at, presale_at = period.presale_at }
 end
@@ -108,7 +108,7 @@ end
 ---@return Sale
 function M.state(tx, event, production)
     local sale = own_restriction(tx, event, production)
-    if sale and not STRICTNESS[sale.state] then return sale end
+    if sale and not STRICTNESS[sale.state] then return sale end -- Rules cannot change a state such as "cancelled".
     -- tx:settings and period_for raise a rejection if the event lacks something that its rules need. The sale then
     -- counts as closed.
     local has_rules, settings = pcall(tx.settings, tx, event)
@@ -117,7 +117,8 @@ function M.state(tx, event, production)
         local period_for = M.periods[rule.check or false]
         if period_for then
             local known, period = pcall(period_for, event)
-            sale = stricter(sale, not known and { state = "closed" } or restriction_in(period, tx.now))
+            local restriction = not known and { state = "closed" } or restriction_in(period, tx.now)
+            sale = stricter(sale, restriction)
         end
     end
     return sale or { state = M.availability(event) > 0 and "on_sale" or "sold_out" }
@@ -132,6 +133,7 @@ end
 function M.accepts_codes(tx, event, codes)
     local ask, production = { codes = {} }, productions.of_event(tx, event)
     for _, code in ipairs(codes) do ask.codes[code] = true end
+    -- A sale period lets the buyer in if its general sale has started, or if it accepts one of the codes.
     local function is_open(period) return not restriction_in(period, tx.now) or period.accepts(ask, tx.now) end
     for _, rule in ipairs(tx:settings(event).rules) do
         local period_for = M.periods[rule.check or false]
@@ -176,6 +178,7 @@ M.rule = policy.rule {
 ---@param tx Tx
 ---@param event Event
 function M.check_guest(tx, event)
+    -- An event that is not open needs no check here, because it rejects every sale anyway.
     local sale = event.status == "open" and own_restriction(tx, event)
     if sale then policy.deny(denial_for(event, sale)) end
 end

@@ -19,16 +19,17 @@ local PROBLEMS = {
         hint = "scan each ticket's own code, or use admit after checking who the customer is" },
 }
 
---- Returns the order that a scanned code belongs to, and the ticket's position in it. The position is nil if the code
---- is an order's ID. Rejects the request if the code is unknown or void.
+--- Looks up a code that was scanned at the door. Returns the order, and the ticket's position in that order. If the
+--- code is a whole order's ID, the position is nil. Rejects the request if the code is unknown or void.
 ---@param code string
 ---@return Order
 ---@return integer|nil
 function M.find(tx, code)
     local first = code:find "%S"
-    local order, position = tx:ticket(first and code:match("^.*%S", first):upper() or "")
-    if not order then deny(PROBLEMS[position]) end
-    return order, position
+    local trimmed = first and code:match("^.*%S", first) or ""
+    local order, position_or_reason = tx:ticket(trimmed:upper())
+    if not order then deny(PROBLEMS[position_or_reason]) end
+    return order, position_or_reason
 end
 
 --- Returns the seat or standing area of each of the order's tickets. An area appears once for each of its tickets.
@@ -54,7 +55,8 @@ end
 ---@param check_ins table<string, table> The result of admissions.read.
 ---@return table<integer, Entry>
 function M.entries(tx, order, check_ins)
-    local rows, out, assigned = tx:order_field(order, "tickets"), {}, {}
+    local rows, out = tx:order_field(order, "tickets"), {} -- `rows` has one record for each ticket.
+    local assigned = {} -- For each seat or area, the number of check-ins that have been assigned to tickets.
     if not rows and not next(check_ins) then return out end
     for i, place in ipairs(M.places(order)) do
         local row, key = rows and rows[i], admissions.key(place)

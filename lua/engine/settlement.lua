@@ -25,9 +25,9 @@ local function book_late(tx, order, payment)
     tx:with_codes(codes)
     local booked_at_same_price = tx:attempt(function()
         tx:take { late = order, method = payment.method, reference = payment.reference }
-        assert(order.price == price)
+        assert(order.price == price) -- A failure undoes this attempt.
     end)
-    if not booked_at_same_price then
+    if not booked_at_same_price then -- Book it unpaid, restore the original price, and then record the payment.
         tx:take { late = order, unpaid = true }
         tx:amend(order, { price = price })
         tx:pay(order, payment)
@@ -76,7 +76,9 @@ end
 --- Records the money received for a payment attempt in the ledger, and marks all of it as owed back to the buyer.
 local function owe_refund(tx, attempt, payment)
     local received, parts = attempt.received.amount, attempt.parts
-    for _, part in ipairs(received == attempt.amount and parts or { { order = parts[1].order, amount = received } }) do
+    -- An unexpected amount cannot be divided between the attempt's orders, so the first order gets all of it.
+    if received ~= attempt.amount then parts = { { order = parts[1].order, amount = received } } end
+    for _, part in ipairs(parts) do
         local order = order_of(tx, part)
         local due = math.min(math.max(order.balance, 0), part.amount) -- tx:pay marks any excess as a refund owed.
         local _, entry = tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
@@ -90,9 +92,10 @@ end
 --- processed again later instead of being refunded.
 local function rejection_of(step, tx, attempt, payment)
     local succeeded, problem = tx:attempt(step, tx, attempt, payment)
-    tx:with_codes(nil)
+    tx:with_codes(nil) -- Restore the request's own user and voucher codes, which the step may have replaced.
     if succeeded then return nil end
     if type(problem) ~= "table" or problem.code == "INTERNAL" then error(problem, 0) end
+    -- A rejection's message has the placeholder SEAT for the seat's label.
     return (tostring(problem.message):gsub("SEAT", function() return problem.seat end))
 end
 
@@ -112,6 +115,7 @@ function M.settle(tx, attempt, received)
         attempt.status = "unmatched"
         attempt.reason = ("the provider received %s instead of %s"):format(received.currency, attempt.currency)
     else
+        -- Try to pay for the orders. If that is rejected, try to record the money as a refund that is owed.
         attempt.reason = rejection_of(pay_orders, tx, attempt, payment)
         if attempt.reason then
             local refund_rejection = rejection_of(owe_refund, tx, attempt, payment)

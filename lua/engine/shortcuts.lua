@@ -35,7 +35,7 @@ end
 ---@return boolean complete Whether all of the ruleset's rules for new orders have bounds.
 ---@return table|nil zones The price list, if `price_zones` created the ruleset's price function.
 function M.of_ruleset(set)
-    local list, rules = {}, set.judges and set.judges.take
+    local list, rules = {}, set.judges and set.judges.take -- The rules for new orders.
     for i, rule in ipairs(rules or {}) do
         list[i] = not rule.seat and bounds_of[rule.check] or nil
         if not list[i] then break end

@@ -27,18 +27,18 @@ end
 ---@param to table[] The new place for each element of `from`.
 function M.follow(tx, order, by_place, from, to)
     local moving, answers = {}, {}
-    for _, place in ipairs(from) do
+    for _, place in ipairs(from) do -- Take the answers from the old places.
         for _ = 1, place.count do moving[#moving + 1] = table.remove(by_place[key_of(place)], 1) end
     end
-    for _, place in ipairs(to) do
+    for _, place in ipairs(to) do -- Add them to the new places.
         local list = by_place[key_of(place)] or {}
         by_place[key_of(place)] = list
         for _ = 1, place.count do list[#list + 1] = table.remove(moving, 1) end
     end
-    for _, place in ipairs(order.seats) do
+    for _, place in ipairs(order.seats) do -- List them in the order of the tickets, with false for no answers.
         for _ = 1, place.count do answers[#answers + 1] = table.remove(by_place[key_of(place)] or {}, 1) or false end
     end
-    tx:set_answers(order, nil, answers)
+    tx:set_answers(order, nil, answers) -- Nil keeps the answers for the whole order.
 end
 
 return M

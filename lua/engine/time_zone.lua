@@ -27,7 +27,8 @@ function M.check(zone) return tzdata().check(zone) end
 ---@return string? zone
 function M.named(name) return M.check(name) and name or nil end
 
---- Returns the zone that the bytes of a TZif file describe, or nil if they are malformed.
+--- Validates the contents of a TZif file. Returns the same bytes, which this module's functions accept in place of a
+--- zone name, or nil if they are malformed.
 ---@param bytes string
 ---@return string? zone
 function M.read(bytes) return bytes:sub(1, 4) == "TZif" and M.named(bytes) or nil end
@@ -61,7 +62,8 @@ end
 function M.add_days(zone, ms, days)
     if days == 0 then return ms end -- Converting to local time and back could shift an ambiguous time.
     local seconds = ms // 1000
-    return assert(tzdata().utc(zone, seconds + M.offset(zone, seconds) + days * 86400)) * 1000 + ms % 1000
+    local local_seconds = seconds + M.offset(zone, seconds) + days * 86400
+    return assert(tzdata().utc(zone, local_seconds)) * 1000 + ms % 1000
 end
 
 --- Formats a moment with the zone's offset, for example "2026-05-01T20:00:00+03:00". Fractions of a second are dropped.
@@ -69,11 +71,12 @@ end
 ---@param ms integer
 ---@return string
 function M.format(zone, ms)
-    local minutes = M.offset(zone, ms // 1000) // 60 -- RFC 3339 has no seconds in offsets
-    local wall = ms // 1000 + minutes * 60
-    local year, month, day = calendar.date(wall // 86400)
-    return ("%04d-%02d-%02dT%02d:%02d:%02d%s%02d:%02d"):format(year, month, day, wall // 3600 % 24, wall // 60 % 60,
-        wall % 60, minutes < 0 and "-" or "+", math.abs(minutes) // 60, math.abs(minutes) % 60)
+    local offset_minutes = M.offset(zone, ms // 1000) // 60 -- RFC 3339 has no seconds in offsets
+    local local_seconds = ms // 1000 + offset_minutes * 60
+    local year, month, day = calendar.date(local_seconds // 86400)
+    local hour, minute, second = local_seconds // 3600 % 24, local_seconds // 60 % 60, local_seconds % 60
+    return ("%04d-%02d-%02dT%02d:%02d:%02d%s%02d:%02d"):format(year, month, day, hour, minute, second,
+        offset_minutes < 0 and "-" or "+", math.abs(offset_minutes) // 60, math.abs(offset_minutes) % 60)
 end
 
 --- Splits "2026-05-01 20:00 Europe/Helsinki" into the time and the zone name. Returns nil if the text names no zone.
@@ -101,7 +104,8 @@ function M.parse(text)
     local time = M.resolve(text)
     if not time or time.skipped then return nil end
     local seconds, ms = time.ms // 1000, time.ms % 1000
-    return seconds, ms > 0 and ms or nil, time.zone and M.offset(time.zone, seconds)
+    local offset = time.zone and M.offset(time.zone, seconds)
+    return seconds, ms > 0 and ms or nil, offset
 end
 
 return M

@@ -75,6 +75,7 @@ end
 -- unindexed entries since the last indexed one, the range restarts at `number`.
 local function extend_indexed_range(tx, number)
     local range, stored = indexed_range(tx), tx:get "waitc"
+    -- Leave the key unchanged if it holds something other than a range, because it is then a policy's own data.
     if stored == nil or type(stored) == "table" and stored.to == range.to then
         tx:set("waitc", { from = range.to == number and range.from or number, to = number + 1 })
     end
@@ -89,6 +90,7 @@ local function next_number(tx, event)
     local private_count, count = tx:get(NEXT) or 0, tx:get "wait"
     if count == nil or count == private_count then return private_count, true end
     if math.type(count) ~= "integer" or count < private_count or count > NUMBER_MAX then return private_count, false end
+    -- An older version has advanced the counter if the index or the event's latest entry agrees with it.
     return count, indexed_range(tx).to == count or tx:get(key_of(event, count - 1)) ~= nil
 end
 
@@ -118,9 +120,10 @@ end
 local function find_entry(tx, event, customer)
     local wait = indexed_entry(tx, event, customer)
     if wait then return wait end
-    local known = indexed_range(tx)
-    return scan(tx, event, customer, nil, key_of(event, known.from))
-        or scan(tx, event, customer, known.to > 0 and key_of(event, known.to - 1) or nil)
+    -- The entries numbered from `indexed.from` to `indexed.to - 1` are indexed. Scan those before and after them.
+    local indexed = indexed_range(tx)
+    return scan(tx, event, customer, nil, key_of(event, indexed.from))
+        or scan(tx, event, customer, indexed.to > 0 and key_of(event, indexed.to - 1) or nil)
 end
 
 --- Returns an entry's position in the waiting list, starting at 1. All positions after 1000 are reported as 1001.
@@ -144,17 +147,17 @@ end
 --- Returns a cursor for M.list that skips the first `place` entries of the waiting list. Returns nil if `place` is 0.
 function M.key_at(tx, event, place)
     if place == 0 then return nil end
-    return tx:key_at(prefix_of(event), place) or prefix_of(event) .. "\xff"
+    return tx:key_at(prefix_of(event), place) or prefix_of(event) .. "\xff" -- "\xff" sorts after every entry.
 end
 
---- Adds a customer to the end of the list.
+--- Adds a customer to the end of an event's waiting list, and returns the new entry.
 ---@param types? string[] The ticket type of each place, with "" for none.
 ---@param contact? Contact The details to store with the customer's offer.
 ---@return table wait
 function M.join(tx, event, customer, count, category, codes, types, contact)
     local number, shared = next_number(tx, event)
     tx:set(NEXT, number + 1)
-    if shared then tx:set("wait", number + 1) end
+    if shared then tx:set("wait", number + 1) end -- Older versions of Usher read the counter from this key.
     extend_indexed_range(tx, number)
     local wait = { customer = customer, count = count, category = category, codes = codes, at = tx.now,
         types = types, contact = contact }
@@ -165,7 +168,8 @@ function M.join(tx, event, customer, count, category, codes, types, contact)
     return wait
 end
 
---- Stores the network of the guest who added the entry `wait`, so that `web.guests` counts the offer for that network.
+--- Stores the IP network of the guest who added the waiting-list entry `wait`. Seats that are later offered to the
+--- guest then count toward that network's limit (the configuration key `web.guests`).
 ---@param network string
 function M.set_network(tx, wait, network)
     local stored = tx:get(wait.key)
@@ -175,7 +179,8 @@ end
 
 --- Removes the entry `wait` from its waiting list and from the index by customer.
 function M.leave(tx, wait)
-    local customer_key = index_key(wait.key:match "^wait:(.*):", wait.customer)
+    local event_id = wait.key:match "^wait:(.*):"
+    local customer_key = index_key(event_id, wait.customer)
     if tx:get(customer_key) == wait.key then tx:set(customer_key, nil) end
     tx:set(wait.key, nil)
 end
@@ -205,14 +210,15 @@ end
 local function choices_for(tx, event, wait)
     local settings = tx:settings(event)
     local best = settings.best or {}
-    local seats, _, why = tx:best { event = event, customer = wait.customer, count = wait.count,
+    local seats, _, rule_failure = tx:best { event = event, customer = wait.customer, count = wait.count,
         category = wait.category, hold = settings.wait_ttl, score = best.score, orphans = best.orphans,
         types = wait.types }
     if seats then return { helpers.with_types(seats, wait.types) } end
     local areas = helpers.areas_for(event, wait.category, wait.count, wait.types)
-    -- The second result means "too few places are free". It is always false if the policy forbids leaving a single free
-    -- seat (`orphans` is false), because a larger party may then fit where a smaller one does not.
-    return areas, #areas == 0 and why == nil and best.orphans ~= false
+    -- If the policy forbids leaving a single free seat (`orphans` is false), the search may have failed for that
+    -- reason, and a larger party may still fit.
+    local too_few_free = #areas == 0 and rule_failure == nil and best.orphans ~= false
+    return areas, too_few_free
 end
 
 -- Holds seats for the waiting-list entry `wait`, removes the entry, and returns the order. If no hold can be created,
@@ -237,7 +243,7 @@ local OFFER_MARK = '^{"waited_since":'
 --- held order, and then the newest of any status.
 ---@return Order|nil
 function M.served_with(tx, event, customer)
-    for _, status in ipairs { "held", false } do
+    for _, status in ipairs { "held", false } do -- False stands for any status.
         local orders = tx:orders { customer = customer, event = event, status = status or nil }
         for i = #orders, 1, -1 do
             if (orders[i].metadata or ""):find(OFFER_MARK) then return orders[i] end
@@ -258,11 +264,11 @@ end
 local function try_entry(tx, event, round, work, wait)
     local category = wait.category or ""
     if wait.count >= (work.too_large[category] or math.huge) then return true end
-    tx:with_codes(wait.codes or {}, math.tointeger(wait.at) or 0)
+    tx:with_codes(wait.codes or {}, math.tointeger(wait.at) or 0) -- Rules see the waiting customer's voucher codes.
     local done, order, no_room = tx:attempt(offer, tx, event, wait)
     if done and no_room then
         work.too_large[category] = wait.count
-        return wait.count > 1 or category ~= ""
+        return wait.count > 1 or category ~= "" -- It is sold out if not even one place of any category is free.
     end
     work.tries = work.tries + 1
     if done and order then
@@ -286,20 +292,21 @@ end
 
 -- Tries to offer seats to each waiting list entry after the cursor `round.after`. Returns true if the event is sold
 -- out, or false if this transaction has reached its work limits. Returns nil once the last entry, or the entry
--- `round.upto`, has been tried.
+-- `round.upto`, has been tried. If `round.stop` is set, the pass wraps around to the front and ends at that key.
 local function run_pass(tx, event, round, work)
     while true do
         local keys = tx:keys(prefix_of(event), round.after, PAGE)
         for _, key in ipairs(keys) do
-            if round.wrapped and key > round.stop or key > (round.upto or key) then return nil end
+            local is_back_at_start = round.wrapped and key > round.stop
+            if is_back_at_start or round.upto and key > round.upto then return nil end
             if work.served >= SERVE_MAX or work.tries >= TRIES_MAX or tx:used() >= USED_MAX then
                 return false
             end
             local wait = read_entry(tx, key)
-            if wait and not try_entry(tx, event, round, work, wait) then return true end
+            if wait and not try_entry(tx, event, round, work, wait) then return true end -- Sold out.
             round.after = key
         end
-        if #keys < PAGE then
+        if #keys < PAGE then -- This is the end of the list.
             if round.wrapped or not round.stop then return nil end
             round.wrapped, round.after = true, nil
         end
@@ -310,9 +317,9 @@ end
 -- otherwise false and the progress to store for the next transaction.
 local function run_round(tx, event, round, work)
     while true do
-        local over = run_pass(tx, event, round, work)
-        if over ~= nil then return over, round end
-        if not round.again then return true end
+        local is_sold_out = run_pass(tx, event, round, work) -- False at the work limits, and nil after a full pass.
+        if is_sold_out ~= nil then return is_sold_out, round end
+        if not round.again then return true end -- `again` is the last entry that needs another try.
         round = { upto = round.again, refused = round.refused }
     end
 end
@@ -327,13 +334,13 @@ function M.serve(tx, event, continues)
     if event.attributes.online_sale == "closed" then return {} end -- Offers resume with `open-event`.
     local round, work = load_round(tx, event, continues), new_work()
     local key = round_key(event)
-    local over, left = run_round(tx, event, round, work)
-    if not over then
-        tx:set(key, left)
+    local is_finished, progress = run_round(tx, event, round, work)
+    if not is_finished then
+        tx:set(key, progress)
     elseif tx:get(key) ~= nil then
         tx:set(key, nil)
     end
-    tx:with_codes(nil)
+    tx:with_codes(nil) -- The offers ran with each customer's voucher codes. Restore those of the real request.
     return work.made
 end
 
