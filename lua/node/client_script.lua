@@ -27,6 +27,7 @@ local function script_require(context)
         end
         local path = tostring(name):gsub("%.", "/")
         local file = context.modules[path .. ".lua"] and path .. ".lua" or path .. "/init.lua"
+        -- Try the built-in libraries if the client sent no such file. The built-in cjson always takes precedence.
         if not context.modules[file] or name == "cjson" or name == "cjson.safe" then
             local found, library = pcall(require_library, name)
             if found then return library end
@@ -36,7 +37,7 @@ local function script_require(context)
         if loading[name] then error(("module '%s' requires itself, or failed to load earlier"):format(name), 2) end
         loading[name] = true
         local module = context.chunks.compile(context.modules[file], folder .. file, context.globals)(name)
-        loaded[name] = module == nil or module
+        loaded[name] = module == nil or module -- As in standard Lua, a module that returns nothing gives true.
         return loaded[name]
     end
 end

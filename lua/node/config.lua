@@ -28,7 +28,7 @@ function M.file(read)
         local text, why = read(path)
         if text and text:find("\0", 1, true) then text, why = nil, "it is not a text file" end
         if not text then return types.unset(("cannot read %s: %s"):format(path, why)) end
-        return (text:gsub("^\u{FEFF}", ""):gsub("[\r\n]+$", ""))
+        return (text:gsub("^\u{FEFF}", ""):gsub("[\r\n]+$", "")) -- Drop a byte order mark and final line breaks.
     end
 end
 
@@ -48,8 +48,9 @@ local function check_short_profile(name, list)
             fail(name, "mixes a plain list with `%s`; write nodes = { ... }", tostring(key))
         end
     end
-    for _, key in ipairs(keys) do
-        if key[1] == "nodes" then return { nodes = key[2].check(name, list) } end
+    for _, key in ipairs(keys) do -- Validate the list as the value of the configuration key `nodes`.
+        local key_name, key_type = key[1], key[2]
+        if key_name == "nodes" then return { nodes = key_type.check(name, list) } end
     end
 end
 
@@ -101,7 +102,7 @@ local function shift_ports(name, profile, shift)
 end
 
 --- Changes a profile for `usher demo`: it allows the test payment provider, and stores mails in a mailbox instead of
---- sending them.
+--- sending them. It also sets defaults for the shop's name and for the share of seats that one guest address can have.
 local function adapt_for_demo(profile)
     profile.mail, profile.plugins = nil, profile.plugins or {}
     profile.plugins["test-pay"] = { secrets = { { name = "allow", value = "free tickets" } } }
@@ -117,9 +118,10 @@ local function with_defaults(value_type, value)
     local out = {}
     if value_type.kind == "record" then
         for _, key in ipairs(value_type.keys) do
-            local item = value[key[1]]
+            local name, key_type = key[1], key[2]
+            local item = value[name]
             if item == nil then item = key.default end
-            out[key[1]] = with_defaults(key[2], item)
+            out[name] = with_defaults(key_type, item)
         end
     elseif value_type.kind == "map" then
         for i, name in ipairs(sorted_keys(value)) do
@@ -139,12 +141,13 @@ local to_json
 local function json_members(record_keys, record, quote)
     local members = {}
     for _, key in ipairs(record_keys) do
-        local value = record[key[1]]
+        local name, key_type = key[1], key[2]
+        local value = record[name]
         if value == nil and key.show_default then value = key.default end
-        if value == nil and key[2].kind == "list" then value = {} end
+        if value == nil and key_type.kind == "list" then value = {} end
         if key.show then value = key.show(value) end
         if value ~= nil and key.show ~= false then
-            members[#members + 1] = quote(key.shown_as or key[1]) .. ":" .. to_json(key[2], value, quote)
+            members[#members + 1] = quote(key.shown_as or name) .. ":" .. to_json(key_type, value, quote)
         end
     end
     return table.concat(members, ",")
@@ -190,18 +193,18 @@ local function source_of(value)
 end
 
 --- Compares the configuration tables `running` and `fresh`, for each key in the list `declared`. If a value differs and
---- `takes(key)` returns true, the value is copied into `running` and its path is added to `out.reloaded`. The paths of
---- other differences are added to `out.need_restart`.
-local function merge(declared, running, fresh, takes, prefix, out)
+--- `can_reload(key)` returns true, the value is copied into `running` and its path is added to `out.reloaded`. The
+--- paths of other differences are added to `out.need_restart`.
+local function merge(declared, running, fresh, can_reload, prefix, out)
     for _, key in ipairs(declared) do
-        local name = key[1]
+        local name, key_type = key[1], key[2]
         if source_of(running[name]) ~= source_of(fresh[name]) then
-            if takes(key) then
+            if can_reload(key) then
                 running[name] = fresh[name]
                 table.insert(out.reloaded, prefix .. name)
-            elseif key[2].kind == "record" and running[name] and fresh[name] then
-                merge(key[2].keys, running[name], fresh[name], takes, prefix .. name .. ".", out)
-            elseif name ~= "scripts" and name ~= "extends" then
+            elseif key_type.kind == "record" and running[name] and fresh[name] then
+                merge(key_type.keys, running[name], fresh[name], can_reload, prefix .. name .. ".", out)
+            elseif name ~= "scripts" and name ~= "extends" then -- These two keys never need a restart.
                 table.insert(out.need_restart, prefix .. name)
             end
         end
@@ -212,8 +215,8 @@ end
 --- is updated: "settings" or "scripts". The function lists the changed keys in `out.reloaded`, and those that need a
 --- restart in `out.need_restart`.
 local function reloaded_profile(fresh, options, out)
-    local running = assert(load("return " .. options.running, "=profile", "t", {}))()
-    local function takes(key)
+    local running = assert(load("return " .. options.running, "=profile", "t", {}))() -- It is given as Lua source.
+    local function can_reload(key)
         if options.part == "scripts" then return key[1] == "scripts" end
         return key.reloaded
     end
@@ -224,7 +227,7 @@ local function reloaded_profile(fresh, options, out)
             fail(options.profile .. "." .. name, "a running node cannot turn this key on or off; restart it")
         end
     end
-    merge(keys, running, fresh, takes, "", out)
+    merge(keys, running, fresh, can_reload, "", out)
     return running
 end
 
@@ -250,7 +253,7 @@ function M.resolve(profiles, options)
     local profile, quote = select_profile(profiles, options.profile), options.quote
     local differences = { reloaded = {}, need_restart = {} }
     if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
-    if options.running then profile = reloaded_profile(profile, options, differences) end
+    if options.running then profile = reloaded_profile(profile, options, differences) end -- This is a `reload`.
     -- `shared` holds the settings that must be equal on all nodes. It is computed before adapt_for_demo changes the
     -- profile, so that a manually started node can join the demo's cluster.
     local shared, source = shared_text(profile, quote), source_of(profile)
@@ -261,8 +264,9 @@ function M.resolve(profiles, options)
     resolved.source, resolved.reloaded, resolved.need_restart = source, differences.reloaded, differences.need_restart
     local json = ('{"profile":%s,"file":%s,%s}'):format(quote(options.profile), quote(options.file),
         json_members(keys, profile, quote))
-    return resolved, json, shared, source_of(resolved.users),
-        source_of(resolved.web and resolved.web.guest_limits) .. guests
+    local users = source_of(resolved.users)
+    local limits = source_of(resolved.web and resolved.web.guest_limits) .. guests
+    return resolved, json, shared, users, limits
 end
 
 return M

@@ -198,8 +198,9 @@ end
 ---@param keys ConfigKey[]
 function M.check_required(path, record, keys)
     for _, key in ipairs(keys) do
-        if key.required and record[key[1]] == nil then
-            fail(path .. "." .. key[1], "is missing; write %s = %s", key[1], key.required)
+        local name, example = key[1], key.required -- For a required key, that field holds an example value.
+        if example and record[name] == nil then
+            fail(path .. "." .. name, "is missing; write %s = %s", name, example)
         end
     end
 end

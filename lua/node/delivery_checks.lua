@@ -14,6 +14,7 @@ end
 
 --- Returns the `doctor` warning for a webhook that is failing or has stopped, or nil.
 local function webhook_problem(webhook)
+    -- `here` is the webhook's live status on this node, and `noted` is its last stored status.
     local name, known = webhook.webhook, webhook.here or webhook.noted or {}
     if known.state == "failing" then
         return stuck_warning("webhooks", name, "is not accepting messages", known.waiting, known.last,
@@ -26,14 +27,15 @@ end
 
 --- Returns the `doctor` warning for a job queue that needs attention, or nil.
 local function queue_problem(queue)
-    local name, owner, waiting = queue.queue, queue.queue:match "^[^/]*", queue.waiting + queue.failing
+    local name, waiting = queue.queue, queue.waiting + queue.failing
+    local owner = name:match "^[^/]*" -- A queue's name starts with "policy/" or with the name of a plugin.
     local function row(problem, advice) return stuck_warning("jobs", name, problem, waiting, queue.error, advice) end
     if waiting > 0 and queue.state == "paused" then
         return row("is paused", "`jobs resume` continues all queues")
     elseif waiting > 0 and not queue.handled then
-        return row("has no handler on this node", (owner == "policy" and "add a node script that calls on_job()"
-            or ("check `plugin list`, and enable or upgrade %s"):format(owner))
-            .. ", or run `jobs drop " .. name .. "`")
+        local remedy = owner == "policy" and "add a node script that calls on_job()"
+            or ("check `plugin list`, and enable or upgrade %s"):format(owner)
+        return row("has no handler on this node", remedy .. ", or run `jobs drop " .. name .. "`")
     elseif queue.dead > 0 then
         return row(("has %d dead jobs"):format(queue.dead),
             ("see `jobs list %s --state dead`, then use `jobs retry` or `jobs drop`"):format(name))
@@ -51,7 +53,7 @@ end
 local function add_full_owners(rows, queues, limits)
     local owners, usage = {}, {}
     for _, queue in ipairs(queues) do
-        local owner = queue.queue:match "^[^/]*"
+        local owner = queue.queue:match "^[^/]*" -- A queue's name has the form OWNER/JOB.
         if not usage[owner] then owners[#owners + 1], usage[owner] = owner, { jobs = 0, bytes = 0 } end
         usage[owner].jobs = usage[owner].jobs + queue.waiting + queue.failing + queue.dead
         usage[owner].bytes = usage[owner].bytes + queue.bytes
@@ -73,13 +75,14 @@ end
 ---@param rows table[] The rows of `doctor`.
 function M.add(node, rows)
     for _, webhook in ipairs(node.webhooks()) do rows[#rows + 1] = webhook_problem(webhook) end
-    local before, waiting, queues, limits = #rows, 0, node.jobs()
+    local rows_before, waiting = #rows, 0
+    local queues, limits = node.jobs()
     for _, queue in ipairs(queues) do
         rows[#rows + 1] = queue_problem(queue)
         waiting = waiting + queue.waiting
     end
     add_full_owners(rows, queues, limits)
-    if #rows == before and waiting > 0 then
+    if #rows == rows_before and waiting > 0 then
         rows[#rows + 1] = { check = "jobs", status = "ok", text = ("%d waiting"):format(waiting), advice = "" }
     end
 end

@@ -19,7 +19,7 @@ local function command_line(...)
         if (utf8.len(word) or math.huge) > WORD_CHARACTERS_MAX then
             word = ("<%d bytes>"):format(#word)
         elseif word == "" or word:find "[%s'\"\\]" then
-            word = "'" .. word:gsub("'", [['\'']]) .. "'"
+            word = "'" .. word:gsub("'", [['\'']]) .. "'" -- Quote it as for a shell.
         end
         words[i] = word
     end

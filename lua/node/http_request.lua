@@ -4,17 +4,18 @@ local is_secret = require("engine.codecs").crypto.is_secret
 --- Converts a value to a string. A Secret object is returned unchanged, because only C code can read its text.
 local function text_or_secret(value) return is_secret(value) and value or tostring(value) end
 
---- Returns the request's headers as a sorted list of "Name: value".
+--- Returns the request's headers as a sorted list of "Name: value". If the body is JSON and no header gives its content
+--- type, that header is appended.
 local function headers_of(request, json_body)
-    local list, typed = {}, false
+    local list, has_content_type = {}, false
     for name in pairs(request.headers or {}) do
         if type(name) ~= "string" then error('http: headers need names: headers = { ["X-Shop"] = "7" }', 4) end
-        typed = typed or name:lower() == "content-type"
+        has_content_type = has_content_type or name:lower() == "content-type"
         list[#list + 1] = name
     end
     table.sort(list)
     for i, name in ipairs(list) do list[i] = name .. ": " .. text_or_secret(request.headers[name]) end
-    if json_body and not typed then list[#list + 1] = "Content-Type: application/json" end
+    if json_body and not has_content_type then list[#list + 1] = "Content-Type: application/json" end
     return list
 end
 
@@ -27,7 +28,7 @@ local function read_head(text)
     return headers
 end
 
---- Converts the results of host.http to those of http{}.
+--- Converts the results of host.http to the response table of http{}. On failure, it passes on nil and the error.
 local function to_response(status, ...)
     if status == nil then return nil, ... end
     local head, body = ...
@@ -42,7 +43,7 @@ local function check(request)
         error('http expects a table: http{ url = "https://hooks.example/new", body = { ... } }', 3)
     end
     for key, value in pairs(request) do
-        local kind = FIELDS[key]
+        local kind = FIELDS[key] -- The field's Lua type, or true if it accepts several types.
         if not kind then error(("http: unknown field `%s`"):format(tostring(key)), 3) end
         if kind ~= true and type(value) ~= kind then
             error(("http: %s must be a %s, not a %s"):format(key, kind, type(value)), 3)

@@ -19,6 +19,7 @@ local function is_command(text)
         found = found or definition.name == word:lower()
         for _, alias in ipairs(definition.aliases or {}) do found = found or alias == word:lower() end
     end
+    -- In Lua code, the name is followed by "=", "(", ".", ":", "," or an index. A "[" that starts a JSON list is fine.
     return found and rest:find("^%s") and not rest:find("^%s*[=(%.:,]") and not rest:find('^%s*%[[^%[{"]')
 end
 
@@ -76,7 +77,7 @@ local function resolve_path(path)
     for name, index in path:gmatch("([%a_][%w_]*)([%[%]%d]*)[%.:]") do
         if first then
             value = env[name]
-        else
+        else -- `usher` is not indexed, because it returns a function for any name.
             value = type(value) == "table" and value ~= usher and value[name] or nil
         end
         first = false
@@ -91,9 +92,9 @@ end
 --- returns the part of the name typed so far. Otherwise returns nil.
 local function add_argument_names(text)
     local name, inside = text:match("usher%.([%a_][%w_]*)%s*{([^{}]*)$")
-    local prefix = inside and inside:match("[,%s]([%a_][%w_]*)$") or inside and inside:match("^([%a_]*)$") or
-        (inside and "")
-    if not prefix or inside:find("=%s*[^,]*$") then return nil end
+    if not inside then return nil end
+    if inside:find("=%s*[^,]*$") then return nil end -- The cursor is at a value, after "=".
+    local prefix = inside:match("[,%s]([%a_][%w_]*)$") or inside:match("^([%a_]*)$") or ""
     for _, definition in ipairs(definitions) do
         if definition.name:gsub("-", "_") == name then
             for _, argument in ipairs(definition.args) do
@@ -106,12 +107,12 @@ end
 
 local function sort_items() table.sort(items, function(a, b) return a.text < b.text end) end
 
---- Adds the candidates for the end of a line of Lua, and returns the offset at which the completed word starts.
+--- Adds the tab completions for the last word of a line of Lua, and returns the offset at which that word starts.
 local function complete_lua(text)
     local path = text:match("[%w_%.:%[%]]*$")
-    local named = add_argument_names(text)
-    if named then return #line - #named end
-    local base, prefix = path:match("^(.*[%.:])([%w_]*)$")
+    local argument_prefix = add_argument_names(text)
+    if argument_prefix then return #line - #argument_prefix end
+    local base, prefix = path:match("^(.*[%.:])([%w_]*)$") -- Splits "usher.ev" into "usher." and "ev".
     if base then
         add_fields(resolve_path(base), prefix)
     else

@@ -10,7 +10,7 @@ local M = {}
 local PLAIN_TEXT_BYTES_MAX = 68 -- Longer text is encoded, which also folds it into short lines.
 local ENCODED_WORD_BYTES = 39 -- This keeps each line within the 76 characters of RFC 2047.
 
---- Returns text as one line of valid UTF-8.
+--- Returns text as one line of valid UTF-8. If the text is invalid UTF-8, each of its non-ASCII bytes becomes "?".
 local function single_line(text)
     text = text:gsub("%c+", " ")
     return utf8.len(text) and text or (text:gsub("[\128-\255]", "?"))
@@ -29,7 +29,8 @@ local function encoded_words(text)
     return table.concat(words, "\r\n ")
 end
 
---- Returns whether the text is short, printable ASCII that a header can contain without encoding.
+--- Returns whether a mail header can contain the text without encoding. The text must be short, printable ASCII, and
+--- must not contain "=?", which starts a MIME encoded word.
 local function is_plain(text)
     return #text <= PLAIN_TEXT_BYTES_MAX and not text:find "[^ -~]" and not text:find("=?", 1, true)
 end
@@ -47,6 +48,7 @@ end
 function M.is_address(text)
     if type(text) ~= "string" or #text > 254 or not utf8.len(text) then return false end
     local user, domain = text:match "^([%w.!#$%%&'*+/=?^_`{|}~\128-\255-]+)@([%w.\128-\255-]+)$"
+    -- Neither part may start or end with a dot, or have two in a row. Surrounding them with dots tests all of that.
     return user ~= nil and not (".%s.%s."):format(user, domain):find("..", 1, true)
 end
 
@@ -81,8 +83,11 @@ local WEEKDAYS, MONTHS = "MonTueWedThuFriSatSun", "JanFebMarAprMayJunJulAugSepOc
 
 --- Formats a date in UTC for the Date header.
 local function format_date(date)
-    return ("%s, %02d %s %d %02d:%02d:%02d +0000"):format(WEEKDAYS:sub(date.weekday * 3 - 2, date.weekday * 3),
-        date.day, MONTHS:sub(date.month * 3 - 2, date.month * 3), date.year, date.hour, date.minute, date.second)
+    -- WEEKDAYS and MONTHS are strings of three-letter names.
+    local weekday = WEEKDAYS:sub(date.weekday * 3 - 2, date.weekday * 3)
+    local month = MONTHS:sub(date.month * 3 - 2, date.month * 3)
+    return ("%s, %02d %s %d %02d:%02d:%02d +0000"):format(weekday, date.day, month, date.year, date.hour, date.minute,
+        date.second)
 end
 
 -- ---- Parts of the body ----
@@ -103,10 +108,13 @@ end
 --- Returns the MIME part of an attachment. A file name with unusual characters is encoded as in RFC 2231.
 local function attachment_part(file)
     local name = single_line(file.name)
-    name = name:find "^[%w ._-]+$" and ('filename="%s"'):format(name) or "filename*=UTF-8''" .. url.encode(name)
+    local is_simple = name:find "^[%w ._-]+$"
+    local parameter = is_simple and ('filename="%s"'):format(name) or "filename*=UTF-8''" .. url.encode(name)
+    local disposition = file.id and "inline" or "attachment" -- The HTML can show a file that has an ID.
     local headers = ("Content-Type: %s\r\nContent-Disposition: %s;\r\n %s")
-        :format(file.type or "application/octet-stream", file.id and "inline" or "attachment", name)
-    return single_part(file.id and ("%s\r\nContent-ID: <%s>"):format(headers, file.id) or headers, file.body)
+        :format(file.type or "application/octet-stream", disposition, parameter)
+    if file.id then headers = ("%s\r\nContent-ID: <%s>"):format(headers, file.id) end
+    return single_part(headers, file.body)
 end
 
 --- Combines MIME parts into a multipart of the given subtype. If there is only one part, it returns that part
@@ -114,16 +122,19 @@ end
 local function multipart(subtype, parts)
     if #parts <= 1 then return parts[1] end
     local boundary = "=_" .. subtype
+    local root_type = subtype == "related" and '; type="text/html"' or ""
+    local body = table.concat(parts, "\r\n--" .. boundary .. "\r\n")
     return ('Content-Type: multipart/%s; boundary="%s"%s\r\n\r\n--%s\r\n%s\r\n--%s--\r\n'):format(subtype, boundary,
-        subtype == "related" and '; type="text/html"' or "", boundary,
-        table.concat(parts, "\r\n--" .. boundary .. "\r\n"), boundary)
+        root_type, boundary, body, boundary)
 end
 
 --- Returns the body with its MIME headers: the text, the HTML with its images, and the other attachments.
 local function format_body(message)
+    -- The parts are nested as mixed(alternative(text, related(HTML, images)), attachments).
     local related, alternatives, mixed = { message.html and text_part("html", message.html) }, {}, {}
     for _, file in ipairs(message.attachments or {}) do
-        table.insert(file.id and message.html and related or mixed, attachment_part(file))
+        local is_image_in_html = file.id and message.html
+        table.insert(is_image_in_html and related or mixed, attachment_part(file))
     end
     alternatives[1] = message.text and text_part("plain", message.text)
     alternatives[#alternatives + 1] = multipart("related", related)
@@ -136,6 +147,7 @@ end
 ---@param date Date The current time in UTC.
 ---@return string text The message with CRLF line endings.
 function M.format(message, date)
+    -- Messages with the same `id` get the same Message-ID, so that a receiver can recognize a repeated one.
     local unique = message.id and crypto.sha256(message.id):sub(1, 16) or crypto.random(16)
     local lines = { "Date: " .. format_date(date), "Subject: " .. header_text(message.subject), "MIME-Version: 1.0",
         ("Message-ID: <%s@%s>"):format(crypto.hex(unique), message.from[1].address:match "@(.*)"),

@@ -67,7 +67,7 @@ local function callable_commands(definition)
     end
     for _, name in ipairs(definition.needs.commands) do
         names[name] = name
-        names[name:gsub("^usher:", "")] = name
+        names[name:gsub("^usher:", "")] = name -- The plugin may omit this prefix.
     end
     return names
 end
@@ -75,7 +75,7 @@ end
 --- Returns the plugin's `usher` table, which calls only the commands that the plugin has declared. The node enforces
 --- the same restriction. It is checked here too, so that the error names the offending line of the plugin.
 local function new_usher(state, services)
-    local function declared(name)
+    local function declared(name) -- Returns the name to send to the node, or raises an error in the plugin's code.
         return state.callable[name] or error(("the plugin %s may not call `%s`; add it to needs.commands")
             :format(state.name, tostring(name)), 3)
     end
@@ -108,7 +108,7 @@ end
 local function new_secrets(definition, services)
     local secrets, declared, missing = {}, {}, {}
     for _, declaration in ipairs(definition.secrets) do
-        local name, suffix = declaration:match "^([^?]+)(.?)$"
+        local name, suffix = declaration:match "^([^?]+)(.?)$" -- A trailing "?" marks an optional secret.
         secrets[name] = services.secrets[name]
         declared[name] = suffix == "?" and "optional" or "required"
         if not secrets[name] and suffix == "" then missing[#missing + 1] = name end
@@ -116,10 +116,11 @@ local function new_secrets(definition, services)
     return setmetatable(secrets, {
         __index = function(_, name)
             if declared[name] == "optional" then return nil end
-            error(declared[name]
-                and ("this node lacks the secret `%s`; set plugins.%s.secrets.%s in its profile")
-                    :format(name, definition.name, name)
-                or ("the plugin does not declare the secret `%s`"):format(tostring(name)), 2)
+            if not declared[name] then
+                error(("the plugin does not declare the secret `%s`"):format(tostring(name)), 2)
+            end
+            error(("this node lacks the secret `%s`; set plugins.%s.secrets.%s in its profile")
+                :format(name, definition.name, name), 2)
         end,
     }), missing
 end
@@ -127,6 +128,7 @@ end
 --- Adds the methods enqueue, get, set and keys to a plugin's `ctx`. Each method runs one transaction, and raises an
 --- error if the transaction fails.
 local function add_storage(ctx, name, services)
+    -- Runs a built-in command. Error level 3 blames the plugin's line that called the method.
     local function run(self, command, arguments)
         if type(self) ~= "table" or self.name ~= name then error("use a colon, as in ctx:get(key)", 3) end
         local response, message = services.usher.call("usher:" .. command, arguments)

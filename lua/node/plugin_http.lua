@@ -5,8 +5,8 @@ local url = require "usher.url"
 local M = {}
 
 ---@class RouteOutput
---- `respond` sends the status and the header lines. Without a body, it starts a stream and returns whether a client is
---- reading the stream.
+--- `respond` sends the response's status, header lines and body. If `body` is nil, it starts a streamed response
+--- instead, and returns whether a client is reading it.
 ---@field respond fun(status: integer, type: string?, lines: string, body: string?, cached: boolean?): boolean
 ---@field write fun(text: string) Sends a part of a stream, and waits while the client is slow.
 
@@ -15,24 +15,26 @@ local M = {}
 --- Parses a multipart/form-data body (RFC 7578). A file becomes a table with `filename`, `type` and `body`.
 --- Returns the first value of each name, and all values of each name.
 local function parse_multipart(body, boundary)
-    local first, all, delimiter = {}, {}, "\r\n--" .. boundary
+    local first_values, all_values, delimiter = {}, {}, "\r\n--" .. boundary
     body = "\r\n" .. body
     local _, at = body:find(delimiter, 1, true)
     while at do
-        local stop, next_at = body:find(delimiter, at + 1, true)
-        local head_end = stop and body:find("\r\n\r\n", at + 1, true)
-        if not head_end or head_end > stop then break end
-        local head, content = body:sub(at + 1, head_end), body:sub(head_end + 4, stop - 1)
+        local part_end, next_at = body:find(delimiter, at + 1, true)
+        local head_end = part_end and body:find("\r\n\r\n", at + 1, true)
+        if not head_end or head_end > part_end then break end
+        local head, content = body:sub(at + 1, head_end), body:sub(head_end + 4, part_end - 1)
         local name, filename = head:match '; ?name="([^"]*)"', head:match '; ?filename="([^"]*)"'
-        local value = filename and { filename = filename, type = head:lower():match "\ncontent%-type: *([^\r]*)",
-            body = content } or content
+        local value = content
+        if filename then
+            value = { filename = filename, type = head:lower():match "\ncontent%-type: *([^\r]*)", body = content }
+        end
         if name then
-            first[name], all[name] = first[name] or value, all[name] or {}
-            table.insert(all[name], value)
+            first_values[name], all_values[name] = first_values[name] or value, all_values[name] or {}
+            table.insert(all_values[name], value)
         end
         at = next_at
     end
-    return first, all
+    return first_values, all_values
 end
 
 --- Returns the fields of a multipart or URL-encoded request body. Any other body has no fields.
@@ -135,7 +137,7 @@ local RESPONSE_FIELDS = { status = 0, headers = 0, redirect = 0, body = 1, html 
 
 --- Returns the body of a response and its default content type. The body of a stream is nil.
 local function encode_body(response)
-    local bodies = 0
+    local bodies = 0 -- RESPONSE_FIELDS maps the fields that give a body to 1, and the other valid fields to 0.
     for key in pairs(response) do
         bodies = bodies + (RESPONSE_FIELDS[key]
             or invalid("unknown field `%s`; use status, headers, body, html, redirect or stream", tostring(key)))
@@ -179,9 +181,10 @@ function M.serve(route, ctx, req, output)
     end
     content_type = given["content-type"] or content_type
     if content_type and content_type ~= "application/json" and not given["content-security-policy"] then
-        lines = lines .. PAGE_POLICY
+        lines = lines .. PAGE_POLICY -- The default Content-Security-Policy header.
     end
-    if output.respond(status, content_type, lines, body, cache ~= nil) and not body then
+    local has_reader = output.respond(status, content_type, lines, body, cache ~= nil)
+    if has_reader and not body then -- Only a streamed response has no body.
         response.stream(output.write)
     end
 end

@@ -30,7 +30,10 @@ end
 function parts.log(node, ctx, after, last)
     while after < last do
         local bytes, reached, code, hint = node.replay.log(after, last)
-        if not bytes then return nil, reached, code, hint end
+        if not bytes then
+            local message = reached -- On failure, the second result is an error message instead of a log index.
+            return nil, message, code, hint
+        end
         if reached == after then return nil, ("this node does not have entry %d yet"):format(last), "NOTFOUND" end
         send(ctx, bytes)
         after = reached
@@ -41,7 +44,10 @@ end
 --- Sends the rejected requests that the nodes have recorded outside the log.
 function parts.rejections(node, ctx)
     local bytes, missing, code, hint = node.replay.rejections()
-    if not bytes then return nil, missing, code, hint end
+    if not bytes then
+        local message = missing -- On failure, the second result is an error message.
+        return nil, message, code, hint
+    end
     send(ctx, bytes)
     return { nodes_missing = missing }
 end
@@ -52,7 +58,7 @@ function parts.snapshot(node, ctx, index)
     while index > 0 do
         local bytes, message, code = read()
         if not bytes then return nil, message, code, "a new snapshot may have replaced it; try again" end
-        if bytes == "" then break end
+        if bytes == "" then break end -- The end of the snapshot.
         send(ctx, bytes)
     end
     return {}

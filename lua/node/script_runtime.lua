@@ -69,7 +69,7 @@ local function table_arguments(name, arguments)
         for _, value in ipairs(arguments) do words[#words + 1] = to_argument(value) end
         return command_line(name, {}, words)
     end
-    local given = {}
+    local given = {} -- A copy of `arguments`. Each entry is removed when it is used, so that unknown ones remain.
     for key, value in pairs(arguments) do given[key] = value end
     local options = {}
     local function add(list, value)
@@ -91,10 +91,10 @@ local function table_arguments(name, arguments)
                     if argument.type ~= "bool" then options[#options + 1] = to_argument(item) end
                 end
             end
-        elseif value ~= nil then
+        elseif value ~= nil then -- A positional argument that was given by name.
             if argument.type == "json" and type(value) == "table" then value = json.encode(value) end
             add(words, value)
-        else
+        else -- Use the next unnamed value, or all that remain if the argument accepts several.
             while given[at] ~= nil do
                 local one = join_if_list(argument, given[at])
                 if argument.many and argument.type ~= "json" then
@@ -126,7 +126,7 @@ end
 --- Converts the arguments of a call such as `usher.hold(...)` to a list of strings that starts with the command's name.
 --- The call to table_arguments must remain a tail call, so that argument errors point at the user's script.
 local function call_arguments(name, first, ...)
-    if type(first) == "table" and select("#", ...) == 0 then return table_arguments(name, first) end
+    if type(first) == "table" and select("#", ...) == 0 then return table_arguments(name, first) end -- usher.hold{...}
     if first == nil then return { name } end
     local words = table.pack(name, first, ...)
     for i = 1, words.n do words[i] = to_argument(words[i]) end
@@ -187,12 +187,12 @@ end
 
 --- Returns a copy of a command's argument list with `--after` set to the given cursor.
 local function with_cursor(words, after)
-    local out, options, i = { words[1], "--after", after }, true, 2
-    while i <= #words do
-        options = options and words[i] ~= "--"
-        if options and words[i] == "--after" then
+    local out, in_options, i = { words[1], "--after", after }, true, 2
+    while i <= #words do -- Copy the other words, except any earlier "--after VALUE" or "--after=VALUE".
+        in_options = in_options and words[i] ~= "--" -- No word after "--" is an option.
+        if in_options and words[i] == "--after" then
             i = i + 1
-        elseif not (options and words[i]:find "^%-%-after=") then
+        elseif not (in_options and words[i]:find "^%-%-after=") then
             out[#out + 1] = words[i]
         end
         i = i + 1
@@ -206,13 +206,17 @@ local function call_all_pages(words)
     local results = table.pack(host.call(table.unpack(words)))
     local list = results[1]
     local last = type(list) == "table" and list[#list]
+    -- A truncated list ends with the marker row { more = true, next = COMMAND }.
     while type(last) == "table" and last.more == true and last.next and not has_limit(words) do
-        local after, rest = last.next:match "^.* %-%-after (.*)$", {}
-        for one in last.next:gmatch "%S+" do rest[#rest + 1] = one end -- For example, "log 101..200".
-        local page, message, code, hint = host.call(table.unpack(
-            after and with_cursor(words, after:match "^'(.*)'$" or after) or rest))
+        local after, next_words = last.next:match "^.* %-%-after (.*)$", {}
+        if after then -- Repeat the original command with this cursor, which may be in quotes.
+            next_words = with_cursor(words, after:match "^'(.*)'$" or after)
+        else -- Run the given command as it is, for example "log 101..200".
+            for word in last.next:gmatch "%S+" do next_words[#next_words + 1] = word end
+        end
+        local page, message, code, hint = host.call(table.unpack(next_words))
         if page == nil then return nil, message, code, hint end
-        list[#list] = nil
+        list[#list] = nil -- Replace the marker row with the next page.
         table.move(page, 1, #page, #list + 1, list)
         last = list[#list]
     end
@@ -230,24 +234,25 @@ local function each(name, arguments)
     end
     local given = {}
     for key, value in pairs(arguments or {}) do given[key] = value end
-    local left = math.tointeger(tonumber(given.limit)) or math.huge
-    local limited = has_option(name, "limit")
-    local function set_page_limit()
-        if given.limit then given.limit = limited and math.min(left, PAGE_MAX) or nil end
+    local rows_left = math.tointeger(tonumber(given.limit)) or math.huge
+    local accepts_limit = has_option(name, "limit")
+    local function set_page_limit() -- Requests no more rows than are still needed.
+        if given.limit then given.limit = accepts_limit and math.min(rows_left, PAGE_MAX) or nil end
     end
     set_page_limit()
     local words = table_arguments(name, given)
     local page, at = checked_page(name, host.call(table.unpack(words))), 0
     return function()
-        if left <= 0 then return nil end
+        if rows_left <= 0 then return nil end
         at = at + 1
         local row = page[at]
+        -- A truncated page ends with the marker row { more = true, next = COMMAND }.
         if type(row) == "table" and row.more == true and row.next and at == #page then
             set_page_limit()
             page, at = next_page(name, given, row), 1
             row = page[at]
         end
-        left = left - 1
+        rows_left = rows_left - 1
         return row
     end
 end
@@ -256,9 +261,8 @@ end
 --- In contrast, usher.call returns NOTFOUND, because its name may come from data.
 local function call_unknown(name, ...)
     local results = table.pack(call(name, ...))
-    if results[1] == nil and results[3] == "NOTFOUND" then
-        error(results[2] .. (results[4] and "; " .. results[4] or ""), 3)
-    end
+    local response, message, code, hint = results[1], results[2], results[3], results[4]
+    if response == nil and code == "NOTFOUND" then error(message .. (hint and "; " .. hint or ""), 3) end
     return table.unpack(results, 1, results.n)
 end
 
@@ -310,7 +314,7 @@ local function milliseconds(duration, what, level)
         -- An unknown unit makes the duration negative, which is rejected below.
         if number then ms = tonumber(number) * (UNITS[unit] or -1) end
     end
-    if not ms or ms < 0 or ms ~= ms or ms > 1e15 then
+    if not ms or ms < 0 or ms ~= ms or ms > 1e15 then -- `ms ~= ms` detects NaN.
         error(what .. " takes seconds or \"500ms\", \"15m\", \"2h\"", level + 1)
     end
     return math.tointeger(ms // 1)
@@ -336,14 +340,14 @@ function M.on(name, f, options) return (host.on(name, f, options)) end
 function M.every(duration, f, options)
     local period, hour, minute, rest = tostring(duration):match "^(%w+) at (%d%d?):(%d%d)(.*)$"
     if not period then return (host.every(milliseconds(duration, "every", 2), f, options)) end
-    local ms, at = milliseconds(period, "every", 2), (tonumber(hour) * 60 + tonumber(minute)) * 60000
+    local ms, time_of_day_ms = milliseconds(period, "every", 2), (tonumber(hour) * 60 + tonumber(minute)) * 60000
     local zone = rest == "" and "UTC" or rest:match "^ +(%S+)$"
     if ms ~= 24 * 3600000 or tonumber(hour) > 23 or tonumber(minute) > 59 or not zone then
         error('every takes a time of day as "24h at 03:00" (UTC) or "24h at 03:00 Europe/Berlin"', 2)
     end
     local known, message, _, hint = time_zone.check(zone)
     if not known then error("every: " .. message .. (hint and "; " .. hint or ""), 2) end
-    return (host.every(ms, f, options, at, zone))
+    return (host.every(ms, f, options, time_of_day_ms, zone))
 end
 
 --- Registers the handler for the durable jobs with this name.
@@ -376,7 +380,10 @@ local LIBRARIES = { "cjson", "cjson.safe", "usher.crypto", "usher.csv", "usher.h
 ---@param name string
 function M.require(name)
     for _, library in ipairs(LIBRARIES) do
-        if name == library then return require(name:find "^cjson" and "engine." .. name or name) end
+        if name == library then
+            local is_cjson = name:find "^cjson" -- "cjson" and "cjson.safe" are implemented in the engine folder.
+            return require(is_cjson and "engine." .. name or name)
+        end
     end
     error(("a script can require only %s, not `%s`"):format(table.concat(LIBRARIES, ", "), tostring(name)), 2)
 end
@@ -410,17 +417,18 @@ for _, level in ipairs { "debug", "info", "warn", "error" } do
 end
 
 --- Displays the results of a Lua chunk and returns the first one. If the results are `nil, message, code`, it raises
---- them as an error instead. Nil results are displayed only if `whole` is true, which is the case for a console
+--- them as an error instead. Nil results are displayed only if `show_nil` is true, which is the case for a console
 --- statement but not for a script.
-local function show_results(results, whole)
+local function show_results(results, show_nil)
     if results[1] == nil and type(results[2]) == "string" and type(results[3]) == "string" then
-        raise_rejection(results[2], results[3], results[4])
+        local message, code, hint = results[2], results[3], results[4]
+        raise_rejection(message, code, hint)
     end
-    local last = results.n
+    local last = results.n -- Trailing nils are dropped, except in the first position.
     while last > 1 and results[last] == nil do last = last - 1 end
     for i = 1, last do
         local value = results[i]
-        if value ~= nil or whole then M.show(value) end
+        if value ~= nil or show_nil then M.show(value) end
     end
     return results[1]
 end
@@ -439,30 +447,33 @@ function M.script(chunk) show_results(table.pack(chunk())) end
 --- console variable `_`.
 function M.command(remember, ...)
     local text, response, code, hint = host.ask(...)
-    if text == nil then raise_rejection(response, code, hint) end
+    if text == nil then
+        local message = response -- On failure, the second result is an error message.
+        raise_rejection(message, code, hint)
+    end
     host.emit("value", text, "")
     remember(response)
 end
 
 --- Returns the message of an error value, and its traceback if it has one.
-local function error_message(what)
-    if type(what) ~= "table" then return tostring(what) end
-    if what[1] then return what[1], what[2] end
-    return tostring(what.message or "rejected")
+local function error_message(failure)
+    if type(failure) ~= "table" then return tostring(failure) end
+    if failure[1] then return failure[1], failure[2] end -- { message, traceback }, from host.guard.
+    return tostring(failure.message or "rejected") -- A rejection, which has `code`, `message` and `hint`.
 end
 
 --- Runs the event loop of a handler that a script has registered with on() or every(). It calls `f` for each event. An
 --- error in `f` is logged and does not end the loop.
 function M.handler(f)
     while true do
-        local text, missed = host.next()
+        local text, missed = host.next() -- The event as JSON, if any, and the number of events dropped before it.
         local payload
         if text ~= "" then
             payload = json.decode(text)
             if missed > 0 then payload.missed = missed end
         end
-        local ok, what = host.guard(f, payload)
-        if not ok then host.failed((error_message(what))) end
+        local ok, failure = host.guard(f, payload)
+        if not ok then host.failed((error_message(failure))) end
     end
 end
 
@@ -471,7 +482,7 @@ function M.run_job(f, text)
     local job = json.decode(text)
     local outcome = require "engine.job_attempt"(f,
         { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.failures + 1 })
-    if outcome.error then
+    if outcome.error then -- `last` is set if the handler has called job:give_up().
         host.emit(outcome.last and "gave up" or "failed", outcome.error, "")
     elseif outcome.repeat_ms then
         host.emit("repeats", tostring(outcome.repeat_ms), "")
@@ -537,6 +548,7 @@ end
 --- by name. The C code stores the definition's other fields.
 function M.functions(definition)
     local complete = {}
+    -- An argument's name is its key in the table or, if the arguments are a list, its first element.
     for key, argument in pairs(definition.args or {}) do
         if type(argument) == "table" and argument.complete then
             complete[type(key) == "string" and key or argument[1]] = argument.complete
@@ -562,7 +574,7 @@ local function encode_response(value)
     local parts = {}
     for first = 1, #value, ITEMS_PER_ENCODE do
         local items = table.move(value, first, math.min(first + ITEMS_PER_ENCODE - 1, #value), 1, {})
-        parts[#parts + 1] = json.encode(json.list(items)):sub(2, -2)
+        parts[#parts + 1] = json.encode(json.list(items)):sub(2, -2) -- Without the enclosing brackets.
     end
     return "[" .. table.concat(parts, ",") .. "]"
 end
@@ -584,9 +596,9 @@ function M.node_command(run, ctx, req)
     function ctx.resume(_, ...) host.emit("resume", table.concat({ ... }, "\n"), "") end
     ctx.streams = host.listens()
     local value, message, code, hint = run(ctx, req)
-    if value ~= nil and type(message) == "table" and message.columns and ctx.streams then
-        ctx:columns(message.columns)
-    end
+    -- After a response, the second result is not an error message. It may be the table { columns = { ... } }.
+    local columns = value ~= nil and type(message) == "table" and message.columns
+    if columns and ctx.streams then ctx:columns(columns) end
     if value == nil and type(message) == "string" and type(code) == "string" then
         raise_rejection(message, code, hint)
     end

@@ -19,9 +19,10 @@ local EXPECTED = { int = "a whole number", file = "the text of a file; write @FI
 
 --- Returns how a script's argument or option appears in its usage line, such as "@FILE" or "--limit N".
 local function label(argument, is_option)
-    local name = argument.meta or argument[1]:upper()
-    if not is_option then return argument[2] == "file" and "@" .. name or name end
-    return "--" .. argument[1] .. (argument[2] == "bool" and "" or " " .. name)
+    local name, value_type = argument[1], argument[2]
+    local placeholder = argument.meta or name:upper()
+    if not is_option then return value_type == "file" and "@" .. placeholder or placeholder end
+    return "--" .. name .. (value_type == "bool" and "" or " " .. placeholder)
 end
 
 --- Returns the usage line and the full help text of the script `name`, from the declaration of its arguments.
@@ -43,12 +44,13 @@ end
 --- Parses a script's command-line arguments (`words`) as the script has declared them. Returns their values by name,
 --- with defaults filled in. Invalid input raises BADARG with `usage` as the hint.
 local function parse_arguments(words, declaration, usage)
+    -- Each declared argument or option is { name, type, ... }.
     local values, options, positions, position, i = {}, {}, declaration.args or {}, 0, 1
     for _, option in ipairs(declaration.options or {}) do options["--" .. option[1]] = option end
     while words[i] do
         local word = words[i]
-        local name, text = word:match "^(%-%-%a[%w-]*)=(.*)$"
-        name = name or word:match "^%-%-%a[%w-]*$"
+        local name, text = word:match "^(%-%-%a[%w-]*)=(.*)$" -- "--name=text"
+        name = name or word:match "^%-%-%a[%w-]*$" -- "--name"
         local argument = options[name]
         if name == "--dry-run" and not argument then
             reject(usage, "--dry-run must come before the script's name; nothing was done")
@@ -58,14 +60,15 @@ local function parse_arguments(words, declaration, usage)
             position, text = position + 1, word
             argument = positions[position] or reject(usage, "the script got too many arguments")
         elseif argument[2] == "bool" then
-            text = text and reject(usage, "%s takes no value", name)
+            if text then reject(usage, "%s takes no value", name) end
         elseif not text then
             i = i + 1
             text = words[i] or reject(usage, "%s needs a value", name)
         end
         ---@cast argument table
-        values[argument[1]:gsub("-", "_")] = TYPES[argument[2]](text)
-            or reject(usage, "%s must be %s", name or label(argument), EXPECTED[argument[2]])
+        local key, value_type = argument[1]:gsub("-", "_"), argument[2]
+        values[key] = TYPES[value_type](text)
+            or reject(usage, "%s must be %s", name or label(argument), EXPECTED[value_type])
         i = i + 1
     end
     for _, group in ipairs { "args", "options" } do
@@ -84,14 +87,14 @@ end
 
 --- Returns the text without the white space and NUL bytes that pad it, or nil if nothing is left.
 local function trim(text)
-    local first = text:byte(1)
-    if first and first > SPACE and text:byte(-1) > SPACE then return text end
-    first = text:find "[^%s\0]"
+    local first_byte = text:byte(1)
+    if first_byte and first_byte > SPACE and text:byte(-1) > SPACE then return text end -- Usually nothing to trim.
+    local first = text:find "[^%s\0]"
     return first and text:match("^.*[^%s\0]", first)
 end
 
 --- Treats a CSV row as the header, and returns the position of each column by its normalized name. Returns nil if the
---- row lacks one of the `required` names.
+--- row lacks one of the `required` names. Raises an error if the header has all of them but repeats a name.
 local function header_of(cells, required)
     local positions, repeated = {}, nil
     for i, cell in ipairs(cells) do
@@ -114,9 +117,9 @@ end
 ---@return table<string, integer> columns
 local function find_header(text, required)
     local problem
-    for _, separator in ipairs { false, ",", ";", "\t" } do
+    for _, separator in ipairs { false, ",", ";", "\t" } do -- False lets the decoder detect the separator.
         local rows, message = require("usher.csv").decode(text, { separator = separator or nil })
-        problem = problem or not separator and message
+        problem = problem or not separator and message -- Only the error of that first attempt is reported.
         rows = rows or {}
         for i = 1, math.min(#rows, 20) do
             local columns = header_of(rows[i], required)
@@ -137,10 +140,12 @@ local function read_rows(text, required)
         if #cells > width and table.concat(cells, "", width + 1):find "%S" then
             reject("put quotes around text that contains the separator", "data row %d has too many cells", #records + 1)
         end
-        for _, name in ipairs(next(record) and required or {}) do
+        local is_empty = next(record) == nil -- Empty rows are skipped.
+        for _, name in ipairs(not is_empty and required or {}) do
             if not record[name] then reject(nil, "data row %d: the cell `%s` is empty", #records + 1, name) end
         end
-        records[#records + 1], rows[i] = next(record) and record or nil, false
+        if not is_empty then records[#records + 1] = record end
+        rows[i] = false -- Free the row's memory.
     end
     return records
 end
@@ -192,7 +197,7 @@ end
 --- Returns a command's arguments as strings. If `id` is given, it becomes the request ID unless the command has one.
 local function command_words(command, id)
     local words, offset = { command[1] }, 0
-    for i = 2, id and #command or 0 do
+    for i = 2, id and #command or 0 do -- Look for a --request option of the command's own.
         local word = command[i]
         if word == "--" then break end
         if type(word) == "string" and (word == "--request" or word:sub(1, 10) == "--request=") then id = nil end
@@ -213,11 +218,13 @@ end
 --- Sends write commands in one batch and returns their outcomes in order. Commands that fail with a temporary error,
 --- for example during an election, are sent again with the same request IDs for up to RETRY_MS.
 local function send_writes(context, writes)
-    local outcomes, positions, deadline = {}, {}, context.host.now() + RETRY_MS
+    local outcomes, deadline = {}, context.host.now() + RETRY_MS
+    local positions = {} -- During a retry, the original position of each command in `writes`.
     while #writes > 0 do
         local responses, message, code = context.send_batch(writes)
         for _, outcome in ipairs(responses or error({ code = code, message = message }, 0)) do
             local at = positions[outcome.position] or outcome.position
+            -- UNKNOWN means that the command may have been applied. A later temporary error must not hide that.
             local was_unknown = outcomes[at] and outcomes[at].code == "UNKNOWN"
             if not (was_unknown and TEMPORARY[outcome.code]) then outcomes[at] = outcome end
         end
@@ -241,7 +248,7 @@ local function run_batch(context, commands, on_result)
     while first <= #commands do
         -- Consecutive writes are sent together. Other commands, and all commands of a dry run, are sent one by one.
         local writes, kinds = {}, {}
-        local last = context.dry_run and 0 or math.min(first + BATCH_COMMANDS - 1, #commands)
+        local last = context.dry_run and 0 or math.min(first + BATCH_COMMANDS - 1, #commands) -- 0 skips the loop.
         for i = first, last do
             local name = commands[i][1]
             kinds[name] = kinds[name] or context.command_kind(name)
@@ -249,7 +256,7 @@ local function run_batch(context, commands, on_result)
             writes[#writes + 1] = command_words(commands[i], prefix .. i)
         end
         local outcomes = #writes > 0 and send_writes(context, writes)
-            or { to_outcome(context.host.call(table.unpack(command_words(commands[first])))) }
+            or { to_outcome(context.host.call(table.unpack(command_words(commands[first])))) } -- A single command.
         for _, outcome in ipairs(outcomes) do
             local hint = outcome.hint ~= "" and outcome.hint or nil
             if outcome.code then

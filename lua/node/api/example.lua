@@ -26,21 +26,22 @@ local function json_of(argument, text)
     local is_number = (argument.type == "int" or argument.type == "money") and text:find "^%-?%d+$"
     local is_boolean = argument.type == "bool" and (text == "true" or text == "false")
     if is_number or is_boolean or argument.type == "json" then return text end
-    return '"' .. text:gsub('[%c"\\]', function(c) return c:find "%c" and ("\\u%04x"):format(c:byte()) or "\\" .. c end)
-        .. '"'
+    local function escape(c) return c:find "%c" and ("\\u%04x"):format(c:byte()) or "\\" .. c end
+    return '"' .. text:gsub('[%c"\\]', escape) .. '"'
 end
 
 -- Parses the command line in the list `words`. Returns a map from each argument of the command's definition to that
 -- argument's values, as JSON texts. Returns nil if the command line does not fit the definition.
 local function values_of(definition, words)
-    local options, values, next_word, position = {}, {}, 2, 1
+    local options, values = {}, {}
+    local next_word, position = 2, 1 -- Word 1 is the command's name. `position` is the next positional argument.
     for _, argument in ipairs(definition.args) do
         values[argument] = {}
         if argument.option then options["--" .. argument.name] = argument end
     end
     while words[next_word] do
         local word = words[next_word]
-        local name, text = word:match "^(%-%-[^=]+)=?(.*)$"
+        local name, text = word:match "^(%-%-[^=]+)=?(.*)$" -- An option: "--name" or "--name=text".
         local argument = name and options[name]
         if not name then
             argument, text = definition.args[position], word
@@ -48,7 +49,7 @@ local function values_of(definition, words)
             if not argument.many then position = position + 1 end
         elseif argument and argument.type == "bool" and word == name then
             text = "true"
-        elseif word == name then
+        elseif word == name then -- Without "=", the option's value is the next word.
             next_word = next_word + 1
             text = words[next_word]
         end

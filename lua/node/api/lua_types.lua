@@ -27,7 +27,7 @@ local COMMON_OPTIONS = [[
 --- Converts a type expression of schema.lua to LuaCATS.
 local function lua_type(expression)
     return (expression:gsub("('?)([%w_ .-]+)", function(quote, word)
-        if quote ~= "" then return nil end
+        if quote ~= "" then return nil end -- A quoted literal stays unchanged.
         local space, name = word:match "^( *)(.*)$"
         if RESPONSE_WORDS[name] then return space .. RESPONSE_WORDS[name] end
         local is_declared_type = name:find "^%u"
@@ -41,6 +41,7 @@ local function one_line(text) return ((text or ""):gsub("%s+", " ")) end
 --- `private` would be read as a keyword.
 local function field(name, kind, description)
     local plain, optional = name:match "^(.-)(%??)$"
+    -- A name that is not a Lua identifier is written as ["name"]. "[string]" stands for any key and stays unchanged.
     if not plain:find "^[%a_][%w_]*$" and plain ~= "[string]" then name = ("[%q]%s"):format(plain, optional) end
     return ("---@field public %s %s # %s"):format(name, kind, one_line(description))
 end
@@ -70,7 +71,7 @@ end
 local function argument_type(argument)
     local kind = ARGUMENT_TYPES[argument.type] or "string|integer"
     if argument.choices then kind = '"' .. table.concat(argument.choices, '"|"') .. '"' end
-    local is_list = argument.many or argument.value:find("[,", 1, true)
+    local is_list = argument.many or argument.value:find("[,", 1, true) -- The usage text shows a comma-separated list.
     return is_list and kind ~= "any" and ("%s|(%s)[]"):format(kind, kind) or kind
 end
 
@@ -84,6 +85,7 @@ local function add_command(lines, command)
         lines[#lines + 1] = field(argument.name:gsub("-", "_") .. "?", argument_type(argument), argument.help)
     end
     for _, name in ipairs { command.name, table.unpack(command.aliases or {}) } do
+        -- A name that cannot become a Lua identifier gets no function.
         lines[#lines + 1] = name:find "^%a[%w_-]*$" and ([[
 
 --- %s

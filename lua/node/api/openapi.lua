@@ -60,15 +60,15 @@ end
 local function argument_schema(command, argument)
     local expression = argument.schema or WIDER_TYPES[command.name .. " " .. argument.name]
     if not expression and is_comma_separated(argument) then expression = "string|string[]" end
-    local one
+    local item
     if argument.type == "seat" then
-        one = seat_schema()
+        item = seat_schema()
     else
-        one = schema.of(expression or ARGUMENT_TYPES[argument.type] or "string")
+        item = schema.of(expression or ARGUMENT_TYPES[argument.type] or "string")
     end
-    one.enum = argument.choices and argument.choices[1] and argument.choices
+    item.enum = argument.choices and argument.choices[1] and argument.choices -- Nil if there are no choices.
     local needs_array = argument.many and not expression -- An explicit expression describes the whole list.
-    local whole = needs_array and { type = "array", items = one } or one
+    local whole = needs_array and { type = "array", items = item } or item
     whole.description = argument.help and sentence(argument.help)
     return whole
 end
@@ -117,8 +117,8 @@ local function command_response(command)
         content = content("application/json", ok and result or {}) }
 end
 
---- Returns the OpenAPI content of an event stream. `messages` is the type of its messages, which are described only
---- if input.streams is set.
+--- Returns the OpenAPI content of a stream of server-sent events. `messages` is the type of its messages. Only OpenAPI
+--- 3.2 can describe that type, and `input.streams` is set if the document uses that version.
 local function stream_content(input, messages)
     if not input.streams then return content("text/event-stream", { type = "string" }) end
     return { ["text/event-stream"] = { itemSchema = { type = "object", required = { "data" }, properties = {
@@ -172,15 +172,16 @@ local function command_operation(input, command)
     return operation
 end
 
---- Returns the OpenAPI path, query and header parameters of a route, whose first two elements are its method and path.
+--- Returns the OpenAPI path, query and header parameters of a route.
 local function route_parameters(route, command, arguments)
     local parameters = json.list()
     local function add(parameter) parameters[#parameters + 1] = parameter end
-    for name in route[2]:gmatch "{(%w+)}" do
+    local method, path = route[1], route[2]
+    for name in path:gmatch "{(%w+)}" do
         add { name = name, ["in"] = "path", required = true, schema = { type = "string" },
             description = ("The %s's ID."):format(name) }
     end
-    for _, argument in ipairs(route[1] == "GET" and arguments or {}) do
+    for _, argument in ipairs(method == "GET" and arguments or {}) do
         local value = argument_schema(command, argument)
         add { name = argument.name, ["in"] = "query", schema = value, description = value.description,
             required = argument.required or nil }
@@ -190,7 +191,8 @@ local function route_parameters(route, command, arguments)
         add(ref("parameters", "After"))
         add(ref("parameters", "LastEventId"))
     end
-    if route[1] == "POST" and route[2] ~= "/shop/key" then add(ref("parameters", "Key")) end
+    -- "Key" is the Idempotency-Key header. POST /shop/key only sets a cookie, so it needs none.
+    if method == "POST" and path ~= "/shop/key" then add(ref("parameters", "Key")) end
     return parameters
 end
 
@@ -211,28 +213,31 @@ end
 -- Describes the /shop/ route of a command that guests may call, in the format of the entries in routes.lua. If
 -- routes.lua lists the same route, its entry is used instead.
 local function guest_route(command)
-    local typed = command.response and pcall(schema.of, command.response)
-    return { command.read and "GET" or "POST", "/shop/" .. command.guest.route, "shop." .. command.name,
-        summary = command.summary, response = typed and command.response or "any" }
+    local has_valid_type = command.response and pcall(schema.of, command.response)
+    local method, operation_id = command.read and "GET" or "POST", "shop." .. command.name
+    return { method, "/shop/" .. command.guest.route, operation_id,
+        summary = command.summary, response = has_valid_type and command.response or "any" }
 end
 
 --- Returns the OpenAPI operation of a route. `command` is the command that it runs, if any.
 local function route_operation(input, route, command)
     local arguments = command and select_arguments(command, argument_names(route, command)) or {}
+    local method, path, operation_id = route[1], route[2], route[3]
     local operation = {
-        operationId = route[3], summary = route.summary, description = route.description,
+        operationId = operation_id, summary = route.summary, description = route.description,
         parameters = route_parameters(route, command, arguments),
         responses = route_responses(input, route, command),
     }
     if route.body then
         operation.requestBody = { required = true, content = content("application/json", schema.of(route.body)) }
-    elseif route[1] == "POST" then
+    elseif method == "POST" then
         operation.requestBody = request_body(command, arguments)
     end
-    if route[2]:find "^/shop/" then
+    -- In OpenAPI, an empty entry in `security` means that credentials are optional.
+    if path:find "^/shop/" then
         operation.tags, operation.security = { "shop" }, { {}, { guest = json.list() } }
     else
-        operation.tags = { route_tag(route[1], route[2]) }
+        operation.tags = { route_tag(method, path) }
         operation.security = route.open and { {} } or nil
     end
     return operation
@@ -245,7 +250,8 @@ local function paths_of(input)
         commands[command.name] = command
         if command.guest then
             local route = guest_route(command)
-            paths[route[2]] = { [route[1]:lower()] = route_operation(input, route, command) }
+            local method, path = route[1], route[2]
+            paths[path] = { [method:lower()] = route_operation(input, route, command) }
         end
         if not command.console_only then
             paths["/v1/" .. command.name] = { post = command_operation(input, command) }
@@ -253,8 +259,9 @@ local function paths_of(input)
     end
     for _, route in ipairs(http.routes) do -- As in the server, a route takes precedence over a command.
         local command = route.command and (commands[route.command] or { name = route.command, args = {}, errors = {} })
-        paths[route[2]] = paths[route[2]] or {}
-        paths[route[2]][route[1]:lower()] = route_operation(input, route, command)
+        local method, path = route[1], route[2]
+        paths[path] = paths[path] or {}
+        paths[path][method:lower()] = route_operation(input, route, command)
     end
     return paths
 end

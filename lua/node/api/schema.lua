@@ -27,7 +27,7 @@ local function union_of(choices)
     for _, choice in ipairs(choices) do
         if choice.enum then
             table.move(choice.enum, 1, #choice.enum, #values + 1, values)
-        elseif type(choice.type) == "string" and next(choice, next(choice)) == nil then
+        elseif type(choice.type) == "string" and next(choice, next(choice)) == nil then -- `type` is its only field.
             names[#names + 1] = choice.type
         else
             return { anyOf = choices }
@@ -42,6 +42,7 @@ end
 ---@return table
 function M.of(expression)
     local at = 1
+    -- Consumes `pattern` if it comes next, and returns its capture or true. Otherwise returns nil.
     local function accept(pattern)
         local _, last, capture = expression:find("^%s*" .. pattern, at)
         if last then at = last + 1 end
@@ -64,7 +65,7 @@ function M.of(expression)
         if not declared[name] then error(("there is no type '%s'"):format(name), 0) end
         return { ["$ref"] = "#/components/schemas/" .. name }
     end
-    function read_until(closing)
+    function read_until(closing) -- Parses a union such as "a|b[]", followed by the pattern `closing`.
         local choices = {}
         repeat
             local schema = read_single()
@@ -74,7 +75,7 @@ function M.of(expression)
         expect(closing)
         return union_of(choices)
     end
-    return read_until "$"
+    return read_until "$" -- "$" matches the end of the expression.
 end
 
 --- Returns the fields of an object type, starting with the inherited ones.
@@ -91,9 +92,11 @@ end
 function M.object(fields)
     local schema, required = { type = "object", properties = {} }, {}
     for _, field in ipairs(fields) do
+        -- The mark "?" means that the field is optional, and "*" means all fields that start with the name.
         local name, mark = field[1]:match "^(.-)([?*]?)$"
-        local property = M.of(field[2])
-        property.description = field[3] .. (UNITS[field[2]:match "^%a*"] or "")
+        local expression, meaning = field[2], field[3]
+        local property = M.of(expression)
+        property.description = meaning .. (UNITS[expression:match "^%a*"] or "")
         if mark == "*" then
             schema.patternProperties = { ["^" .. name] = property }
         else
