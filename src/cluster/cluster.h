@@ -12,9 +12,9 @@
  * Invariants:
  * C1: No response is sent before its entry has committed in the term in which it was proposed.
  * C2: No message is sent before the term and vote of its step are durable.
- * C3: A CHANGE entry is always the first entry of an AppendEntries that libraft receives.
+ * C3: In an AppendEntries passed to libraft, only the first entry can be a configuration change.
  * C4: Speculative changes exist only while the node leads in the term in which it made them.
- * C5: An entry is applied only if its digest matches the store's. */
+ * C5: An entry is applied only if the state hash (digest) in it matches the store's. */
 #ifndef USHER_CLUSTER_H
 #define USHER_CLUSTER_H
 
@@ -54,8 +54,9 @@ struct cluster_member_change {
  * sell tickets. */
 #define POLICY_UNRULED      4u
 #define POLICY_FAILED       8u  /* A request or an expiry recently failed with a policy error. */
-#define PLUGIN_REFUSED      16u /* A plugin fails to load. policy_place holds its name. */
-/* A plugin recently failed in a transaction. policy_place holds its name. */
+#define PLUGIN_REFUSED      16u /* A plugin fails to load. Its name is in policy_place. */
+/* A plugin recently failed in a transaction. The plugin's name is in the field policy_place of
+ * struct cluster_vitals. */
 #define PLUGIN_FAILED       32u
 #define PLUGIN_NOT_LOADED   256u  /* The routes, jobs and timers of a plugin fail to load. */
 #define PLUGIN_LACKS_SECRET 512u  /* The profile lacks a secret that a plugin declares. */
@@ -79,8 +80,8 @@ struct cluster_vitals {
     uint64_t draining;     /* Nonzero if the node avoids becoming the leader. */
     uint64_t disk;         /* DISK_* flags, or 0 if the disk is healthy. */
     uint64_t policy_state; /* POLICY_* flags. */
-    /* Location of the policy error as the text FILE:LINE, padded with zeros. Each array element
-     * holds 8 characters, with the first character in the lowest byte. */
+    /* Location of the policy error as the text FILE:LINE, or a plugin's name, padded with zeros.
+     * Each array element holds 8 characters, with the first character in the lowest byte. */
     uint64_t policy_place[POLICY_PLACE_WORDS];
     /* The version of the time zone database as up to 8 characters, with the first in the lowest
      * bits, or 0 if unknown. */

@@ -28,7 +28,7 @@
 void clock_send(struct cluster *c, struct cluster_peer *p)
 {
     struct buf b = BUF_INIT;
-    wire_put_words(&b, WIRE_CLOCK, 1, c->env->ops->wall_ms(c->env), 0, 0);
+    wire_put_words(&b, WIRE_CLOCK, /*n=*/1, c->env->ops->wall_ms(c->env), 0, 0);
     peer_send(c, p, &b);
 }
 
@@ -51,7 +51,7 @@ void clock_tick(struct cluster *c)
 void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms)
 {
     if (wall_ms > SAMPLE_MS_MAX) {
-        return;
+        return; /* The time is absurd, and the subtraction below could overflow. */
     }
     p->clock_ms = now_ms(c);
     p->clock_base_ms = (int64_t)(wall_ms - p->clock_ms);
@@ -110,17 +110,18 @@ int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms)
     return *apart ? ERR_NOTREADY : 0;
 }
 
-/* Returns the ID of the other voter whose wall clock is closest to the median, or 0 if there is
- * none. */
+/* Returns the ID of the other voter whose wall clock is closest to the median of the voters'
+ * clocks, or 0 if there is none. */
 uint64_t clock_best_successor(const struct cluster *c)
 {
     bool apart;
-    int64_t middle = 0;
-    (void)clock_agrees(c, &apart, &middle);
+    int64_t median_ms = 0;
+    (void)clock_agrees(c, &apart, &median_ms);
     const struct cluster_peer *best = NULL;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        if (has_fresh_clock(c, p) && (best == NULL || llabs(clock_offset(c, p) - middle) <
-                                                          llabs(clock_offset(c, best) - middle))) {
+        if (has_fresh_clock(c, p) &&
+            (best == NULL ||
+             llabs(clock_offset(c, p) - median_ms) < llabs(clock_offset(c, best) - median_ms))) {
             best = p;
         }
     }

@@ -32,7 +32,8 @@ uint32_t feature_supported_level(const struct cluster *c)
 }
 
 /* Sets `e` to an error which says that some data needs feature level `needed`, but this binary
- * supports only `own`. `what` names the data and starts the message. Returns ERR_CONFLICT. */
+ * supports only `own`. `what` is the start of the message, such as "the stored state has". Returns
+ * ERR_CONFLICT. */
 static int binary_too_old(uint32_t needed, uint32_t own, const char *what, struct error *e)
 {
     error_set(e, ERR_CONFLICT,

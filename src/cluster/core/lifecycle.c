@@ -6,6 +6,7 @@
 
 #define TO(state) (1u << (state))
 
+/* Changes the node's membership status, and asserts that the transition is allowed. */
 void set_membership(struct cluster *c, enum membership to)
 {
     static const unsigned allowed[] = {

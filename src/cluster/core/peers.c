@@ -25,8 +25,11 @@ struct cluster_peer *peer_find(const struct cluster *c, const char *address)
 struct cluster_peer *peer_get(struct cluster *c, const char *address)
 {
     struct cluster_peer *p = peer_find(c, address);
-    if (p != NULL || strcmp(address, c->o.address) == 0 || strlen(address) > ADDRESS_BYTES_MAX) {
+    if (p != NULL) {
         return p;
+    }
+    if (strcmp(address, c->o.address) == 0 || strlen(address) > ADDRESS_BYTES_MAX) {
+        return NULL;
     }
     p = mem_zalloc(sizeof *p);
     if (p == NULL) {
@@ -115,10 +118,12 @@ void peers_drop_strangers(struct cluster *c)
 {
     for (struct cluster_peer **at = &c->peers; *at != NULL;) {
         struct cluster_peer *p = *at;
-        bool kept =
+        /* A peer is needed if it is a member, takes part in bootstrapping, is receiving a snapshot,
+         * or is about to be added. */
+        bool needed =
             p->member || (p->listed && !has_cluster(c)) || p->send != NULL ||
             (p->add_requested_ms != 0 && now_ms(c) - p->add_requested_ms < STRANGER_GONE_MS);
-        if (!kept && now_ms(c) - p->heard_ms > STRANGER_GONE_MS) {
+        if (!needed && now_ms(c) - p->heard_ms > STRANGER_GONE_MS) {
             transport_disconnect(c->transport, p->address);
             *at = p->next;
             mem_free(p);

@@ -120,7 +120,8 @@ int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p);
  * median of the voters' clocks. If too few voters have recently reported their time, the result is
  * ERR_NOTREADY and *apart is false. */
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms);
-/* Returns the ID of the other voter whose clock is closest to the median, or 0 if there is none. */
+/* Returns the ID of the other voter whose clock is closest to the median of the voters' clocks, or
+ * 0 if there is none. */
 uint64_t clock_best_successor(const struct cluster *c);
 
 #endif

@@ -14,7 +14,7 @@ void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, in
 {
     struct core_state *state = c->core_state;
     struct deferred_callback *deferred = mem_must_alloc(sizeof *deferred);
-    *deferred = (struct deferred_callback){ NULL, cb, arg, status };
+    *deferred = (struct deferred_callback){ .cb = cb, .arg = arg, .status = status };
     QUEUE_PUSH(&state->deferred, deferred, next);
     c->run_again = true;
     cluster_schedule(c);
@@ -111,8 +111,8 @@ void core_state_close(struct cluster *c)
 }
 
 /* Logs a fatal error and queues it for the cluster's owner. If `stop_process` is true, the node
- * also stops exchanging messages. Only the first error is reported, except that an error with
- * `stop_process` is also reported after one without it. */
+ * also stops exchanging messages. Errors after the first are ignored, except for the first one that
+ * stops the process. */
 void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
 {
     struct core_state *state = c->core_state;

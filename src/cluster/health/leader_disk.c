@@ -41,6 +41,7 @@ static bool disk_hangs(const struct cluster *c)
     return age > HANG_MS_MIN && age > (uint64_t)HANG_ELECTIONS * c->election_ms;
 }
 
+/* Returns the DISK_* flags for this node's status report, or 0 if its disk is healthy. */
 uint64_t disk_state(const struct cluster *c)
 {
     return (journal_has_space(c->journal) ? 0 : DISK_FULL) | (disk_hangs(c) ? DISK_HANGS : 0);
@@ -60,9 +61,12 @@ static bool peer_has_stored(const struct cluster *c, const struct cluster_peer *
  * them. */
 static bool others_can_take_over(const struct cluster *c)
 {
+    /* The others must have stored the log up to the index `up_to`. */
     uint64_t up_to = c->commit, next = transfer_choose_target(c);
     unsigned healthy = 0;
     bool next_is_healthy = false;
+    /* The others must also have stored the entry that is stalled here. Otherwise their disks may be
+     * stalled too. */
     if (disk_hangs(c) && appends_oldest(c) > up_to) {
         up_to = appends_oldest(c);
     }
@@ -116,5 +120,5 @@ void disk_run(struct cluster *c)
     } else {
         log_warn("this node's disk is full and other nodes have space; transferring leadership");
     }
-    cluster_transfer(c, "", NULL, NULL);
+    cluster_transfer(c, "", NULL, NULL); /* "" selects the best voter. */
 }

@@ -1,9 +1,10 @@
 /* Changes the cluster secret of a running node.
  *
- * * Two nodes can connect in both directions if each accepts the other's first secret. A wrong
- * secret could go unnoticed until the next restart, because open connections keep working. New
- * secrets are therefore first checked against the fingerprints in the members' status reports. A
- * member that is not connected cannot be checked. */
+ * A node authenticates with its first secret, and may also accept a second one. Two nodes can
+ * connect in both directions if each accepts the other's first secret. A wrong secret could go
+ * unnoticed until the next restart, because open connections keep working. New secrets are
+ * therefore first checked against the fingerprints in the members' status reports. A member that is
+ * not connected cannot be checked. */
 #include "cluster/core/core.h"
 #include "cluster/core/peers.h"
 #include "cluster/health/health.h"
@@ -49,6 +50,7 @@ static int check_member(const struct cluster *c, const struct cluster_peer *p, u
         error_hint(e, "try again in a second");
         return ERR_CONFLICT;
     }
+    /* The member must accept this node's first secret, and this node must accept the member's. */
     if (first_changes && first != v->secret_id && first != v->second_secret_id) {
         (void)error_set(e, ERR_CONFLICT, "%s does not accept the new first secret yet", p->address);
     } else if (v->secret_id != first && v->secret_id != second) {
@@ -65,8 +67,8 @@ static int check_member(const struct cluster *c, const struct cluster_peer *p, u
  * with the new secrets. */
 int cluster_set_secrets(struct cluster *c, struct span first, struct span second, struct error *e)
 {
-    uint64_t id = transport_secret_id(first), other_id = second_id(second);
-    if (id == c->health_state->secret_id && other_id == c->health_state->second_secret_id) {
+    uint64_t first_id = transport_secret_id(first), other_id = second_id(second);
+    if (first_id == c->health_state->secret_id && other_id == c->health_state->second_secret_id) {
         return 0;
     }
     if (c->transport == NULL || is_halted(c)) {
@@ -74,12 +76,12 @@ int cluster_set_secrets(struct cluster *c, struct span first, struct span second
     }
     int code = 0;
     for (const struct cluster_peer *p = c->peers; p != NULL && code == 0; p = p->next) {
-        code = p->member && p->up ? check_member(c, p, id, other_id, e) : 0;
+        code = p->member && p->up ? check_member(c, p, first_id, other_id, e) : 0;
     }
     code = code != 0 ? code : transport_set_secrets(c->transport, first, second, e);
     if (code == 0) {
         secrets_remember(c, first, second);
-        vitals_tick(c);
+        vitals_tick(c); /* Sends the new fingerprints to the other members now. */
     }
     return code;
 }

@@ -44,8 +44,9 @@ static void fill_member(struct cluster *c, const struct raft_server *s, struct c
     m->node_id = s->id;
     m->voter = s->role == RAFT_VOTER;
     m->leader = strcmp(leader_address(c), s->address) == 0;
+    /* A connection counts only if the node that answered (link_id) is really this member. */
     m->reachable = m->self || (p != NULL && p->up && p->link_id == s->id);
-    m->vitals_ms = m->heard_ms = UINT64_MAX;
+    m->vitals_ms = m->heard_ms = UINT64_MAX; /* These are ages, and UINT64_MAX means never. */
     if (m->self) {
         m->vitals = c->health_state->vitals;
         m->vitals_ms = m->heard_ms = 0;
@@ -99,6 +100,7 @@ void cluster_status(struct cluster *c, struct cluster_status *out)
     }
     buf_put_u8(&state->waiting, 0);
     out->waiting = state->waiting.failed ? "" : (const char *)state->waiting.data;
+    /* The text has the form "CAUSE" or "CAUSE; HINT", where the hint starts at offset hint_at. */
     bool has_hint = hint_at > 0 && !state->waiting.failed;
     out->waiting_cause_len = has_hint ? hint_at - strlen("; ") : strlen(out->waiting);
     out->waiting_hint = has_hint ? out->waiting + hint_at : "";

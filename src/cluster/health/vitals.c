@@ -40,7 +40,8 @@ static bool is_plausible(const struct cluster *c, uint64_t wall_ms)
     return wall_ms <= c->env->ops->wall_ms(c->env) + BACKUP_AHEAD_MS_MAX;
 }
 
-/* Returns the wall clock time of the cluster's newest known backup, or 0 if there is none. */
+/* Returns the wall clock time of the cluster's newest known backup. Returns 0 if there is none, or
+ * if that time is too far in the future to be correct. */
 uint64_t cluster_backup_ms(const struct cluster *c)
 {
     return is_plausible(c, c->health_state->backup_ms) ? c->health_state->backup_ms : 0;
@@ -83,7 +84,7 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
     v->secret_id = c->health_state->secret_id;
     v->second_secret_id = c->health_state->second_secret_id;
     v->backup_ms = cluster_backup_ms(c);
-    if (store_policy(c->store, 0, &policy)) {
+    if (store_policy(c->store, /*version=*/0, &policy)) { /* 0 selects the newest version. */
         v->policy_version = policy.version;
         v->policy_hash = hash64(policy.sha256.data, policy.sha256.len);
     }
@@ -101,6 +102,7 @@ void vitals_tick(struct cluster *c)
                now_ms(c) - state->vitals_sent_ms >= c->report_interval_ms ||
                /* A change of the draining flag is reported immediately. */
                state->vitals.draining != cluster_draining(c);
+    /* A ready leader is always up to date. Record that on every tick, even if no report is due. */
     if (cluster_is_leader(c) && c->ready) {
         caught_up_as_leader(c);
     }
@@ -111,6 +113,8 @@ void vitals_tick(struct cluster *c)
     fill_vitals(c, &state->vitals);
     memcpy(words, &state->vitals, sizeof words);
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        /* Count the ping as missed until its response resets the count. The count stops at
+         * MISSED_PINGS_MAX. */
         p->missed_pings = p->member ? p->missed_pings + (p->missed_pings < MISSED_PINGS_MAX) : 0;
         if (!p->member || !p->up) {
             continue;
@@ -122,7 +126,7 @@ void vitals_tick(struct cluster *c)
             buf_put_u64(&b, words[i]);
         }
         peer_send(c, p, &b);
-        wire_put_words(&b, WIRE_PING, 1, c->env->ops->mono_ns(c->env), 0, 0);
+        wire_put_words(&b, WIRE_PING, /*n=*/1, c->env->ops->mono_ns(c->env), 0, 0);
         peer_send(c, p, &b);
     }
 }
@@ -142,7 +146,7 @@ bool peer_misses_pings(const struct cluster_peer *p) { return p->missed_pings >=
 void vitals_on_ping(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
 {
     struct buf b = BUF_INIT;
-    wire_put_words(&b, WIRE_PONG, 1, stamp, 0, 0);
+    wire_put_words(&b, WIRE_PONG, /*n=*/1, stamp, 0, 0);
     peer_send(c, p, &b);
 }
 

@@ -3,7 +3,7 @@
  * - This leader's own batch is already in the store. The cluster's owner is notified while the undo
  *   records still describe the changes, and then those records are dropped.
  * - Any other batch is applied by entry_apply(), which first compares the digest.
- * - A CHANGE entry is reported to libraft as a committed configuration.
+ * - A configuration change is reported to libraft as committed.
  * - A barrier changes nothing.
  *
  * The work per event loop iteration is limited, so a node that replays a long log still responds to
@@ -60,7 +60,7 @@ void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t 
     buf_put(&c->conf, data, len);
     c->conf_index = index;
     if (c->conf.failed) {
-        cluster_fail(c, true, ERR_NOMEM, "out of memory");
+        cluster_fail(c, /*stop_process=*/true, ERR_NOMEM, "out of memory");
     }
 }
 
@@ -75,9 +75,9 @@ static void apply_change(struct cluster *c, uint64_t index, const struct log_ent
     struct raft_event event = { .type = RAFT_CONFIGURATION };
     event.configuration.index = index;
     int rv = raft_configuration_decode(&b, &event.configuration.conf);
-    bool member = false;
+    bool lists_self = false;
     for (unsigned i = 0; rv == 0 && i < event.configuration.conf.n; i++) {
-        member = member || event.configuration.conf.servers[i].id == c->raft.id;
+        lists_self = lists_self || event.configuration.conf.servers[i].id == c->raft.id;
     }
     if (rv == 0) {
         rv = driver_step(c, &event); /* libraft takes ownership of the configuration. */
@@ -89,7 +89,7 @@ static void apply_change(struct cluster *c, uint64_t index, const struct log_ent
             c, index, span_make((const char *)before.data, before.len), span_make(e->data, e->len));
     }
     buf_free(&before);
-    if (rv == 0 && !member && log_cache_last(&c->log) == index) {
+    if (rv == 0 && !lists_self && log_cache_last(&c->log) == index) {
         /* Mark this node as removed only if this configuration is the newest log entry. An older
          * one that is being replayed may no longer apply. */
         c->announce->removed(c);
@@ -101,14 +101,14 @@ static void apply_change(struct cluster *c, uint64_t index, const struct log_ent
 static bool salvage_tx(struct cluster *c, const struct entry_tx *tx, struct buf *scratch)
 {
     struct reader r;
-    struct effect f;
+    struct effect effect;
     int rv = 0;
     reader_init(&r, tx->effects.data, tx->effects.len);
     store_tx_begin(c->store);
     while (rv == 0 && reader_left(&r) > 0) {
-        rv = effect_decode(&r, &f, scratch, NULL);
+        rv = effect_decode(&r, &effect, scratch, NULL);
         if (rv == 0) {
-            rv = store_do(c->store, &f, NULL);
+            rv = store_do(c->store, &effect, NULL);
         }
     }
     if (rv != 0) {
@@ -136,9 +136,9 @@ static void salvage_entry(struct cluster *c, uint64_t index, const struct log_en
     uint64_t time_ms = store_time_ms(c->store);
     store_group_begin(c->store, head.time_ms > time_ms ? head.time_ms : time_ms, index);
     for (uint32_t i = 0; i < head.transactions && entry_next(&r, &tx, NULL) == 0; i++) {
-        bool fits = salvage_tx(c, &tx, &scratch);
-        kept += fits;
-        lost += !fits;
+        bool accepted = salvage_tx(c, &tx, &scratch);
+        kept += accepted;
+        lost += !accepted;
     }
     buf_free(&scratch);
     store_group_seal(c->store);
@@ -155,10 +155,12 @@ static bool apply_replicated(struct cluster *c, uint64_t index, const struct log
 {
     struct log_state *state = c->log_state;
     if (state->mismatch_index == index && !state->majority_agrees) {
-        return false;
+        return false; /* The entry does not match the state, and the cause is still unknown. */
     }
-    ASSERT(state->own_count == 0); /* Invariant A3. */
+    ASSERT(state->own_count == 0); /* The store has no uncommitted changes (invariant A3). */
     if (state->mismatch_index == index) {
+        /* A majority has the same state as this node, so the entry is faulty. Apply its valid
+         * transactions. */
         state->mismatch_index = 0;
         state->majority_agrees = false;
         salvage_entry(c, index, e);
@@ -166,13 +168,14 @@ static bool apply_replicated(struct cluster *c, uint64_t index, const struct log
     }
     struct error err = { 0 };
     if (feature_check_entry(c, index, e->data, e->len, &err) != 0) {
-        cluster_fail(c, true, err.code, "%s; %s", err.message, err.hint);
+        cluster_fail(c, /*stop_process=*/true, err.code, "%s; %s", err.message, err.hint);
         return false;
     }
     digest_remember(c, index, store_digest(c->store));
     int rv = entry_apply(c->store, e->data, e->len, index, &err);
     if (rv == ERR_NOMEM) {
-        cluster_fail(c, true, rv, "entry %llu: %s", (unsigned long long)index, err.message);
+        cluster_fail(c, /*stop_process=*/true, rv, "entry %llu: %s", (unsigned long long)index,
+                     err.message);
         return false;
     }
     if (rv != 0) {
@@ -199,6 +202,7 @@ static bool apply_one(struct cluster *c)
     /* Keep the payload alive, because a callback may change the log cache. */
     payload_ref(e.payload);
     bool done = true;
+    /* A batch that this leader proposed is already in the store, and only needs to be finalized. */
     if (e.type == RAFT_COMMAND && is_oldest_own_batch(c, index)) {
         /* The committed entry must have the term in which this leader proposed the batch (invariant
          * C1 in cluster.h). */
@@ -209,9 +213,9 @@ static bool apply_one(struct cluster *c)
         if (internal) {
             c->announce->record_applied(c);
         }
-        notify_committed(c, index, &e, !internal);
+        notify_committed(c, index, &e, /*mine=*/!internal);
         store_group_commit(c->store);
-    } else if (e.type == RAFT_COMMAND) {
+    } else if (e.type == RAFT_COMMAND) { /* Any other batch must be executed now. */
         done = apply_replicated(c, index, &e);
         if (done) {
             c->applied = index;
@@ -220,7 +224,7 @@ static bool apply_one(struct cluster *c)
         c->applied = index;
         if (e.type == RAFT_CHANGE) {
             apply_change(c, index, &e);
-        } else {
+        } else { /* An empty (barrier) entry. */
             write_probe_applied(c, index);
             notify_committed(c, index, &e, false);
         }
@@ -283,12 +287,13 @@ void apply_own_committed(struct cluster *c)
     struct log_state *state = c->log_state;
     /* This can run in the middle of applying an entry, if that entry is a configuration that
      * removes this leader. The previous value of in_apply is therefore restored afterward. */
-    bool inside = state->in_apply;
+    bool was_in_apply = state->in_apply;
     state->in_apply = true;
     while (state->own_count > 0 && state->own[0].index <= c->commit && c->applied < c->commit &&
            !c->installing && apply_one(c)) {
+        /* apply_one() does the work. */
     }
-    state->in_apply = inside;
+    state->in_apply = was_in_apply;
 }
 
 uint64_t applied_bytes(const struct cluster *c) { return c->log_state->applied_bytes; }

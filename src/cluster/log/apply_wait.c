@@ -1,6 +1,6 @@
 /* Delays applying on a follower until it has acknowledged its current write.
  *
- * * The message that brings a new entry also announces that the previous entry has committed.
+ * The message that brings a new entry also announces that the previous entry has committed.
  * Applying the previous entry takes about as long as writing the new entry to disk, but the next
  * commit depends only on the write. The follower therefore writes and responds first, and applies
  * while the leader evaluates the next batch.
@@ -31,12 +31,14 @@ bool apply_is_due(struct cluster *c)
     if (w->state == APPLY_WAIT_DUE || cluster_is_leader(c)) {
         return true;
     }
-    uint64_t write = appends_oldest(c);
-    if (w->state == APPLY_WAIT_NONE && write != 0) {
+    uint64_t oldest_write = appends_oldest(c);
+    if (w->state == APPLY_WAIT_NONE && oldest_write != 0) {
         w->state = APPLY_WAIT_WRITE;
-        w->write = write;
+        w->write = oldest_write;
         c->env->ops->timer_start(w->timer, APPLY_WAIT_MS);
-    } else if (w->state != APPLY_WAIT_WRITE || write != w->write) {
+    } else if (w->state != APPLY_WAIT_WRITE || oldest_write != w->write) {
+        /* There is no write to wait for, or it has finished. Wait only until the end of this event
+         * loop iteration, when the acknowledgement is sent. */
         w->state = APPLY_WAIT_SEND;
         c->env->ops->defer(c->env, &w->iteration_end);
     }

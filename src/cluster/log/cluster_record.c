@@ -33,7 +33,7 @@ static int fill_batch(struct cluster *c, const struct kv *records, size_t count,
                            .effects = store_tx_effects(c->store) };
     entry_add(entry, &tx);
     store_tx_end(c->store);
-    entry_end(entry, 1);
+    entry_end(entry, 1); /* The entry has one transaction. */
     return 0;
 }
 
@@ -42,9 +42,9 @@ static int fill_batch(struct cluster *c, const struct kv *records, size_t count,
 int records_save(struct cluster *c, const struct kv *records, size_t count, uint64_t *index,
                  struct error *e)
 {
-    uint64_t at = 0, time_ms = 0;
+    uint64_t entry_index = 0, time_ms = 0;
     struct buf entry = BUF_INIT;
-    int rv = cluster_batch_open(c, &at, &time_ms, e);
+    int rv = cluster_batch_open(c, &entry_index, &time_ms, e);
     if (rv != 0) {
         return rv;
     }
@@ -58,7 +58,7 @@ int records_save(struct cluster *c, const struct kv *records, size_t count, uint
     }
     rv = propose_internal(c, &entry, e);
     if (rv == 0 && index != NULL) {
-        *index = at;
+        *index = entry_index;
     }
     return rv;
 }

@@ -16,8 +16,8 @@
 #define LOG_EVERY_MS 60000
 
 /* Returns the highest feature level that all members support, or 0 if a member is not connected. If
- * another member limits the level, *oldest is set to its address. */
-static uint32_t common_level(const struct cluster *c, const char **oldest)
+ * another member limits the level, *limiting_address is set to that member's address. */
+static uint32_t common_level(const struct cluster *c, const char **limiting_address)
 {
     uint32_t level = feature_supported_level(c);
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
@@ -29,7 +29,7 @@ static uint32_t common_level(const struct cluster *c, const char **oldest)
         uint32_t announced = p != NULL && p->up ? p->feature_level : 0;
         if (announced < level) {
             level = announced;
-            *oldest = s->address;
+            *limiting_address = s->address;
         }
     }
     return level;
@@ -39,6 +39,7 @@ static uint32_t common_level(const struct cluster *c, const char **oldest)
  * reaches feature level 3, the entry also stores a new random secret key for ticket codes. */
 static int save_level(struct cluster *c, uint32_t from, uint32_t to)
 {
+    /* The level is stored as 4 bytes in little-endian order. */
     const char level[4] = { (char)to, (char)(to >> 8), (char)(to >> 16), (char)(to >> 24) };
     char key[TICKET_KEY_BYTES];
     const struct kv records[] = { { span_of(FEATURE_RECORD), span_make(level, sizeof level) },
@@ -48,7 +49,8 @@ static int save_level(struct cluster *c, uint32_t from, uint32_t to)
         c->env->ops->random(c->env, key, sizeof key);
     }
     struct error e = { 0 };
-    return records_save(c, records, needs_key ? 2 : 1, NULL, &e);
+    size_t count = needs_key ? 2 : 1; /* The second record is the key. */
+    return records_save(c, records, count, NULL, &e);
 }
 
 /* On the leader, raises the cluster's feature level (the version of its data formats) if every
@@ -56,17 +58,17 @@ static int save_level(struct cluster *c, uint32_t from, uint32_t to)
 void feature_raise_run(struct cluster *c)
 {
     uint32_t level = cluster_feature_level(c);
-    const char *oldest = "";
+    const char *limiting_address = "";
     if (feature_supported_level(c) <= level || !c->ready || !cluster_is_leader(c) ||
         c->log_state->batch) {
         return;
     }
-    uint32_t common = common_level(c, &oldest);
+    uint32_t common = common_level(c, &limiting_address); /* 0 if a member is not connected. */
     if (common <= level) {
         if (common != 0 && log_allowed(&c->log_state->feature_log, now_ms(c), LOG_EVERY_MS)) {
             log_info("the cluster stays at feature level %u until %s is upgraded; this node "
                      "supports level %u",
-                     level, oldest, feature_supported_level(c));
+                     level, limiting_address, feature_supported_level(c));
         }
         return;
     }

@@ -14,13 +14,15 @@
 #include "cluster/log/log_state.h"
 #include "cluster/raft/driver.h"
 
+#define CLOCK_LOG_MS 10000 /* Minimum interval between log lines about a wrong clock. */
+
 /* Returns the ID of the connected voter that should lead next, or 0 if there is none. The choice is
  * not left to libraft, because libraft would pick any voter, even a disconnected one, when no voter
  * has the whole log. */
 uint64_t transfer_choose_target(const struct cluster *c)
 {
     uint64_t best = 0, best_match = 0;
-    unsigned best_rank = 0;
+    unsigned best_penalty = 0;
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
         raft_index match = 0;
@@ -31,11 +33,13 @@ uint64_t transfer_choose_target(const struct cluster *c)
         }
         /* Prefer a healthy voter, then a draining one. A voter with a failing disk comes last,
          * because it cannot lead for long. */
-        unsigned rank = (p->vitals.disk != 0 ? 2u : 0u) + (p->vitals.draining != 0 ? 1u : 0u);
-        if (best == 0 || rank < best_rank || (rank == best_rank && match > best_match)) {
+        unsigned penalty = (p->vitals.disk != 0 ? 2u : 0u) + (p->vitals.draining != 0 ? 1u : 0u);
+        /* Among equally healthy voters, choose the one with the longest replicated log. */
+        if (best == 0 || penalty < best_penalty ||
+            (penalty == best_penalty && match > best_match)) {
             best = s->id;
             best_match = match;
-            best_rank = rank;
+            best_penalty = penalty;
         }
     }
     return best;
@@ -46,7 +50,7 @@ uint64_t transfer_choose_target(const struct cluster *c)
 void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
 {
     uint64_t id = clock_best_successor(c);
-    if (log_allowed(&c->log_state->clock_log, now_ms(c), 10000)) {
+    if (log_allowed(&c->log_state->clock_log, now_ms(c), CLOCK_LOG_MS)) {
         log_error("this node's clock differs from the majority's by %lld ms, so it accepts no "
                   "writes and is transferring leadership; correct the clock",
                   (long long)-median_ms);
@@ -66,7 +70,7 @@ static void transfer_finish(struct cluster *c, int status)
     cluster_read_cb cb = state->transfer_cb;
     state->transferring = false;
     state->transfer_cb = NULL;
-    state->ready_wanted = true;
+    state->ready_wanted = true; /* If this node still leads, it can accept proposals again. */
     if (cb != NULL) {
         cluster_defer_callback(c, cb, state->transfer_arg, status);
     }
@@ -86,9 +90,10 @@ void transfer_run(struct cluster *c)
     if (is_halted(c) || is_quarantined(c)) {
         transfer_finish(c, ERR_CANCELED);
     } else if (leader != 0 && leader != c->raft.id) {
-        transfer_finish(c, 0);
+        transfer_finish(c, 0); /* Another node leads now. */
     } else if ((cluster_is_leader(c) && raft_transferee(&c->raft) == 0) ||
                now_ms(c) >= c->log_state->transfer_deadline_ms) {
+        /* libraft has given up the transfer, or the deadline has passed. */
         transfer_finish(c, ERR_NOQUORUM);
     }
 }
@@ -110,6 +115,7 @@ void cluster_transfer(struct cluster *c, const char *address, cluster_read_cb cb
     const struct raft_server *s = address[0] != '\0' ? member_by_address(c, address) : NULL;
     uint64_t id = s != NULL ? s->id : 0;
     if (address[0] != '\0' && (id == 0 || id == c->raft.id || !is_voter(c, id))) {
+        /* A transfer to this node itself succeeds at once. Any other target must be a voter. */
         cluster_defer_callback(c, cb, arg, id == c->raft.id ? 0 : ERR_BADARG);
         return;
     }
@@ -126,6 +132,7 @@ void cluster_transfer(struct cluster *c, const char *address, cluster_read_cb cb
     state->transfer_deadline_ms = now_ms(c) + 2u * c->election_ms;
 }
 
+/* Returns true if no leadership transfer is in progress. */
 bool transfer_can_start(const struct cluster *c)
 {
     return !c->log_state->transferring && raft_transferee(&c->raft) == 0;

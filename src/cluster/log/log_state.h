@@ -12,8 +12,8 @@
 /* A batch that this leader has added to its log and store, but that is not committed yet. */
 struct own_batch {
     uint64_t index, term;
-    /* True if the cluster module itself proposed the batch, and false if the cluster's owner
-     * did. */
+    /* True if the cluster module itself proposed the batch, and false if the batch holds client
+     * requests. */
     bool internal;
 };
 

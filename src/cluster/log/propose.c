@@ -59,6 +59,7 @@ void propose_undo(struct cluster *c)
     if (state->own_count == 0) {
         return;
     }
+    /* Remember the lowest undone index, which the `undone` callback reports later. */
     if (!state->undone_pending || state->own[0].index < state->undone_first) {
         state->undone_first = state->own[0].index;
     }
@@ -132,12 +133,12 @@ static int check_ready(struct cluster *c, struct error *e)
     if (!c->ready) {
         return error_set(e, ERR_NOTREADY, "the leader is still taking over");
     }
-    bool apart = false;
+    bool clock_differs = false;
     int64_t median = 0;
-    if (clock_agrees(c, &apart, &median) != 0) {
+    if (clock_agrees(c, &clock_differs, &median) != 0) {
         return error_set(e, ERR_NOTREADY, "%s",
-                         apart ? "the leader's clock differs from the majority's"
-                               : "the clocks of a majority have not been compared yet");
+                         clock_differs ? "the leader's clock differs from the majority's"
+                                       : "the clocks of a majority have not been compared yet");
     }
     return 0;
 }
@@ -146,6 +147,7 @@ static int check_ready(struct cluster *c, struct error *e)
  * space. Returns true if no majority is connected, because disk space is not the problem then. */
 static bool majority_has_space(const struct cluster *c)
 {
+    /* Both counts include this node. */
     unsigned up = 1, with_space = journal_has_space(c->journal) ? 1 : 0;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (peer_is_live_voter(c, p)) {
@@ -214,9 +216,9 @@ void propose_run(struct cluster *c)
             caught_up_as_leader(c);
         }
     }
-    bool apart = false;
+    bool clock_differs = false;
     int64_t median = 0;
-    if (clock_agrees(c, &apart, &median) != 0 && apart) {
+    if (clock_agrees(c, &clock_differs, &median) != 0 && clock_differs) {
         transfer_for_bad_clock(c, median);
         return;
     }
@@ -298,7 +300,8 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
         store_group_cancel(c->store);
         return rv;
     }
-    ASSERT(log_cache_last(&c->log) + 1 == state->batch_index); /* Invariant P3. */
+    /* Nothing was appended to the log while the batch was open (invariant P3). */
+    ASSERT(log_cache_last(&c->log) + 1 == state->batch_index);
     size_t len = entry->len;
     const void *data = entry->data;
     struct log_payload *payload = payload_of_buf(entry);
@@ -325,14 +328,14 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
 /* Submits the open batch of client transactions to Raft as one log entry. */
 int cluster_batch_propose(struct cluster *c, struct buf *entry, struct error *e)
 {
-    return propose_batch(c, entry, false, e);
+    return propose_batch(c, entry, /*internal=*/false, e);
 }
 
 /* Submits the open batch to Raft. The batch belongs to the cluster module itself, so no client
  * waits for a response. */
 int propose_internal(struct cluster *c, struct buf *entry, struct error *e)
 {
-    return propose_batch(c, entry, true, e);
+    return propose_batch(c, entry, /*internal=*/true, e);
 }
 
 /* Closes the open batch without proposing it, and undoes its changes to the store. */

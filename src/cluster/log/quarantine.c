@@ -5,7 +5,7 @@
  *
  * - If a majority has another digest, this node is wrong and quarantines itself.
  * - If a majority has this node's digest, the proposer was wrong. The entry is committed and may
- *   have been acknowledged, so apply.c salvages it transaction by transaction.
+ *   have been acknowledged, so apply.c applies those of its transactions that are valid.
  * - Otherwise the node stays paused and asks again.
  *
  * A request includes the requester's digest. A leader with a diverged state therefore learns from
@@ -15,7 +15,7 @@
  * reads and proposals. Its log on disk is intact, and only its state is wrong.
  *
  * Invariants:
- * Q1: ring[] holds this node's digests from before the last DIGEST_RING entries that are commands.
+ * Q1: ring[] holds this node's digest before each command among the last DIGEST_RING entries.
  * Q2: Only a majority of the voters, which may include this node, resolves a mismatch. */
 #define LOG_MODULE "cluster"
 
@@ -62,7 +62,7 @@ static void request_digests(struct cluster *c)
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->member) {
             struct buf b = BUF_INIT;
-            wire_put_words(&b, WIRE_DIGEST_REQUEST, 2, state->mismatch_index,
+            wire_put_words(&b, WIRE_DIGEST_REQUEST, /*n=*/2, state->mismatch_index,
                            state->mismatch_digest, 0);
             peer_send(c, p, &b);
         }
@@ -96,7 +96,7 @@ static void quarantine_enter(struct cluster *c, const char *why)
     c->ready = false;
     propose_undo(c);
     c->announce->quarantined(c);
-    cluster_fail(c, false, ERR_NOTREADY, "%s", state->quarantine_text);
+    cluster_fail(c, /*stop_process=*/false, ERR_NOTREADY, "%s", state->quarantine_text);
 }
 
 /* Checks whether a majority of the voters had the same state digest before entry `index`. If the
@@ -172,7 +172,7 @@ void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index
      * relies on other nodes. */
     if (digest_known(c, index, &mine)) {
         struct buf b = BUF_INIT;
-        wire_put_words(&b, WIRE_DIGEST, 2, index, mine, 0);
+        wire_put_words(&b, WIRE_DIGEST, /*n=*/2, index, mine, 0);
         peer_send(c, p, &b);
     }
     record_peer_digest(c, p, index, digest);

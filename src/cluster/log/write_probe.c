@@ -22,7 +22,7 @@
 static bool submit_barrier(struct cluster *c, uint64_t *index)
 {
     if (c->log_state->batch || raft_transferee(&c->raft) != 0) {
-        return false;
+        return false; /* A batch is open, or leadership is being transferred. */
     }
     *index = log_cache_last(&c->log) + 1;
     return driver_submit_barrier(c) == 0;
@@ -116,6 +116,7 @@ void write_probe_applied(struct cluster *c, uint64_t index)
     struct log_state *state = c->log_state;
     for (unsigned i = 0; i < PROBES_KEPT; i++) {
         if (state->probes[i].index == index && state->probes[i].took_us == 0) {
+            /* Add 1, because a duration of 0 means that the probe is still pending. */
             state->probes[i].took_us =
                 (c->env->ops->mono_ns(c->env) - state->probes[i].began_ns) / 1000 + 1;
         }

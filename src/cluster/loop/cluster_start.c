@@ -83,6 +83,7 @@ static int copy_options(struct cluster *c, const struct cluster_options *o)
 static int load_log(struct cluster *c, const struct journal_recovery *rec, struct error *e)
 {
     uint64_t last = rec->first_index + rec->entries_count - 1, snapshot_index = rec->snapshot_index;
+    /* The entries are usable if they overlap the snapshot or start right after it. */
     bool usable =
         rec->entries_count > 0 && rec->first_index <= snapshot_index + 1 && last >= snapshot_index;
     if (usable && snapshot_index >= rec->first_index &&
@@ -119,7 +120,11 @@ static int load_log(struct cluster *c, const struct journal_recovery *rec, struc
             return error_set(e, ERR_NOMEM, "out of memory");
         }
         const void *data = b.data;
-        struct log_entry entry = { j->term, data, j->len, payload_of_buf(&b), j->type };
+        struct log_entry entry = { .term = j->term,
+                                   .data = data,
+                                   .len = j->len,
+                                   .payload = payload_of_buf(&b),
+                                   .type = j->type };
         log_cache_append(&c->log, &entry);
     }
     if (snapshot_index == 0 && rec->entries[0].type != RAFT_CHANGE) {
@@ -147,7 +152,7 @@ static int check_identity(struct cluster *c, const struct journal_recovery *rec,
 static void on_journal_fatal(void *arg, const struct error *e)
 {
     struct cluster *c = arg;
-    cluster_fail(c, true, e->code, "%s", e->message);
+    cluster_fail(c, /*stop_process=*/true, e->code, "%s", e->message);
 }
 
 /* Opens the journal, loads the newest snapshot and the log, and returns the stored Raft term and
@@ -180,6 +185,7 @@ static int recover_state(struct cluster *c, uint64_t *term, uint64_t *vote, stru
         log_info("discarded an incomplete write of %llu bytes at the end of the log",
                  (unsigned long long)rec.cut_bytes);
     }
+    /* load_log() has ignored the journal's entries, because the snapshot replaces them. */
     bool drop = rv == 0 && rec.snapshot_index != 0 && rec.entries_count > 0 && c->log.count == 0;
     journal_release_recovery(c->journal, &rec);
     if (drop) {
@@ -199,6 +205,7 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
         }
     }
     bool has_log = c->log.count > 0 || c->log.snapshot_index != 0;
+    /* A vote in term 0 is only a promise to join a cluster that is still being created. */
     bool joined = c->identity.cluster_id != 0 && (term > 0 || vote == 0);
     int rv = 0;
     if (has_log || joined) {
@@ -208,7 +215,7 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
         if (has_log && term == 0) {
             term = 1;
             vote = 0;
-            rv = journal_set_vote_now(c->journal, 1, 0, e);
+            rv = journal_set_vote_now(c->journal, /*term=*/1, /*vote=*/0, e);
         }
         if (rv == 0) {
             rv = driver_start(c, term, vote, e);
@@ -217,6 +224,7 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
         bootstrap_begin(c, term, vote);
     }
     for (struct cluster_peer *p = c->peers; p != NULL && rv == 0; p = p->next) {
+        /* Connect to the members, or to all listed nodes if the members are not known yet. */
         if (!has_cluster(c) || p->member || c->raft.configuration.n == 0) {
             transport_connect(c->transport, p->address);
         }
@@ -260,6 +268,7 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
         set_lifecycle(c, LIFECYCLE_STOPPING);
         /* Clear the owner's callbacks. The error is reported through the return value only. */
         memset(&c->o.on, 0, sizeof c->o.on);
+        /* Either way, stop_finish() closes the journal and frees the cluster. */
         if (c->transport != NULL) {
             transport_close(c->transport, closed_after_error, c);
         } else {

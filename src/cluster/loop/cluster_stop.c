@@ -120,8 +120,9 @@ void cluster_stop(struct cluster *c, void (*cb)(void *arg), void *arg)
 /* Continues a shutdown once the leadership transfer that precedes it has finished or timed out. */
 void stop_run(struct cluster *c)
 {
-    bool waits = c->loop_state->stop_deadline_ms != 0 && !is_stopping(c);
-    if (waits && (!cluster_is_leader(c) || now_ms(c) >= c->loop_state->stop_deadline_ms)) {
+    bool waiting_for_transfer = c->loop_state->stop_deadline_ms != 0 && !is_stopping(c);
+    if (waiting_for_transfer &&
+        (!cluster_is_leader(c) || now_ms(c) >= c->loop_state->stop_deadline_ms)) {
         stop_now(c);
     }
 }

@@ -97,7 +97,7 @@ static void link_down(struct cluster *c, struct cluster_peer *p, const struct tr
                       const struct error *why)
 {
     p->promised = false;
-    p->hello = has_cluster(c) && p->hello;
+    p->hello = has_cluster(c) && p->hello; /* A bootstrapping node waits for a new hello. */
     if (why != NULL && why->code == ERR_CONFLICT) {
         snprintf(p->rejection, sizeof p->rejection, "%s", why->message);
     }
@@ -183,6 +183,7 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
     if (p == NULL) {
         return;
     }
+    /* The sender has this cluster's ID but is not a member, so it may have been removed. */
     if (same_cluster && (id_differs || !p->member)) {
         removed_notify(c, p, from->node_id);
     }
@@ -190,7 +191,9 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
     case CHANNEL_RAFT: receive_raft(c, from, data, len); break;
     case CHANNEL_CLUSTER:
         /* The frame kinds numbered up to WIRE_CLOCK are used for bootstrapping, so they are
-         * accepted even from a peer that is not in this cluster. */
+         * accepted even from a peer that is not in this cluster. If the sender's ID differs from
+         * the one in this node's configuration, only the kinds that a node with an outdated
+         * configuration needs are accepted. */
         if (len > 0 && (same_cluster || data[0] <= WIRE_CLOCK) &&
             (!id_differs || frame_is_for_lagging_node(data[0]))) {
             frame_deliver(c, p, data, len);

@@ -17,8 +17,7 @@
 struct number_frame {
     uint8_t kind;
     bool members_only;
-    /* Exactly one of the handlers below is set: the one whose name is the number of integers in the
-     * frame. */
+    /* The handlers for frames of one, two or three integers. Exactly one of them is set. */
     void (*one)(struct cluster *c, struct cluster_peer *p, uint64_t a);
     void (*two)(struct cluster *c, struct cluster_peer *p, uint64_t a, uint64_t b);
     void (*three)(struct cluster *c, struct cluster_peer *p, uint64_t a, uint64_t b, uint64_t d);
@@ -108,18 +107,19 @@ static bool deliver_structured(struct cluster *c, struct cluster_peer *p, uint8_
 /* Passes a CHANNEL_CLUSTER frame to the handler for its kind, or drops it if it is invalid. */
 void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *data, size_t len)
 {
-    const struct number_frame *numbers = NULL;
+    /* Frames that consist only of 64-bit numbers have a row in the table number_frames. */
+    const struct number_frame *table_row = NULL;
     struct reader r;
     reader_init(&r, data, len);
     uint8_t kind = reader_u8(&r);
     for (size_t i = 0; i < sizeof number_frames / sizeof *number_frames; i++) {
-        numbers = number_frames[i].kind == kind ? &number_frames[i] : numbers;
+        table_row = number_frames[i].kind == kind ? &number_frames[i] : table_row;
     }
-    bool done =
-        numbers != NULL ? deliver_numbers(c, p, numbers, &r) : deliver_structured(c, p, kind, &r);
+    bool delivered = table_row != NULL ? deliver_numbers(c, p, table_row, &r)
+                                       : deliver_structured(c, p, kind, &r);
     /* Dropped leadership checks (WIRE_ROUND and WIRE_ECHO) are not logged, because a node with an
      * outdated configuration gets many of them from a leader that it does not know. */
-    if (!done && !is_halted(c) && kind != WIRE_ROUND && kind != WIRE_ECHO) {
+    if (!delivered && !is_halted(c) && kind != WIRE_ROUND && kind != WIRE_ECHO) {
         log_debug("a frame of kind %u from %s was dropped", kind, p->address);
     }
 }

@@ -1,8 +1,8 @@
 /* Bootstraps a cluster from empty data directories, or joins an existing one.
  *
  * The first address in the profile's list is the founder. Only the founder generates a cluster ID,
- * and each node stores a durable promise before it is included in the configuration. One list can
- * therefore never produce two clusters.
+ * and each node durably stores a promise to join that cluster before it is included in the
+ * configuration. One list can therefore never produce two clusters.
  *
  * The founder passes through these states:
  *
@@ -103,19 +103,19 @@ static struct span initial_conf_for(const struct cluster *c, const struct cluste
 {
     const struct log_entry *e = log_cache_get(&c->log, 1);
     struct raft_configuration conf;
-    struct span none = { NULL, 0 }, first = none;
+    struct span none = { NULL, 0 }, initial = none;
     if (e != NULL && e->type == RAFT_CHANGE) {
-        first = span_make(e->data, e->len);
+        initial = span_make(e->data, e->len);
     } else if (c->conf_index == 1) {
-        first = span_make((const char *)c->conf.data, c->conf.len);
+        initial = span_make((const char *)c->conf.data, c->conf.len);
     }
-    struct raft_buffer b = { (void *)(uintptr_t)first.data, first.len };
-    if (first.len == 0 || raft_configuration_decode(&b, &conf) != 0) {
+    struct raft_buffer b = { (void *)(uintptr_t)initial.data, initial.len };
+    if (initial.len == 0 || raft_configuration_decode(&b, &conf) != 0) {
         return none;
     }
     bool found = in_conf(&conf, p);
     raft_configuration_close(&conf);
-    return found ? first : none;
+    return found ? initial : none;
 }
 
 /* Sends the cluster ID and the encoded initial Raft configuration to a peer. */
@@ -133,16 +133,17 @@ static void send_config(struct cluster *c, struct cluster_peer *p, struct span c
 static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_reply)
 {
     struct wire_hello h = { .want_reply = want_reply, .cluster_id = c->identity.cluster_id };
-    struct span first = { NULL, 0 };
+    struct span initial_conf = { NULL, 0 };
     if (has_cluster(c)) {
         h.state = HELLO_MEMBER;
         if (!is_removed(c) && in_conf(&c->raft.configuration, p)) {
             /* A node in the initial configuration needs that configuration as its first log entry.
              * Until a leader exists, it has no other way to get the entry. */
-            first = initial_conf_for(c, p);
-            h.known = first.len > 0 ? HELLO_CONFIG : HELLO_KNOWN;
+            initial_conf = initial_conf_for(c, p);
+            h.known = initial_conf.len > 0 ? HELLO_CONFIG : HELLO_KNOWN;
         }
     } else {
+        /* Both IDs are set once this node has agreed to join a cluster that is being created. */
         h.state =
             c->members_state->founder_id != 0 && h.cluster_id != 0 ? HELLO_PROMISED : HELLO_EMPTY;
         h.founder_id = c->members_state->founder_id;
@@ -153,8 +154,8 @@ static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_repl
     struct buf b = BUF_INIT;
     wire_put_hello(&b, &h);
     peer_send(c, p, &b);
-    if (first.len > 0) {
-        send_config(c, p, first);
+    if (initial_conf.len > 0) {
+        send_config(c, p, initial_conf);
     }
 }
 
@@ -167,9 +168,9 @@ void bootstrap_send_hello(struct cluster *c, struct cluster_peer *p, bool want_r
 void bootstrap_on_connect(struct cluster *c, struct cluster_peer *p)
 {
     if (!has_cluster(c)) {
-        send_hello(c, p, true);
+        send_hello(c, p, /*want_reply=*/true);
     } else if (p->hello && p->hello_state != HELLO_MEMBER) {
-        send_hello(c, p, false);
+        send_hello(c, p, /*want_reply=*/false);
     }
 }
 
@@ -180,12 +181,12 @@ static void start_raft(struct cluster *c, uint64_t term)
 {
     struct error e = { 0 };
     set_bootstrap_state(c, BOOTSTRAP_DONE);
-    int rv = term > 0 ? journal_set_vote_now(c->journal, term, 0, &e) : 0;
+    int rv = term > 0 ? journal_set_vote_now(c->journal, term, /*vote=*/0, &e) : 0;
     if (rv == 0) {
-        rv = driver_start(c, term, 0, &e);
+        rv = driver_start(c, term, /*vote=*/0, &e);
     }
     if (rv != 0) {
-        cluster_fail(c, true, rv, "%s", e.message);
+        cluster_fail(c, /*stop_process=*/true, rv, "%s", e.message);
         return;
     }
     /* The existing connections announced cluster ID 0, so reconnect as a member. */
@@ -210,12 +211,12 @@ static void join_cluster(struct cluster *c, struct cluster_peer *p, uint64_t clu
     }
     c->identity.cluster_id = cluster_id;
     if (journal_set_identity(c->journal, &c->identity, &e) != 0) {
-        cluster_fail(c, true, e.code, "%s", e.message);
+        cluster_fail(c, /*stop_process=*/true, e.code, "%s", e.message);
         return;
     }
     log_info("joining the cluster of %s", p->address);
     record_leader_contact(c);
-    start_raft(c, 0);
+    start_raft(c, /*term=*/0);
 }
 
 struct config_write {
@@ -237,10 +238,10 @@ static void on_config_durable(void *arg, int status)
                                .payload = payload_ref(w->payload),
                                .type = RAFT_CHANGE };
         log_cache_append(&c->log, &e);
-        start_raft(c, 1);
+        start_raft(c, /*term=*/1);
         for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
             if (p->hello && p->hello_state != HELLO_MEMBER) {
-                send_hello(c, p, false);
+                send_hello(c, p, /*want_reply=*/false);
             }
         }
     }
@@ -256,9 +257,11 @@ static void write_config(struct cluster *c, struct buf *bytes)
     struct config_write *w = mem_must_alloc(sizeof *w);
     set_bootstrap_state(c, BOOTSTRAP_WRITING);
     w->c = c;
-    w->entry = (struct journal_entry){ 1, RAFT_CHANGE, bytes->data, bytes->len };
+    w->entry = (struct journal_entry){
+        .term = 1, .type = RAFT_CHANGE, .data = bytes->data, .len = bytes->len
+    };
     w->payload = payload_of_buf(bytes);
-    journal_append(c->journal, 1, &w->entry, 1, on_config_durable, w);
+    journal_append(c->journal, /*index=*/1, &w->entry, /*n=*/1, on_config_durable, w);
 }
 
 /* ---- Founder ---------------------------------------------------------------------------- */
@@ -287,17 +290,18 @@ static bool has_enough_nodes(const struct cluster *c, size_t others)
     if (others + 1 == c->nodes_count) {
         return true;
     }
+    /* With the option --found, a majority is enough once the grace period has passed. */
     return c->o.found && others + 1 > c->nodes_count / 2 &&
            now_ms(c) - c->members_state->bootstrap_since_ms >= MISSING_NODES_GRACE_MS;
 }
 
-/* Counts the peers that can join the new cluster. If `promised` is true, it counts only the peers
- * that have agreed to join. */
-static size_t count_eligible_peers(const struct cluster *c, bool promised)
+/* Counts the peers that can join the new cluster. If `only_promised` is true, it counts only the
+ * peers that have agreed to join. */
+static size_t count_eligible_peers(const struct cluster *c, bool only_promised)
 {
     size_t n = 0;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        n += bootstrap_peer_is_eligible(c, p) && (!promised || p->promised);
+        n += bootstrap_peer_is_eligible(c, p) && (!only_promised || p->promised);
     }
     return n;
 }
@@ -309,6 +313,7 @@ static void generate_cluster_id(struct cluster *c)
     struct error e = { 0 };
     int rv = 0;
     if (c->members_state->founder_id == 0) {
+        /* A vote in term 0 records which node creates the cluster. Here it is this node. */
         rv = journal_set_vote_now(c->journal, 0, c->identity.node_id, &e);
         c->members_state->founder_id = c->identity.node_id;
     }
@@ -319,7 +324,7 @@ static void generate_cluster_id(struct cluster *c)
         rv = journal_set_identity(c->journal, &c->identity, &e);
     }
     if (rv != 0) {
-        cluster_fail(c, true, rv, "%s", e.message);
+        cluster_fail(c, /*stop_process=*/true, rv, "%s", e.message);
         return;
     }
     set_bootstrap_state(c, BOOTSTRAP_ASK);
@@ -352,8 +357,8 @@ static void write_initial_config(struct cluster *c)
     buf_put(&bytes, encoded.base, encoded.len);
     raft_free(encoded.base);
     if (rv != 0 || bytes.failed) {
-        cluster_fail(c, true, ERR_INTERNAL, "cannot build the initial configuration: %s",
-                     raft_strerror(rv));
+        cluster_fail(c, /*stop_process=*/true, ERR_INTERNAL,
+                     "cannot build the initial configuration: %s", raft_strerror(rv));
         buf_free(&bytes);
         return;
     }
@@ -374,28 +379,31 @@ static void request_promises(struct cluster *c)
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (bootstrap_peer_is_eligible(c, p) && !p->promised) {
             struct buf b = BUF_INIT;
-            wire_put_words(&b, WIRE_PROMISE_REQUEST, 1, c->identity.cluster_id, 0, 0);
+            wire_put_words(&b, WIRE_PROMISE_REQUEST, /*n=*/1, c->identity.cluster_id, 0, 0);
             peer_send(c, p, &b);
         }
     }
 }
 
-/* Advances the bootstrap on the node that creates the cluster (the founder), if possible. If `tick`
- * is true, it also repeats its requests to the peers that have not agreed to join yet. */
-static void founder_advance(struct cluster *c, bool tick)
+/* Advances the bootstrap on the node that creates the cluster (the founder), if possible. If
+ * `send_requests` is true, it also sends its request again to each peer that has not agreed to join
+ * yet. */
+static void founder_advance(struct cluster *c, bool send_requests)
 {
     if (c->members_state->bootstrap == BOOTSTRAP_GATHER &&
-        has_enough_nodes(c, count_eligible_peers(c, false))) {
+        has_enough_nodes(c, count_eligible_peers(c, /*only_promised=*/false))) {
         generate_cluster_id(c);
-        tick = true;
+        send_requests = true;
     }
     if (c->members_state->bootstrap != BOOTSTRAP_ASK || is_halted(c)) {
         return;
     }
-    size_t promised = count_eligible_peers(c, true);
-    if (promised == count_eligible_peers(c, false) && has_enough_nodes(c, promised)) {
+    size_t promised = count_eligible_peers(c, /*only_promised=*/true);
+    /* Create the cluster once all eligible peers have agreed to join, if there are enough. */
+    if (promised == count_eligible_peers(c, /*only_promised=*/false) &&
+        has_enough_nodes(c, promised)) {
         write_initial_config(c);
-    } else if (tick) {
+    } else if (send_requests) {
         request_promises(c);
     }
 }
@@ -415,6 +423,7 @@ static void on_hello_from_member(struct cluster *c, struct cluster_peer *p,
         join_cluster(c, p, h->cluster_id);
     } else if (h->known == HELLO_STRANGER && state->bootstrap != BOOTSTRAP_PROMISED &&
                state->bootstrap != BOOTSTRAP_STRANGER) {
+        /* The peer's cluster does not list this node, which must wait to be added. */
         set_bootstrap_state(c, BOOTSTRAP_STRANGER);
     }
     /* A hello with HELLO_CONFIG needs no action here. The node joins when the initial configuration
@@ -434,21 +443,22 @@ void bootstrap_on_hello(struct cluster *c, struct cluster_peer *p, const struct 
     p->hello_same_list = same_list(c, h);
     if (has_cluster(c)) {
         if (h->want_reply) {
-            send_hello(c, p, false);
+            send_hello(c, p, /*want_reply=*/false);
         }
         return;
     }
     p->rejection[0] = '\0';
     if (h->state != HELLO_MEMBER && p->listed && !p->hello_same_list) {
-        bootstrap_note_list_mismatch(c, p, h); /* Invariant F4. */
+        /* Only nodes with the same list may create a cluster together (invariant F4). */
+        bootstrap_note_list_mismatch(c, p, h);
     }
     if (h->want_reply) {
-        send_hello(c, p, false);
+        send_hello(c, p, /*want_reply=*/false);
     }
     if (h->state == HELLO_MEMBER) {
         on_hello_from_member(c, p, h);
     } else {
-        founder_advance(c, false);
+        founder_advance(c, /*send_requests=*/false);
     }
 }
 
@@ -459,6 +469,7 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
 {
     struct members_state *state = c->members_state;
     struct error e = { 0 };
+    /* Only the first listed node may ask, and its list of nodes must equal this node's. */
     if (has_cluster(c) || cluster_id == 0 || c->nodes_count == 0 ||
         strcmp(c->o.nodes[0], p->address) != 0 || !p->hello || !p->hello_same_list ||
         bootstrap_is_founder(c)) {
@@ -466,8 +477,10 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
     }
     bool repeated = state->bootstrap == BOOTSTRAP_PROMISED && state->founder_id == p->node_id &&
                     c->identity.cluster_id == cluster_id;
+    /* A crash may have left a promise half stored. Its IDs must match, because a promise never
+     * changes (invariant F2). */
     bool first = state->bootstrap == BOOTSTRAP_WAIT &&
-                 (state->founder_id == 0 || state->founder_id == p->node_id) && /* Invariant F2. */
+                 (state->founder_id == 0 || state->founder_id == p->node_id) &&
                  (c->identity.cluster_id == 0 || c->identity.cluster_id == cluster_id);
     if (!repeated && !first) {
         if (log_allowed(&state->bootstrap_log, now_ms(c), LOG_EVERY_MS)) {
@@ -478,17 +491,18 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
         return;
     }
     if (first) {
+        /* The promise is stored as a vote for the founder in term 0, plus the cluster ID. */
         int rv = state->founder_id == 0 ? journal_set_vote_now(c->journal, 0, p->node_id, &e) : 0;
         state->founder_id = p->node_id;
         c->identity.cluster_id = cluster_id;
         if (rv != 0 || journal_set_identity(c->journal, &c->identity, &e) != 0) {
-            cluster_fail(c, true, e.code, "%s", e.message);
+            cluster_fail(c, /*stop_process=*/true, e.code, "%s", e.message);
             return;
         }
         set_bootstrap_state(c, BOOTSTRAP_PROMISED);
     }
     struct buf b = BUF_INIT;
-    wire_put_words(&b, WIRE_PROMISE, 1, cluster_id, 0, 0);
+    wire_put_words(&b, WIRE_PROMISE, /*n=*/1, cluster_id, 0, 0);
     peer_send(c, p, &b);
 }
 
@@ -498,7 +512,7 @@ void bootstrap_on_promise(struct cluster *c, struct cluster_peer *p, uint64_t cl
     if (!has_cluster(c) && c->members_state->bootstrap == BOOTSTRAP_ASK &&
         cluster_id == c->identity.cluster_id) {
         p->promised = true;
-        founder_advance(c, false);
+        founder_advance(c, /*send_requests=*/false);
     }
 }
 
@@ -521,15 +535,15 @@ void bootstrap_on_config(struct cluster *c, struct cluster_peer *p, struct reade
         log_error("%s sent an invalid configuration: %s", p->address, e.message);
         return;
     }
-    bool self = false;
+    bool lists_self = false;
     for (unsigned i = 0; i < conf.n; i++) {
-        self = self || (conf.servers[i].id == c->identity.node_id &&
-                        strcmp(conf.servers[i].address, c->o.address) == 0);
+        lists_self = lists_self || (conf.servers[i].id == c->identity.node_id &&
+                                    strcmp(conf.servers[i].address, c->o.address) == 0);
     }
     raft_configuration_close(&conf);
     struct buf copy = BUF_INIT;
     buf_put(&copy, bytes, len);
-    if (!self || copy.failed) {
+    if (!lists_self || copy.failed) {
         buf_free(&copy);
         return;
     }
@@ -548,9 +562,9 @@ void bootstrap_tick(struct cluster *c)
     }
     c->members_state->hello_sent_ms = now;
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        send_hello(c, p, true);
+        send_hello(c, p, /*want_reply=*/true);
     }
-    founder_advance(c, true);
+    founder_advance(c, /*send_requests=*/true);
     if (!has_cluster(c)) {
         bootstrap_log_status(c);
     }
@@ -569,14 +583,16 @@ void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote)
     state->bootstrap_since_ms = now_ms(c);
     state->founder_id = vote;
     if (vote == c->identity.node_id && c->identity.cluster_id != 0) {
-        state->bootstrap = BOOTSTRAP_ASK;
+        state->bootstrap = BOOTSTRAP_ASK; /* This node had started to create a cluster. */
     } else if (vote != 0 && vote != c->identity.node_id && c->identity.cluster_id != 0) {
-        state->bootstrap = BOOTSTRAP_PROMISED;
+        state->bootstrap = BOOTSTRAP_PROMISED; /* It had agreed to join another node's cluster. */
     } else {
+        /* Start from the beginning. The founder creates the cluster, unless it has already voted
+         * for another node. */
         state->bootstrap = bootstrap_is_founder(c) && (vote == 0 || vote == c->identity.node_id)
                                ? BOOTSTRAP_GATHER
                                : BOOTSTRAP_WAIT;
     }
     /* If this is the only listed node, it can create the cluster immediately. */
-    founder_advance(c, true);
+    founder_advance(c, /*send_requests=*/true);
 }

@@ -60,6 +60,8 @@ size_t bootstrap_describe_wait(struct cluster *c, struct buf *out)
     case BOOTSTRAP_GATHER:
     case BOOTSTRAP_ASK:
         for (p = c->peers; p != NULL; p = p->next) {
+            /* A listed peer is missing if it is not eligible, or if it has been asked to join (in
+             * BOOTSTRAP_ASK) and has not agreed yet. */
             if (p->listed && !(bootstrap_peer_is_eligible(c, p) &&
                                (p->promised || c->members_state->bootstrap == BOOTSTRAP_GATHER))) {
                 describe_missing_peer(c, p, out);
@@ -101,7 +103,7 @@ void bootstrap_log_status(struct cluster *c)
     struct members_state *state = c->members_state;
     struct buf b = BUF_INIT;
     (void)bootstrap_describe_wait(c, &b);
-    buf_put_u8(&b, 0);
+    buf_put_u8(&b, 0); /* Terminates the string, so an empty text has the length 1. */
     uint64_t now = now_ms(c);
     if (!b.failed && b.len > 1 && now - state->bootstrap_since_ms >= QUIET_MS) {
         bool changed =

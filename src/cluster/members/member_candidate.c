@@ -51,9 +51,10 @@ static bool is_fresh(const struct cluster *c, uint64_t at_ms)
 static int explain_rejected(struct cluster *c, const struct cluster_peer *p,
                             struct cluster_change_state *st)
 {
-    const struct raft_server *known = member_by_id(c, p->rejected_id);
-    if (p->rejected_id == c->raft.id || (known != NULL && known->id == p->rejected_id)) {
-        const char *name = p->rejected_id == c->raft.id ? c->o.address : known->address;
+    const struct raft_server *member_with_id = member_by_id(c, p->rejected_id);
+    if (p->rejected_id == c->raft.id ||
+        (member_with_id != NULL && member_with_id->id == p->rejected_id)) {
+        const char *name = p->rejected_id == c->raft.id ? c->o.address : member_with_id->address;
         change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
                     "%s is the same node as %s, which is already a member; nothing was changed",
                     p->address, name);
@@ -88,7 +89,7 @@ static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
                     p->address);
         return ERR_NOAUTH;
     }
-    if (p->down_code == ERR_CORRUPT) {
+    if (p->down_code == ERR_CORRUPT) { /* The reply to the handshake was malformed. */
         report_waiting(st, "the server at that address is not an usher node");
     } else {
         report_not_started(st, p->down_code != 0 ? p->down : RELEASED_NO_ANSWER " yet");
@@ -102,6 +103,7 @@ static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
 static int check_hello(struct cluster *c, struct cluster_peer *p, uint64_t *node_id,
                        struct cluster_change_state *st)
 {
+    /* A version number is major * 1000000 + minor * 1000 + patch. */
     if (p->version / 1000000 != c->o.version / 1000000) {
         change_fail(st, ERR_CONFLICT, "run the same major version on every node",
                     "%s runs version %u.%u.%u, which is incompatible; nothing was changed",
@@ -127,7 +129,7 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
                     struct cluster_change_state *st)
 {
     struct cluster_peer *p = peer_get(c, address);
-    if (p == NULL) {
+    if (p == NULL) { /* peer_get() returns NULL for this node's own address. */
         change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
                     "%s is this node itself; nothing was changed", address);
         return ERR_CONFLICT;
@@ -140,7 +142,7 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
     if (!is_fresh(c, p->hello_ms)) {
         if (now_ms(c) - p->hello_requested_ms >= HELLO_EVERY_MS) {
             p->hello_requested_ms = now_ms(c);
-            bootstrap_send_hello(c, p, true);
+            bootstrap_send_hello(c, p, /*want_reply=*/true);
         }
         report_waiting(st, "connected, but the node has not responded yet");
         return ERR_NOTREADY;
@@ -168,6 +170,7 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
         *node_id = p->link_id;
         return 0;
     }
+    /* Wait until a node with a new ID has attempted a handshake from the old member's address. */
     if (p == NULL || p->rejected_id == 0 || p->rejected_id == old->id ||
         strcmp(p->rejected_address, old->address) != 0) {
         report_not_started(st, RELEASED_NO_ANSWER " yet from a node with an empty data directory");

@@ -1,6 +1,6 @@
 /* Builds and submits Raft configurations, and reports how they differ.
  *
- * * A configuration is submitted as a RAFT_CHANGE entry and takes effect as soon as it is in the
+ * A configuration is submitted as a RAFT_CHANGE entry and takes effect as soon as it is in the
  * log. This file submits no configuration while another one is uncommitted or while leadership is
  * being transferred, because libraft would reject it.
  *
@@ -32,6 +32,7 @@ unsigned conf_reachable(const struct cluster *c, uint64_t without_id)
             continue;
         }
         const struct cluster_peer *p = peer_find(c, s->address);
+        /* The connection counts only if the node that answered (link_id) is really this member. */
         n += s->id == c->raft.id || (p != NULL && p->up && p->link_id == s->id);
     }
     return n;
@@ -42,14 +43,14 @@ unsigned conf_reachable(const struct cluster *c, uint64_t without_id)
 static int build_conf(const struct cluster *c, uint64_t node_id, const char *address, int role,
                       struct raft_buffer *out)
 {
-    const struct raft_configuration *now = &c->raft.configuration;
+    const struct raft_configuration *current = &c->raft.configuration;
     struct raft_configuration next;
     bool found = false;
     unsigned voters = 0;
     int rv = 0;
     raft_configuration_init(&next);
-    for (unsigned i = 0; i < now->n && rv == 0; i++) {
-        const struct raft_server *s = &now->servers[i];
+    for (unsigned i = 0; i < current->n && rv == 0; i++) {
+        const struct raft_server *s = &current->servers[i];
         bool is_target = s->id == node_id;
         int new_role = is_target ? role : s->role;
         found = found || is_target;
@@ -63,7 +64,7 @@ static int build_conf(const struct cluster *c, uint64_t node_id, const char *add
         voters += role == RAFT_VOTER;
     }
     if (rv == 0 && voters == 0) {
-        rv = RAFT_INVALID; /* Invariant MC1. */
+        rv = RAFT_INVALID; /* A configuration needs at least one voter (invariant MC1). */
     }
     if (rv == 0) {
         rv = raft_configuration_encode(&next, out);
@@ -73,7 +74,7 @@ static int build_conf(const struct cluster *c, uint64_t node_id, const char *add
 }
 
 /* Submits a Raft configuration in which the node `node_id` has the libraft role `role`, or is
- * removed if `role` is -1. Returns false if that is not possible now. */
+ * removed if `role` is CONF_ROLE_REMOVED. Returns false if that is not possible now. */
 bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int role)
 {
     struct raft_buffer bytes = { NULL, 0 };
@@ -90,6 +91,7 @@ bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int r
     rv = driver_submit(c, RAFT_CHANGE, payload, bytes.base, bytes.len);
     if (rv != 0) {
         payload_unref(payload);
+        /* These two errors are temporary. Any other error is fatal. */
         if (rv != RAFT_NOTLEADER && rv != RAFT_CANTCHANGE) {
             driver_check(c, rv, "configuration change");
         }
@@ -123,7 +125,9 @@ static const struct raft_server *server_in(const struct raft_configuration *conf
 static void report_change(struct cluster *c, uint64_t index, const struct raft_server *s,
                           const char *change, unsigned voters)
 {
-    struct cluster_member_change m = { s->address, change, s->id, index, voters };
+    struct cluster_member_change m = {
+        .address = s->address, .change = change, .node_id = s->id, .index = index, .voters = voters
+    };
     if (driver_had_entry_at_start(c, index)) {
         /* Do not report the change again when its entry is replayed after a restart. */
         return;

@@ -6,7 +6,7 @@
  * - replace: The new node is added, and then the old one is removed. If both have the same address,
  *   the old identity is removed first, because its disk is gone.
  *
- * * The next step is derived only from the membership record in the store and the committed Raft
+ * The next step is derived only from the membership record in the store and the committed Raft
  * configuration. A new leader can therefore continue a change, and repeating a step is harmless.
  * After a timeout or a cancellation, a new node that is not yet a voter is removed again, but a
  * completed removal is not undone. Learners that belong to no change are removed too.
@@ -48,7 +48,9 @@ uint64_t member_time(const struct cluster *c)
 static bool change_has_timed_out(struct cluster *c, const struct member_op *op)
 {
     struct members_state *state = c->members_state;
-    uint64_t time = member_time(c), now = now_ms(c);
+    uint64_t time = member_time(c); /* Cluster time. */
+    uint64_t now = now_ms(c);       /* Monotonic time. */
+    /* Convert the deadline to monotonic time once for each new change or new deadline. */
     if (state->timed_id != op->id || state->timed_deadline_ms != op->deadline_ms) {
         state->timed_id = op->id;
         state->timed_deadline_ms = op->deadline_ms;
@@ -96,7 +98,7 @@ static void end_operation(struct cluster *c, struct member_op *op,
 
 static void end_successfully(struct cluster *c, struct member_op *op)
 {
-    struct member_result result = { .failed = MEMBER_DONE };
+    struct member_result result = { .failed = MEMBER_DONE }; /* MEMBER_DONE means no failure. */
     end_operation(c, op, &result);
 }
 
@@ -187,6 +189,8 @@ static bool step_add(struct cluster *c, struct member_op *op)
         set_join_timeout_result(c, op, &op->now);
         save_record(c, op);
     } else if (s == NULL) {
+        /* The node is not a member yet. Add it as a learner (RAFT_STANDBY), and restart the
+         * measurement of its progress. */
         c->members_state->round_change_id = 0;
         if (member_by_address(c, op->address) == NULL) {
             (void)conf_submit(c, op->node_id, op->address, RAFT_STANDBY);
@@ -194,7 +198,7 @@ static bool step_add(struct cluster *c, struct member_op *op)
             if (p != NULL) {
                 /* The new node joins the cluster when this hello frame tells it that it is a
                  * member. */
-                bootstrap_send_hello(c, p, false);
+                bootstrap_send_hello(c, p, /*want_reply=*/false);
             }
         }
     } else if (learner_has_caught_up(c, op)) {
@@ -203,7 +207,9 @@ static bool step_add(struct cluster *c, struct member_op *op)
     return false;
 }
 
-/* Performs the next step of removing the old node. Returns true once it is no longer a member. */
+/* Performs the next step of removing the old node. Returns true once it is no longer a member. A
+ * leader does not remove itself. It transfers leadership to the best voter, which then continues
+ * the change. */
 static bool step_remove(struct cluster *c, struct member_op *op)
 {
     const struct raft_server *s = member_by_id(c, op->old_id);
@@ -223,7 +229,7 @@ static bool step_remove(struct cluster *c, struct member_op *op)
             cluster_transfer(c, "", NULL, NULL);
         }
     } else {
-        (void)conf_submit(c, s->id, s->address, -1);
+        (void)conf_submit(c, s->id, s->address, CONF_ROLE_REMOVED);
     }
     return false;
 }
@@ -234,9 +240,9 @@ static void step_undo(struct cluster *c, struct member_op *op)
 {
     const struct raft_server *s = op->node_id != 0 ? member_by_id(c, op->node_id) : NULL;
     if (s != NULL && s->role != RAFT_VOTER) {
-        (void)conf_submit(c, s->id, s->address, -1);
+        (void)conf_submit(c, s->id, s->address, CONF_ROLE_REMOVED);
     } else {
-        struct member_result result = op->now;
+        struct member_result result = op->now; /* It was stored when the undoing began. */
         end_operation(c, op, &result);
     }
 }
@@ -263,7 +269,7 @@ static void drop_learners(struct cluster *c)
         if (s->role != RAFT_VOTER) {
             log_info("removing the learner %s, which is not part of any membership change",
                      s->address);
-            (void)conf_submit(c, s->id, s->address, -1);
+            (void)conf_submit(c, s->id, s->address, CONF_ROLE_REMOVED);
             return;
         }
     }
@@ -296,7 +302,7 @@ static bool transfer_if_draining(struct cluster *c)
         }
     }
     if (transfer_can_start(c)) {
-        cluster_transfer(c, "", NULL, NULL);
+        cluster_transfer(c, "", NULL, NULL); /* "" selects the best voter. */
     }
     return true;
 }
@@ -346,10 +352,10 @@ void member_run(struct cluster *c)
  * has caught up. */
 void member_progress(struct cluster *c, const struct member_op *op, struct cluster_change_state *st)
 {
-    const struct raft_server *new = op->node_id != 0 ? member_by_id(c, op->node_id) : NULL;
+    const struct raft_server *new_member = op->node_id != 0 ? member_by_id(c, op->node_id) : NULL;
     const struct cluster_peer *p = op->node_id != 0 ? peer_find(c, op->address) : NULL;
     st->last = log_cache_last(&c->log);
-    if (new != NULL) {
+    if (new_member != NULL) {
         (void)get_match_index(c, op->node_id, &st->match);
     }
     if (p != NULL && p->send != NULL) {
@@ -359,9 +365,13 @@ void member_progress(struct cluster *c, const struct member_op *op, struct clust
         st->stage = STAGE_LOGGING;
     } else if (op->step == MEMBER_UNDOING) {
         st->stage = STAGE_UNDOING;
-    } else if (op->kind == CHANGE_REMOVE || (new != NULL &&new->role == RAFT_VOTER) ||
+    } else if (op->kind == CHANGE_REMOVE ||
+               (new_member != NULL && new_member->role == RAFT_VOTER) ||
                (op->kind == CHANGE_REPLACE && strcmp(op->address, op->old) == 0 &&
                 member_by_id(c, op->old_id) != NULL)) {
+        /* The next step is to remove the old member: nothing is added, the new node is already a
+         * voter, or the new node needs the old member's address. A leader that removes itself first
+         * transfers leadership. */
         st->stage = op->old_id == c->raft.id ? STAGE_HANDING : STAGE_REMOVING;
     } else {
         st->stage = STAGE_LEARNING;
@@ -369,7 +379,8 @@ void member_progress(struct cluster *c, const struct member_op *op, struct clust
             (void)snprintf(st->text, sizeof st->text, "%s cannot be reached now", op->address);
         }
     }
-    if (op->kind == CHANGE_ADD && new != NULL &&new->role == RAFT_VOTER) {
+    /* An addition removes no member, so its last stage is the promotion to voter. */
+    if (op->kind == CHANGE_ADD && new_member != NULL && new_member->role == RAFT_VOTER) {
         st->stage = STAGE_PROMOTING;
     }
 }

@@ -8,7 +8,7 @@
  * through UNDOING, which removes the new node again. The record does not store the next step.
  * member_operation.c derives that from the configuration, so the two cannot contradict each other.
  *
- * * A record that cannot be decoded counts as idle, and the next change overwrites it. This cannot
+ * A record that cannot be decoded counts as idle, and the next change overwrites it. This cannot
  * hide corruption, which is detected through the state checksum (digest). */
 #define LOG_MODULE "member"
 
@@ -59,7 +59,7 @@ static void encode_record(const struct member_op *op, struct buf *b)
     buf_put_span(b, span_of(op->address));
     buf_put_u64(b, op->old_id);
     buf_put_span(b, span_of(op->old));
-    put_result(b, &op->now);
+    put_result(b, &op->now); /* The result to record once a failed change has been undone. */
     unsigned n = 0;
     while (n < MEMBER_RESULTS_KEPT && op->results[n].id != 0) {
         n++;
@@ -89,6 +89,8 @@ static bool decode_record(struct span bytes, struct member_op *op)
     for (unsigned i = 0; i < n && i < MEMBER_RESULTS_KEPT; i++) {
         get_result(&r, &op->results[i]);
     }
+    /* The record can hold only the kinds of change up to CHANGE_REPLACE: none, add, remove and
+     * replace. */
     return !r.failed && version == RECORD_VERSION && n <= MEMBER_RESULTS_KEPT &&
            op->step <= MEMBER_UNDOING && op->kind <= CHANGE_REPLACE;
 }

@@ -1,14 +1,14 @@
 /* Notifies removed nodes of their removal.
  *
  * The leader stops replicating to a node as soon as its removal is in the log, so the node cannot
- * learn of it from its log and would campaign forever. Each member therefore sends a notice to any
- * node that has this cluster's ID but is not in the committed configuration. The node accepts the
- * notice if it refers to a newer configuration than its own, and then stops serving. It still
- * responds to hello frames, so it can be added again with its old data.
+ * learn of it from its log and would start elections forever. Each member therefore sends a notice
+ * to any node that has this cluster's ID but is not in the committed configuration. The node
+ * accepts the notice if it refers to a newer configuration than its own, and then stops serving. It
+ * still responds to hello frames, so it can be added again with its old data.
  *
  * A lagging member may wrongly send a removal notice to a node that was just added. A notice
- * therefore takes effect only after half an election timeout without contact from a leader, and
- * later entries from a leader reverse it.
+ * therefore takes effect only after half an election timeout without contact from a leader, and the
+ * node becomes a member again if a leader later sends it entries.
  *
  * None of this is stored. A removed node that restarts is notified again. */
 #define LOG_MODULE "member"
@@ -34,8 +34,8 @@ void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
     }
     bool conf_committed = c->conf_index != 0 && c->raft.configuration_uncommitted_index == 0 &&
                           c->raft.configuration_committed_index == c->conf_index;
-    bool is_member = member_by_id(c, c->raft.id) != NULL;
-    if (!conf_committed || !is_member || member_by_id(c, node_id) != NULL) {
+    bool self_is_member = member_by_id(c, c->raft.id) != NULL;
+    if (!conf_committed || !self_is_member || member_by_id(c, node_id) != NULL) {
         return;
     }
     uint64_t now = now_ms(c);
@@ -43,21 +43,23 @@ void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
         return;
     }
     struct buf b = BUF_INIT;
-    wire_put_words(&b, WIRE_REMOVED, 2, c->conf_index, c->raft.current_term, 0);
+    wire_put_words(&b, WIRE_REMOVED, /*n=*/2, c->conf_index, c->raft.current_term, 0);
     if (peer_send(c, p, &b)) {
         p->removal_notice_ms = now;
     }
 }
 
-/* Returns true if a peer's notice that this node was removed refers to a newer configuration than
- * any that this node knows. */
+/* Returns true if this node should accept a peer's notice that it was removed. The notice must
+ * refer to a newer configuration than any that this node knows, and must not be from an older term.
+ * This node must be a running member, but not the leader. */
 static bool is_removal_new(const struct cluster *c)
 {
-    uint64_t known = c->raft.configuration_uncommitted_index > c->raft.configuration_committed_index
-                         ? c->raft.configuration_uncommitted_index
-                         : c->raft.configuration_committed_index;
+    uint64_t newest_conf_index =
+        c->raft.configuration_uncommitted_index > c->raft.configuration_committed_index
+            ? c->raft.configuration_uncommitted_index
+            : c->raft.configuration_committed_index;
     return has_cluster(c) && !is_halted(c) && !is_removed(c) &&
-           c->members_state->notice_index > known &&
+           c->members_state->notice_index > newest_conf_index &&
            c->members_state->notice_term >= c->raft.current_term && !cluster_is_leader(c);
 }
 
@@ -97,7 +99,7 @@ void removed_enter(struct cluster *c, const char *by)
     set_membership(c, is_quarantined(c) ? MEMBERSHIP_EXPELLED : MEMBERSHIP_REMOVED);
     c->ready = false;
     allow_next_failure(c);
-    cluster_fail(c, false, ERR_NOTREADY,
+    cluster_fail(c, /*stop_process=*/false, ERR_NOTREADY,
                  "this node, %s, was removed from the cluster%s%s and no longer serves requests; "
                  "stop it with `kill %ld`, or in its terminal with Ctrl-D and then Ctrl-C, and "
                  "remove it from the profile",

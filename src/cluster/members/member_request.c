@@ -65,9 +65,11 @@ static struct change_request *find_or_create_request(struct cluster *c,
     for (const struct change_request *other = state->requests; other != NULL; other = other->next) {
         n++;
     }
-    if (request != NULL || n >= CHANGE_REQUESTS_MAX ||
-        (request = mem_zalloc(sizeof *request)) == NULL) {
+    if (request != NULL) {
         return request;
+    }
+    if (n >= CHANGE_REQUESTS_MAX || (request = mem_zalloc(sizeof *request)) == NULL) {
+        return NULL;
     }
     uint64_t now = now_ms(c);
     (void)snprintf(request->address, sizeof request->address, "%s", change->address);
@@ -83,13 +85,13 @@ static struct change_request *find_or_create_request(struct cluster *c,
     return request;
 }
 
-/* If `stage` shows that a leadership transfer has started, stores the address in `by` as
- * request->old_leader. The address is saved now because that node stops reporting itself as the
- * leader during the transfer. */
-static void remember_old_leader(struct change_request *request, int stage, const char *by)
+/* If `stage` shows that a leadership transfer has started, stores `reporter`, the address of the
+ * leader that reported the stage, as request->old_leader. The address is saved now because that
+ * node stops reporting itself as the leader during the transfer. */
+static void remember_old_leader(struct change_request *request, int stage, const char *reporter)
 {
     if (stage == STAGE_HANDING && request->old_leader[0] == '\0') {
-        (void)snprintf(request->old_leader, sizeof request->old_leader, "%s", by);
+        (void)snprintf(request->old_leader, sizeof request->old_leader, "%s", reporter);
     }
 }
 
@@ -190,6 +192,7 @@ static void fail_after_deadline(struct change_request *request)
 static bool check_done_locally(struct cluster *c, struct change_request *request)
 {
     const char *leader = leader_address(c);
+    /* Without a target address, any leader other than the old one completes a transfer. */
     bool leader_moved = request->address[0] == '\0'
                             ? leader[0] != '\0' && request->old_leader[0] != '\0' &&
                                   strcmp(leader, request->old_leader) != 0
@@ -210,6 +213,8 @@ static void check_deadlines(struct cluster *c, struct change_request *request)
     uint64_t now = now_ms(c);
     bool has_leader = leader_address(c)[0] != '\0';
     uint64_t silent = now - request->response_ms;
+    /* A change that may be in the log gets extra time for the leader to report its result. It is
+     * also never given up before its deadline, because a new leader can continue it. */
     if (now >= request->deadline_ms + (request->logged ? GRACE_MS : 0)) {
         fail_after_deadline(request);
     } else if (silent >= (has_leader ? LEADER_SILENT_MS : LEADERLESS_MS) &&
@@ -256,9 +261,9 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
     request->polled_ms = now_ms(c);
     if (request->state.stage != STAGE_DONE) {
         if (cluster_is_leader(c)) {
-            evaluate_locally(c, request, false);
+            evaluate_locally(c, request, /*cancel=*/false);
         } else {
-            send_to_leader(c, request, false);
+            send_to_leader(c, request, /*cancel=*/false);
         }
     }
     if (request->state.stage != STAGE_DONE) {
@@ -302,6 +307,8 @@ void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wir
     if (request != NULL) {
         remember_old_leader(request, s->stage, p->address);
     }
+    /* Ignore a report for an unknown request, from a node other than the leader, or with an invalid
+     * stage or error code. */
     if (request == NULL || strcmp(leader_address(c), p->address) != 0 || s->stage > STAGE_DONE ||
         s->code >= ERR_COUNT_) {
         return;
@@ -325,18 +332,20 @@ void member_tick(struct cluster *c)
     for (struct change_request *request = c->members_state->requests, *next; request != NULL;
          request = next) {
         next = request->next;
-        uint64_t silent = now - request->polled_ms;
-        if (silent < GONE_MS) {
+        uint64_t silent_ms = now - request->polled_ms;
+        if (silent_ms < GONE_MS) {
             continue;
         }
+        /* No cancellation is needed if the change is over or never reached the log. After twice
+         * GONE_MS, this node stops trying to cancel it. */
         bool finished =
-            request->state.stage == STAGE_DONE || !request->logged || silent >= 2 * GONE_MS;
+            request->state.stage == STAGE_DONE || !request->logged || silent_ms >= 2 * GONE_MS;
         if (!finished && cluster_is_leader(c)) {
-            evaluate_locally(c, request, true);
+            evaluate_locally(c, request, /*cancel=*/true);
         } else if (!finished) {
             /* Send the cancellation again on each of the next few ticks, in case a frame is
              * lost. */
-            send_to_leader(c, request, true);
+            send_to_leader(c, request, /*cancel=*/true);
         }
         if (finished) {
             LIST_UNLINK(&c->members_state->requests, request);

@@ -82,6 +82,7 @@ static bool report_known_change(struct cluster *c, const struct member_op *op, u
     }
     st->stage = STAGE_DONE;
     if (r->failed != MEMBER_DONE) {
+        /* Any failure other than a cancellation, usually a timeout, is reported as ERR_LIMIT. */
         st->code = r->failed == MEMBER_CANCELED ? ERR_CANCELED : ERR_LIMIT;
     }
     (void)snprintf(st->text, sizeof st->text, "%s", r->text);
@@ -94,20 +95,21 @@ static bool report_known_change(struct cluster *c, const struct member_op *op, u
 
 /* ---- Checks -------------------------------------------------------------------------- */
 
-/* Checks that the server `gone` can be removed. It must not be the last voter. Unless `force` is
+/* Checks that the server `leaving` can be removed. It must not be the last voter. Unless `force` is
  * true, a majority of the remaining voters must also be reachable. Returns 0, or an error code that
  * `st` explains. */
-static int check_quorum(struct cluster *c, const struct raft_server *gone, bool force,
+static int check_quorum(struct cluster *c, const struct raft_server *leaving, bool force,
                         struct cluster_change_state *st)
 {
-    unsigned voters = voters_count(c), left = conf_reachable(c, gone->id);
-    if (gone->role != RAFT_VOTER) {
+    /* `left` is the number of reachable voters that would remain. */
+    unsigned voters = voters_count(c), left = conf_reachable(c, leaving->id);
+    if (leaving->role != RAFT_VOTER) {
         return 0;
     }
     if (voters == 1) {
         change_fail(st, ERR_CONFLICT, "add another node first: add-node ADDR",
                     "%s is the last voter and can never be removed; nothing was changed",
-                    gone->address);
+                    leaving->address);
         return st->code;
     }
     unsigned quorum = (voters - 1) / 2 + 1;
@@ -117,7 +119,7 @@ static int check_quorum(struct cluster *c, const struct raft_server *gone, bool 
             "start the unreachable voters or remove them first; --force removes this node anyway",
             "without %s there would be %u voters, with %u reachable and %u needed for a quorum, so "
             "the cluster would stop; nothing was changed",
-            gone->address, voters - 1, left, quorum);
+            leaving->address, voters - 1, left, quorum);
         return st->code;
     }
     return 0;
@@ -128,7 +130,7 @@ static int check_quorum(struct cluster *c, const struct raft_server *gone, bool 
 static int check_majority(struct cluster *c, struct cluster_change_state *st)
 {
     unsigned quorum = voters_count(c) / 2 + 1;
-    if (conf_reachable(c, 0) >= quorum) {
+    if (conf_reachable(c, /*without_id=*/0) >= quorum) {
         return 0;
     }
     change_fail(st, ERR_NOQUORUM, "start the nodes that `nodes` shows as unreachable",
@@ -152,6 +154,8 @@ static int reject_existing_member(struct cluster *c, const struct raft_server *s
                                   struct cluster_change_state *st)
 {
     const struct cluster_peer *p = peer_find(c, s->address);
+    /* The node at the address has a different ID than the member. That ID comes from the
+     * connection, or from a rejected handshake if there is no connection. */
     bool replaced =
         p != NULL && (p->up ? p->link_id != s->id : p->rejected_id != 0 && p->rejected_id != s->id);
     if (replaced) {
@@ -235,7 +239,7 @@ static void respond_to_transfer(struct cluster *c, const char *address,
     }
     const struct raft_server *s = address[0] != '\0' ? member_by_address(c, address) : NULL;
     if (s != NULL && s->id == c->raft.id) {
-        st->stage = STAGE_DONE;
+        st->stage = STAGE_DONE; /* The requested node already leads. */
         return;
     }
     if (s != NULL && s->role != RAFT_VOTER) {
@@ -307,6 +311,7 @@ static void report_other_change(const struct member_op *op, struct cluster_chang
 {
     char command[COMMAND_BYTES];
     format_command(op, command, sizeof command);
+    /* change_fail() only fills in the text here. Code 0 means that nothing has failed. */
     change_fail(st, 0, "", "%s is in progress", command);
     st->stage = STAGE_WAITING;
 }
@@ -316,6 +321,7 @@ static void cancel_operation(struct cluster *c, struct member_op *op, uint64_t i
 {
     if (op->step == MEMBER_RUNNING && op->id == id) {
         op->step = MEMBER_UNDOING;
+        /* op->now is the result that is recorded once the change has been undone. */
         op->now = (struct member_result){ .id = id, .failed = MEMBER_CANCELED };
         (void)snprintf(op->now.text, sizeof op->now.text, "canceled");
         (void)member_save(c, op); /* If this fails, the requester repeats its cancellation. */
@@ -336,9 +342,9 @@ static int check_change(struct cluster *c, const struct wire_change *request, co
     }
 }
 
-/* Handles `request` on the leader: starts, polls or cancels a membership change, a
- * leadership transfer or a test commit, and reports the progress in `st`. The stage stays
- * STAGE_ASKING if this node is not a ready leader. */
+/* Handles `request` on the leader, and reports its progress in `st`. The request starts, polls or
+ * cancels a membership change, or asks for a leadership transfer or a test commit (probe). The
+ * stage stays STAGE_ASKING if this node is not a ready leader. */
 void member_respond(struct cluster *c, const struct wire_change *request,
                     struct cluster_change_state *st)
 {

@@ -111,11 +111,13 @@ uint64_t member_time(const struct cluster *c);
 /* Returns the number of reachable voters, including this node but excluding the node without_id. */
 unsigned conf_reachable(const struct cluster *c, uint64_t without_id);
 
-/* Proposes a new Raft configuration that gives the node `node_id` the libraft role `role`. A `role`
- * of -1 removes the node. Returns false if the configuration cannot be proposed right now. */
+#define CONF_ROLE_REMOVED (-1)
+/* Proposes a new Raft configuration that gives the node `node_id` the libraft role `role`. The role
+ * CONF_ROLE_REMOVED removes the node. Returns false if the configuration cannot be proposed right
+ * now. */
 bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int role);
-/* Reports the differences between two encoded configurations to the log, the cluster's owner and
- * any removed nodes. `index` is the entry that made the change. */
+/* Logs the differences between two encoded configurations, and reports them to the cluster's owner
+ * and to any removed nodes. `index` is the entry that made the change. */
 void conf_report_changes(struct cluster *c, uint64_t index, struct span before, struct span after);
 
 /* ---- Notifying removed nodes (member_removed.c) ---------------------------------------------- */

@@ -1,6 +1,6 @@
 /* Keeps followers from starting an election while the leader's event loop is blocked.
  *
- * * A request's Lua code may use a quarter of a second of CPU time, which can take several seconds
+ * A request's Lua code may use a quarter of a second of CPU time, which can take several seconds
  * on a busy machine. No heartbeats are sent during that time, so the followers would elect a new
  * leader, which would then get the same slow request. Long-running code therefore calls
  * cluster_still_busy() periodically. That function sends a WIRE_LEADING frame instead of an
@@ -22,6 +22,8 @@ void cluster_still_busy(struct cluster *c)
     }
     struct driver_state *state = c->driver_state;
     uint64_t now = now_ms(c);
+    /* The time of the last WIRE_LEADING frame or the last heartbeat, whichever is later. libraft
+     * sends heartbeats when it gets a timeout event. */
     uint64_t last_sent = state->busy_sent_ms > state->leader_timeout_ms ? state->busy_sent_ms
                                                                         : state->leader_timeout_ms;
     if (now - last_sent < c->heartbeat_ms) {
@@ -31,7 +33,7 @@ void cluster_still_busy(struct cluster *c)
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->member) {
             struct buf b = BUF_INIT;
-            wire_put_words(&b, WIRE_LEADING, 1, c->raft.current_term, 0, 0);
+            wire_put_words(&b, WIRE_LEADING, /*n=*/1, c->raft.current_term, 0, 0);
             if (peer_send(c, p, &b)) {
                 transport_push(c->transport, p->address);
             }

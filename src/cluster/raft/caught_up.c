@@ -15,6 +15,8 @@ void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
     struct driver_state *state = c->driver_state;
     state->leader_commit_term = term;
     state->leader_commit_index = commit;
+    /* The goal is a commit index that was announced at goal_ms. Once it is applied, this node is up
+     * to date as of that time, and the new commit index becomes the next goal. */
     if (term == raft_current_term(&c->raft) && c->applied >= state->goal_index) {
         state->current_ms = state->goal_ms;
         state->goal_index = commit;
@@ -57,6 +59,8 @@ void caught_up_reset(struct cluster *c) { c->driver_state->learned = false; }
 uint64_t caught_up_age_ms(const struct cluster *c)
 {
     const struct driver_state *state = c->driver_state;
+    /* The leader announced the commit index goal_index at goal_ms. Until that index is applied,
+     * this node is up to date only as of the earlier time current_ms. */
     uint64_t at = c->applied >= state->goal_index ? state->goal_ms : state->current_ms;
     /* A leader whose event loop is blocked sends only WIRE_LEADING frames, without a commit index.
      * If this node has applied the last announced commit index, such a frame also counts as

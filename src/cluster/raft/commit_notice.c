@@ -1,7 +1,7 @@
 /* Announces new commits to followers without waiting for the next heartbeat.
  *
  * libraft sends the commit index only with the next AppendEntries. After the last write of a burst,
- * followers would therefore lag for up to 50 ms, and a session on a follower could not read its own
+ * followers would therefore lag for up to 50 ms, and a client of a follower could not read its own
  * booking. The leader sends a WIRE_COMMIT frame NOTICE_DELAY_MS after a commit, unless an
  * AppendEntries has carried the index by then. Under load, no such frames are sent.
  *
@@ -31,7 +31,7 @@ static void on_timer(void *arg)
         if (p->member && p->commit_sent < c->commit && p->pace.held.n_entries == 0) {
             p->commit_sent = c->commit;
             struct buf b = BUF_INIT;
-            wire_put_words(&b, WIRE_COMMIT, 2, c->raft.current_term, c->commit, 0);
+            wire_put_words(&b, WIRE_COMMIT, /*n=*/2, c->raft.current_term, c->commit, 0);
             peer_send(c, p, &b);
         }
     }

@@ -7,8 +7,8 @@
  * immediately.
  *
  * The fastest followers are those with the highest match index, and among equals those that reached
- * it first. A paced message is sent together with the newest entry, so all followers compete for
- * that entry, and one that has become slow loses its rank.
+ * it first. A delayed message is usually sent together with a new entry. All followers then get
+ * that entry at the same time, so a fast follower that has become slow is overtaken.
  *
  * To Raft, pacing looks like a network delay combined with larger messages.
  *
@@ -42,8 +42,8 @@ static uint64_t match_index(const struct cluster *c, const struct cluster_peer *
 static bool is_faster(const struct cluster *c, const struct cluster_peer *a,
                       const struct cluster_peer *b)
 {
-    uint64_t of_a = match_index(c, a), of_b = match_index(c, b);
-    return of_a != of_b ? of_a > of_b : a->pace.progress_rank < b->pace.progress_rank;
+    uint64_t index_a = match_index(c, a), index_b = match_index(c, b);
+    return index_a != index_b ? index_a > index_b : a->pace.progress_rank < b->pace.progress_rank;
 }
 
 /* Returns true if follower `p` is needed for a commit, because the leader and the followers that
@@ -69,10 +69,11 @@ static void send_held(struct cluster *c, struct cluster_peer *p)
     p->pace.held.n_entries = 0;
     p->pace.held_bytes = 0;
     if (m.append_entries.n_entries > 0 && raft_is_running(c) && cluster_is_leader(c) &&
-        m.append_entries.term == c->raft.current_term) { /* Invariant PA2. */
+        m.append_entries.term == c->raft.current_term) {
+        /* This node still leads in the same term, so the log has the same entries (PA2). */
         m.append_entries.leader_commit = raft_commit_index(&c->raft);
         p->pace.sent_ms = now_ms(c);
-        send_message(c, &m, false);
+        send_message(c, &m, /*stale=*/false);
     }
 }
 
@@ -112,6 +113,7 @@ static void hold_entries(struct cluster *c, struct cluster_peer *p,
 static bool is_due(const struct cluster *c, const struct cluster_peer *p)
 {
     uint64_t now = now_ms(c);
+    /* Until clients_until_ms, the follower has clients that are waiting for the entries. */
     return now >= p->pace.sent_ms + PACE_MS - 1 || now < p->pace.clients_until_ms ||
            p->pace.held_bytes >= HELD_BYTES_MAX || p->pace.held.n_entries >= HELD_ENTRIES_MAX ||
            is_needed_for_commit(c, p);
@@ -129,6 +131,7 @@ static void arm_timer(struct cluster *c)
     if (at == UINT64_MAX) {
         c->env->ops->timer_stop(c->driver_state->pace_timer);
     } else {
+        /* Fire earlier if no new entry arrives for PACE_LULL_MS. */
         at = now + PACE_LULL_MS < at ? now + PACE_LULL_MS : at;
         c->env->ops->timer_start(c->driver_state->pace_timer, at > now ? at - now : 0);
     }
@@ -154,7 +157,7 @@ void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
         send_message(c, m, stale);
         return;
     }
-    bool held = p->pace.held.n_entries > 0;
+    bool was_holding = p->pace.held.n_entries > 0;
     if (m->type != RAFT_APPEND_ENTRIES || m->append_entries.n_entries == 0) {
         send_held(c, p); /* Send the held-back entries first, to keep the order (invariant PA1). */
         send_message(c, m, stale);
@@ -164,7 +167,7 @@ void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
             send_held(c, p);
         }
     }
-    if (held || p->pace.held.n_entries > 0) {
+    if (was_holding || p->pace.held.n_entries > 0) {
         arm_timer(c);
     }
 }

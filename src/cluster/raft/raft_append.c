@@ -37,6 +37,7 @@ static void on_append_durable(void *arg, int status)
     if (stages_measured) {
         stage_waited(WAIT_DISK, c->env->ops->mono_ns(c->env) - a->since_ns, 1);
     }
+    /* a->n is 0 if all entries of this write have been truncated in the meantime. */
     if (status == 0 && a->n > 0 && raft_is_running(c)) {
         struct raft_event event = { .type = RAFT_PERSISTED_ENTRIES };
         event.persisted_entries.index = a->index + a->n - 1;
@@ -64,13 +65,13 @@ static void cut_appends(struct cluster *c, uint64_t index)
 void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry *entries, size_t n)
 {
     struct driver_state *state = c->driver_state;
-    bool change = false;
+    bool members_may_change = false;
     if (index <= log_cache_last(&c->log)) {
         /* The truncation may remove a Raft configuration entry, which changes the members. */
-        change = true;
+        members_may_change = true;
         log_cache_truncate(&c->log, index);
         cut_appends(c, index);
-        journal_truncate(c->journal, index); /* Invariant AP3. */
+        journal_truncate(c->journal, index); /* This must precede the append (invariant AP3). */
     }
     ASSERT(index == log_cache_last(&c->log) + 1);
     struct log_payload *payload = state->submitting;
@@ -95,15 +96,16 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
                                .type = (uint8_t)entries[i].type };
         log_cache_append(&c->log, &e);
         a->refs[i] = payload_ref(payload);
-        a->entries[i] = (struct journal_entry){ e.term, e.type, e.data, e.len };
+        a->entries[i] =
+            (struct journal_entry){ .term = e.term, .type = e.type, .data = e.data, .len = e.len };
         a->bytes += e.len;
-        change = change || e.type == RAFT_CHANGE;
+        members_may_change = members_may_change || e.type == RAFT_CHANGE;
     }
     payload_unref(payload);
     QUEUE_PUSH(&state->appends, a, next);
     state->unstored_bytes += a->bytes;
     journal_append(c->journal, index, a->entries, n, on_append_durable, a);
-    if (change) {
+    if (members_may_change) {
         peers_sync(c); /* A configuration takes effect as soon as it is in the log. */
     }
 }
@@ -126,4 +128,4 @@ uint64_t appends_bytes(const struct cluster *c) { return c->driver_state->unstor
 
 /* Marks the pending log writes as obsolete, so that their completion is not reported to libraft. It
  * is called when libraft has discarded its log. */
-void appends_invalidate(struct cluster *c) { cut_appends(c, 0); }
+void appends_invalidate(struct cluster *c) { cut_appends(c, /*index=*/0); }

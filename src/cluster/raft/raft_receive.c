@@ -6,17 +6,17 @@
  * the numbered workarounds.
  *
  * Invariants:
- * R1: An AppendEntries is split so that each CHANGE entry starts a message (C3, workaround 1). If
- *     one part is rejected, the rest is dropped.
- * R2: While a snapshot is being sent to a follower, its rejections reach libraft as "rejected 0,
- *     last 0" (workaround 3).
+ * R1: An AppendEntries is split so that each configuration change starts a message (C3 in
+ *     cluster.h, workaround 1). If one part is rejected, the rest is dropped.
+ * R2: While a snapshot is being sent to a follower, its rejections reach libraft with the fields
+ *     `rejected` and `last_log_index` set to 0 (workaround 3).
  * R3: A term far above this node's never reaches libraft (workaround 11).
  * R4: Entries from before the start of the in-memory log never reach libraft. It no longer knows
  *     their terms, and would append them at the end or reject their successors forever.
  * R5: A learner votes, because the candidate's log may hold its promotion. So does an original
  *     member with an empty log, because an election may be impossible without it (workaround 13).
- * R6: A late rejection of an entry that the follower has since acknowledged reaches libraft as
- *     "rejected 0, last 0" (workaround 15).
+ * R6: A late rejection of an entry that the follower has since acknowledged also reaches libraft
+ *     with those two fields set to 0 (workaround 15).
  * R7: If libraft is waiting for a snapshot whose transfer has ended, the follower's next rejection
  *     is rewritten to refer to that snapshot (workaround 16). */
 #define LOG_MODULE "cluster"
@@ -58,8 +58,9 @@ static uint64_t message_term(const struct raft_message *m)
 static void skip_compacted_entries(struct cluster *c, struct raft_append_entries *a)
 {
     if (a->prev_log_index >= c->log.first || a->prev_log_index == c->log.snapshot_index) {
-        return;
+        return; /* The term of the entry that precedes the message is still known. */
     }
+    /* Rewrite the message so that it starts right after this node's last committed entry. */
     uint64_t anchor = c->commit;
     uint64_t skip = anchor - a->prev_log_index;
     if (skip >= a->n_entries) {
@@ -91,6 +92,7 @@ static bool vote_result_is_expected(const struct cluster *c,
 static bool should_ignore_rejection(const struct cluster *c, const struct cluster_peer *p,
                                     uint64_t follower_id, uint64_t rejected)
 {
+    /* A rejection is outdated if the follower has since acknowledged the rejected index. */
     raft_index match = 0;
     return p->send != NULL ||
            (c->raft.state == RAFT_LEADER && raft_match_index(&c->raft, follower_id, &match) == 0 &&
@@ -104,15 +106,16 @@ static bool should_ignore_rejection(const struct cluster *c, const struct cluste
 static void adjust_result(const struct cluster *c, struct cluster_peer *p, uint64_t follower_id,
                           struct raft_append_entries_result *r)
 {
-    if (r->rejected == 0) {
+    if (r->rejected == 0) { /* The follower accepted the message. */
         if (r->last_log_index >= p->install_index) {
-            p->install_index = 0;
+            p->install_index = 0; /* It no longer needs the snapshot, if it ever did. */
         }
     } else if (should_ignore_rejection(c, p, follower_id, r->rejected)) {
         r->rejected = 0;
         r->last_log_index = 0;
     } else if (p->install_index != 0) {
         r->rejected = p->install_index;
+        /* Keep the response consistent: the follower's log must end before the rejected index. */
         if (r->last_log_index >= r->rejected) {
             r->last_log_index = r->rejected - 1;
         }
@@ -150,6 +153,7 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
         adjust_result(c, p, m->server_id, &m->append_entries_result);
         pacing_on_stored(c, p, m->append_entries_result.last_log_index);
         return true;
+    /* A node may request votes only for itself. */
     case RAFT_REQUEST_VOTE: return m->request_vote.candidate_id == m->server_id;
     case RAFT_REQUEST_VOTE_RESULT: return vote_result_is_expected(c, &m->request_vote_result);
     /* snapshot_receive.c creates this message locally once all chunks have arrived. */
@@ -188,7 +192,7 @@ static bool use_temporary_conf(struct cluster *c, const struct raft_message *m)
 {
     struct raft_configuration *conf = &c->raft.configuration;
     if (conf->n > 0 || log_cache_last(&c->log) > 0 || c->installing) {
-        return false;
+        return false; /* This node already has data, or is installing a snapshot. */
     }
     if (raft_configuration_add(conf, c->raft.id, c->o.address, RAFT_VOTER) != 0 ||
         raft_configuration_add(conf, m->server_id, m->server_address, RAFT_VOTER) != 0) {
@@ -214,6 +218,7 @@ static int deliver_message(struct cluster *c, struct raft_message *m)
     event.receive.message = m;
     bool vote_request = m->type == RAFT_REQUEST_VOTE;
     bool learner = vote_request && swap_own_role(c, RAFT_STANDBY, RAFT_VOTER);
+    /* `founder` is true for one of the cluster's original members whose log is still empty. */
     bool founder = vote_request && use_temporary_conf(c, m);
     bool append_pending = vote_request && appends_oldest(c) != 0;
     if ((learner || founder || append_pending) && c->raft.state == RAFT_FOLLOWER &&
@@ -237,7 +242,7 @@ static void deliver_parts(struct cluster *c, struct raft_message *m)
     struct raft_message part = *m, rest;
     for (;;) {
         int status = 0;
-        bool more = message_split(&part, &rest, &status); /* Invariant R1. */
+        bool more = message_split(&part, &rest, &status);
         if (status != 0) {
             message_release(&part); /* Out of memory. The leader will send the entries again. */
             return;
@@ -249,6 +254,7 @@ static void deliver_parts(struct cluster *c, struct raft_message *m)
         if (append) {
             caught_up_on_commit(c, term, commit);
         }
+        /* If libraft has rejected this part, the rest is dropped (invariant R1). */
         bool stop = c->driver_state->step_rejected;
         message_consumed(&part);
         if (rv != 0 || stop || is_halted(c) || !more) {
@@ -285,6 +291,8 @@ void receive_raft(struct cluster *c, const struct transport_peer *from, const ui
     }
     m.server_id = from->node_id;
     m.server_address = from->address;
+    /* This comes before the check below, because contact from a leader makes a removed node a
+     * member again. */
     if (m.type == RAFT_APPEND_ENTRIES && m.append_entries.term >= raft_current_term(&c->raft)) {
         record_leader_contact(c);
     }

@@ -41,7 +41,7 @@ static void outbox_put(struct cluster *c, const char *address, struct buf *frame
         return;
     }
     struct outbound *o = mem_must_alloc(sizeof *o);
-    o->needs = state->votes_started;
+    o->needs = state->votes_started; /* Send the frame once this many vote writes are durable. */
     o->frame = *frame;
     snprintf(o->address, sizeof o->address, "%s", address);
     QUEUE_PUSH(&state->outbox, o, next);

@@ -17,7 +17,10 @@
 int driver_state_open(struct cluster *c)
 {
     c->driver_state = mem_zalloc(sizeof *c->driver_state);
-    return c->driver_state != NULL && notice_open(c) == 0 ? pacing_open(c) : ERR_NOMEM;
+    if (c->driver_state == NULL || notice_open(c) != 0) {
+        return ERR_NOMEM;
+    }
+    return pacing_open(c);
 }
 
 /* Initializes libraft and configures its timeouts, but does not start it. */
@@ -69,13 +72,14 @@ static int advance_term_if_sole_voter(struct cluster *c, uint64_t *term, uint64_
         return 0;
     }
     unsigned voters = 0;
-    bool self = false;
+    bool self_is_voter = false;
     for (unsigned i = 0; i < conf.n; i++) {
         voters += conf.servers[i].role == RAFT_VOTER ? 1 : 0;
-        self = self || (conf.servers[i].role == RAFT_VOTER && conf.servers[i].id == c->raft.id);
+        self_is_voter = self_is_voter ||
+                        (conf.servers[i].role == RAFT_VOTER && conf.servers[i].id == c->raft.id);
     }
     raft_configuration_close(&conf);
-    if (voters != 1 || !self) {
+    if (voters != 1 || !self_is_voter) {
         return 0;
     }
     *term += 1;
@@ -140,6 +144,8 @@ int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     struct raft_entry *entries = event.start.entries;
+    /* fill_start_entries() made all entries share one dummy allocation. libraft frees it and the
+     * array if the start fails, and this function frees them otherwise. */
     void *dummy = entries != NULL ? entries[0].batch : NULL;
     int rv = driver_step(c, &event);
     if (rv != 0) {

@@ -45,6 +45,7 @@
  * from the average entry size. */
 static void limit_inflight(struct cluster *c)
 {
+    /* The average is at least 1, to avoid a division by zero. */
     uint64_t average = c->log.count > 0 ? c->log.bytes / c->log.count + 1 : 1;
     uint64_t n = INFLIGHT_BYTES_MAX / average;
     n = n > MESSAGE_ENTRIES_MAX ? MESSAGE_ENTRIES_MAX : n;
@@ -67,12 +68,12 @@ static bool event_is_stale(const struct cluster *c, const struct raft_event *eve
 static void state_changed(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
-    bool led = state->state_seen == RAFT_LEADER,
+    bool was_leader = state->state_seen == RAFT_LEADER,
          new_term = state->term_seen != c->raft.current_term;
     state->state_seen = c->raft.state;
     state->term_seen = c->raft.current_term;
     c->run_again = true;
-    c->announce->state_changed(c, led, new_term);
+    c->announce->state_changed(c, was_leader, new_term);
 }
 
 /* Passes one event to libraft and performs the updates that it returns. Returns 0 or a libraft
@@ -83,7 +84,7 @@ static int run_step(struct cluster *c, struct raft_event *event)
     struct raft_update update;
     memset(&update, 0, sizeof update);
     event->time = now_ms(c);
-    event->capacity = 0;
+    event->capacity = 0; /* libraft's own check for free disk space is not used. */
     bool stale = event_is_stale(c, event);
     limit_inflight(c);
     state->step_rejected = false;
@@ -136,8 +137,8 @@ int driver_step(struct cluster *c, struct raft_event *event)
 void driver_check(struct cluster *c, int rv, const char *what)
 {
     if (rv != 0) {
-        cluster_fail(c, true, ERR_INTERNAL, "libraft rejected an event (%s): %s", what,
-                     raft_strerror(rv));
+        cluster_fail(c, /*stop_process=*/true, ERR_INTERNAL, "libraft rejected an event (%s): %s",
+                     what, raft_strerror(rv));
     }
 }
 
@@ -170,7 +171,7 @@ int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, 
 int driver_submit_barrier(struct cluster *c)
 {
     struct buf b = BUF_INIT;
-    buf_put_u64(&b, 0);
+    buf_put_u64(&b, 0); /* The barrier's payload is 8 zero bytes. */
     if (b.failed) {
         return RAFT_NOMEM;
     }

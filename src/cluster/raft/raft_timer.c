@@ -45,7 +45,7 @@ static void vote_for_self_in_new_term(struct cluster *c)
     struct raft_message m = { .type = RAFT_REQUEST_VOTE };
     m.server_id = c->raft.id;
     m.server_address = c->o.address;
-    m.request_vote.version = 2;
+    m.request_vote.version = 2; /* The version of this message type in libraft. */
     m.request_vote.term = raft_current_term(&c->raft) + 1;
     m.request_vote.candidate_id = c->raft.id;
     m.request_vote.last_log_index = log_cache_last(&c->log);
@@ -79,6 +79,7 @@ static void on_timer(void *arg)
          * it becomes a member again, the leader's next message restarts this timer. */
         return;
     }
+    /* After a stall, wait 1 ms so that the event loop can first read any waiting messages. */
     if (fired_late(c, due, now)) {
         state->timer_at = now + 1;
         c->env->ops->timer_start(state->timer, 1);
@@ -91,6 +92,7 @@ static void on_timer(void *arg)
     if (c->raft.state == RAFT_LEADER) {
         state->leader_timeout_ms = now;
     }
+    /* The only voter is about to become the leader, and libraft would keep the old term. */
     if (raft_state(&c->raft) == RAFT_FOLLOWER && is_sole_voter(c) && appends_oldest(c) == 0 &&
         !c->installing) {
         vote_for_self_in_new_term(c);

@@ -1,5 +1,5 @@
-/* Delays requests until a given log index is applied. This serves --min-index and sessions that
- * read their own writes.
+/* Delays requests until a given log index is applied. This implements --min-index, and lets a
+ * client read its own writes on any node.
  *
  * The waits are kept in a min-heap ordered by index. Each completes in the event loop iteration
  * that applies its entry, or fails at the first tick after its deadline.
@@ -27,6 +27,7 @@ static const struct heap_rules by_index = { sizeof(struct index_wait), has_lower
 static void push_wait(struct index_waits *h, struct index_wait w)
 {
     h->count++;
+    /* Put the wait into the new last slot, and restore the heap order. */
     heap_put(&by_index, NULL, h->wait, h->count, h->count - 1, &w);
 }
 
@@ -35,6 +36,7 @@ static struct index_wait pop_wait(struct index_waits *h)
 {
     struct index_wait first = h->wait[0], last = h->wait[--h->count];
     if (h->count > 0) {
+        /* Move the last item into the freed slot 0, and restore the heap order. */
         heap_put(&by_index, NULL, h->wait, h->count, 0, &last);
     }
     return first;
@@ -112,5 +114,6 @@ void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, 
         cluster_defer_callback(c, cb, arg, status);
         return;
     }
-    push_wait(h, (struct index_wait){ cb, arg, index, now_ms(c) + timeout_ms });
+    uint64_t deadline_ms = now_ms(c) + timeout_ms;
+    push_wait(h, (struct index_wait){ cb, arg, index, deadline_ms });
 }

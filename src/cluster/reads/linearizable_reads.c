@@ -7,7 +7,7 @@
  * - A majority of the voters echoes a round number that was sent after the read arrived.
  * - An entry of this term that was appended after the read arrived commits.
  *
- * * A read that arrives during a round waits for the next one, because a voter may have sent its
+ * A read that arrives during a round waits for the next one, because a voter may have sent its
  * echo for the current round before the read arrived. One round serves all waiting reads.
  *
  * Invariants:
@@ -25,6 +25,8 @@
 #include "cluster/raft/driver.h"
 #include "cluster/reads/reads_state.h"
 
+#define READ_TIMEOUT_ELECTIONS 4u /* A read fails after this many election timeouts. */
+
 /* Asks each voter that has not responded in the current round to confirm this node's term. A voter
  * confirms it by echoing the round number, and echoes from a majority prove that this node is still
  * the leader. */
@@ -35,7 +37,7 @@ static void send_round(struct cluster *c)
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->member && is_voter(c, p->node_id) && p->echoed < state->round) {
             struct buf b = BUF_INIT;
-            wire_put_words(&b, WIRE_ROUND, 2, c->raft.current_term, state->round, 0);
+            wire_put_words(&b, WIRE_ROUND, /*n=*/2, c->raft.current_term, state->round, 0);
             peer_send(c, p, &b);
         }
     }
@@ -55,7 +57,8 @@ static bool round_has_majority(const struct cluster *c)
 {
     unsigned n = is_voter(c, c->raft.id) ? 1 : 0;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        n += p->echoed >= c->reads_state->round && is_voter(c, p->node_id);
+        bool confirmed = p->echoed >= c->reads_state->round;
+        n += confirmed && is_voter(c, p->node_id);
     }
     return n > voters_count(c) / 2;
 }
@@ -68,7 +71,7 @@ void reads_on_round(struct cluster *c, struct cluster_peer *p, uint64_t term, ui
         return; /* Confirm a leader only if its term equals this node's term (invariant RD2). */
     }
     struct buf b = BUF_INIT;
-    wire_put_words(&b, WIRE_ECHO, 2, term, round, 0);
+    wire_put_words(&b, WIRE_ECHO, /*n=*/2, term, round, 0);
     peer_send(c, p, &b);
 }
 
@@ -108,12 +111,14 @@ static void reads_fail(struct cluster *c, int status)
 static void mark_confirmed_reads(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
+    /* True if a majority has just responded to the current round of leadership checks. */
     bool confirmed = state->round_open && round_has_majority(c);
     if (confirmed) {
         state->round_open = false;
     }
     bool committed_in_term = log_cache_term(&c->log, c->commit) == c->raft.current_term;
     for (struct pending_read *w = state->reads.first; w != NULL; w = w->next) {
+        /* The round of leadership checks, or the committed entry, must be newer than the read. */
         if ((confirmed && w->round <= state->round) ||
             (committed_in_term && c->commit > w->last_index)) {
             w->confirmed = true;
@@ -122,8 +127,8 @@ static void mark_confirmed_reads(struct cluster *c)
 }
 
 /* Completes each linearizable read for which this node's leadership has been confirmed and the
- * required log index has been applied. If reads remain, it asks the voters to confirm leadership
- * again. */
+ * required log index has been applied. If unconfirmed reads remain, it asks the voters to confirm
+ * leadership again. */
 void reads_run(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -145,6 +150,7 @@ void reads_run(struct cluster *c)
         cluster_defer_callback(c, w->cb, w->arg, 0);
         mem_free(w);
     }
+    /* Start a new round of leadership checks if the newest read is still unconfirmed. */
     if (!state->round_open && state->reads.first != NULL && !state->reads.last->confirmed) {
         open_round(c);
         if (round_has_majority(c)) { /* A node that is the only voter has a majority at once. */
@@ -204,7 +210,7 @@ void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg)
     /* The read normally waits for the commit index. A new leader may not know the latest commit
      * index yet, so there the read waits until the whole log is applied. */
     w->index = c->ready ? c->commit : w->last_index;
-    w->deadline_ms = now_ms(c) + 4u * c->election_ms;
+    w->deadline_ms = now_ms(c) + READ_TIMEOUT_ELECTIONS * c->election_ms;
     QUEUE_PUSH(&state->reads, w, next);
 }
 

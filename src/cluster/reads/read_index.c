@@ -1,7 +1,7 @@
 /* Obtains a read index: a log index that covers every write acknowledged before the request (see
  * "Processing read-only queries more efficiently" in Ongaro's dissertation).
  *
- * * The leader asks a majority to confirm that it still leads (linearizable_reads.c), and then uses
+ * The leader asks a majority to confirm that it still leads (linearizable_reads.c), and then uses
  * its applied index as the read index. Any other node asks the leader to do so, and then waits
  * until it has applied that index itself.
  *
@@ -70,6 +70,7 @@ static void on_applied(void *arg, int status)
 {
     struct index_request *request = arg;
     request->waiting = false;
+    /* ERR_UNKNOWN means that the wait timed out, which is reported as ERR_NOQUORUM. */
     finish_request(request, status == ERR_UNKNOWN ? ERR_NOQUORUM : status);
 }
 
@@ -108,8 +109,9 @@ static void request_from_leader(struct index_request *request)
     struct cluster_peer *p = leader[0] != '\0' ? peer_find(c, leader) : NULL;
     if (p != NULL) {
         struct buf b = BUF_INIT;
-        request->serial = ++c->reads_state->index_serial; /* Invariant RI1. */
-        wire_put_words(&b, WIRE_INDEX_REQUEST, 1, request->serial, 0, 0);
+        /* A new serial number makes responses to earlier attempts invalid (invariant RI1). */
+        request->serial = ++c->reads_state->index_serial;
+        wire_put_words(&b, WIRE_INDEX_REQUEST, /*n=*/1, request->serial, 0, 0);
         peer_send(c, p, &b);
     }
 }
@@ -172,7 +174,7 @@ static void on_read_for_peer(void *arg, int status)
     struct cluster_peer *p = peer_find(request->c, request->address);
     if (status == 0 && p != NULL) {
         struct buf b = BUF_INIT;
-        wire_put_words(&b, WIRE_INDEX, 2, request->serial, request->c->applied, 0);
+        wire_put_words(&b, WIRE_INDEX, /*n=*/2, request->serial, request->c->applied, 0);
         peer_send(request->c, p, &b);
     }
     mem_free(request);
@@ -202,6 +204,7 @@ void read_index_on_response(struct cluster *c, struct cluster_peer *p, uint64_t 
     (void)p;
     for (struct index_request *request = c->reads_state->index_requests; request != NULL;
          request = request->next) {
+        /* A request has the serial number 0 until it has been sent to a leader. */
         if (!request->waiting && request->serial == serial && serial != 0) {
             wait_until_applied(request, index);
             return;

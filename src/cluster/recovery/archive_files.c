@@ -17,6 +17,8 @@ void archive_name(const struct archive_file *f, char out[ARCHIVE_NAME_BYTES])
                    f->cluster_id, f->index, f->time_ms, f->base ? ".usher" : ".log");
 }
 
+/* Parses a name of the form NUMBER-CLUSTER-INDEX-TIME.usher or .log. Returns false for any other
+ * name. */
 bool archive_name_parse(struct span name, struct archive_file *out)
 {
     char text[ARCHIVE_NAME_BYTES + 4] = "", again[ARCHIVE_NAME_BYTES], *at = text;
@@ -31,6 +33,7 @@ bool archive_name_parse(struct span name, struct archive_file *out)
     out->index = strtoull(at + 1, &at, 10);
     out->time_ms = strtoull(at + 1, &at, 10);
     out->base = strcmp(at, ".usher") == 0;
+    /* The name is valid only if formatting the parsed fields reproduces it. */
     archive_name(out, again);
     return span_is(name, again) && out->index != 0;
 }
@@ -59,6 +62,7 @@ static void add_file(void *arg, const char *name)
     }
 }
 
+/* Orders archive files by ascending sequence number, for qsort(). */
 static int compare_numbers(const void *a, const void *b)
 {
     const struct archive_file *x = a, *y = b;
@@ -99,6 +103,7 @@ static int parse_frame(struct span payload, uint64_t cluster_id, uint64_t *next,
     struct reader r;
     int rc = 0;
     reader_init(&r, payload.data, payload.len);
+    /* The frame starts with the cluster ID and the index of its first entry. */
     if (reader_u64(&r) != cluster_id || reader_u64(&r) != *next || r.failed) {
         return error_set(e, ERR_CORRUPT, "the entries do not match the file's name");
     }
@@ -112,7 +117,8 @@ static int parse_frame(struct span payload, uint64_t cluster_id, uint64_t *next,
     return rc;
 }
 
-/* Returns whether a power cut hit the file before its header was on disk. */
+/* Returns true if the file is shorter than its header, or is only a header of zeros. That happens
+ * if the power fails while the file is being created. */
 static bool has_no_header(const struct buf *bytes)
 {
     static const uint8_t zeros[FRAME_FILE_HEADER_BYTES];
@@ -124,6 +130,8 @@ static bool has_no_header(const struct buf *bytes)
 int archive_parse_log(const struct archive_file *f, struct buf *bytes, const char *const *keys,
                       archive_entry_cb cb, void *arg, struct error *e)
 {
+    /* With NULL as `keys`, frame_file_open() would leave the entries encrypted. With an empty list,
+     * it reports the missing key instead. */
     static const char *const no_keys[] = { NULL };
     struct frame_file file = { 0 };
     struct span payload;

@@ -1,7 +1,7 @@
 /* The files of a log archive: their names, and the entries in log files (see
  * docs/internals/storage-formats.md). The functions with an `env` parameter do blocking I/O.
  *
- * Each node writes a numbered sequence of files into its own folder. A base is an ordinary backup.
+ * Each node writes a numbered sequence of files into its own folder. A base is a full backup.
  * A log file holds consecutive committed entries. */
 #ifndef USHER_CLUSTER_ARCHIVE_FILES_H
 #define USHER_CLUSTER_ARCHIVE_FILES_H

@@ -44,6 +44,7 @@ static void add_subfolder(void *arg, const char *name)
     }
 }
 
+/* Lists the archive files in `dir` and in its direct subfolders. */
 int archive_open(struct env *env, const char *dir, const char *const *keys, struct archive **out,
                  struct error *e)
 {
@@ -54,7 +55,8 @@ int archive_open(struct env *env, const char *dir, const char *const *keys, stru
     int rc = env->ops->list_dir(env, dir, add_subfolder, a, e);
     for (size_t i = 0; rc == 0 && i < a->folders_count; i++) {
         /* Listing fails for an entry that is not a folder, which is harmless. Only a missing
-         * permission is reported, because that folder may hold archive files. */
+         * permission is reported, because that folder may hold archive files. The exception is
+         * lost+found, which only root can read. */
         if (archive_list_folder(env, a->folders[i], &a->list, &skipped) == ERR_NOPERM &&
             strstr(a->folders[i], "/lost+found") == NULL) {
             *e = skipped;
@@ -99,6 +101,7 @@ static int apply_entry(void *arg, const struct archive_entry *entry, struct erro
     if (p->passed || entry->index != p->head->index + 1) {
         return 0;
     }
+    /* An entry without data does not change the store, and has no timestamp. */
     int rc = entry->data.len > 0 ? entry_open(&r, entry->data.data, entry->data.len, &head, e) : 0;
     p->passed = rc == 0 && (entry->index > p->until.index || head.time_ms > p->until.time_ms);
     if (rc != 0 || p->passed) {
@@ -109,7 +112,8 @@ static int apply_entry(void *arg, const struct archive_entry *entry, struct erro
                          entry->index);
     }
     if (entry->data.len > 0) {
-        rc = entry_apply(p->store, entry->data.data, entry->data.len, entry->index, e); /* PR1 */
+        /* This also checks that the entry was written for exactly this state (invariant PR1). */
+        rc = entry_apply(p->store, entry->data.data, entry->data.len, entry->index, e);
         if (rc != 0) {
             return rc;
         }
@@ -122,16 +126,17 @@ static int apply_entry(void *arg, const struct archive_entry *entry, struct erro
 
 /* Returns true if file `i` of the archive is a log file that may contain the entry after
  * head->index. A full backup includes the entries of all earlier files in its folder (invariant AR3
- * in archiver.c). The file is therefore ruled out if a later backup there ends at or before
- * head->index. */
+ * in archiver.c). The log file is therefore ruled out if a later backup in the same folder ends at
+ * or before head->index. */
 static bool may_continue(const struct archive *a, size_t i, const struct backup_head *head)
 {
     const struct archive_file *f = &a->list.files[i], *end = a->list.files + a->list.count;
     if (f->base || f->cluster_id != head->cluster_id || f->index > head->index + 1) {
         return false;
     }
-    for (const struct archive_file *g = f + 1; g < end && g->folder == f->folder; g++) {
-        if (g->base && g->cluster_id == f->cluster_id && g->index <= head->index) {
+    for (const struct archive_file *later = f + 1; later < end && later->folder == f->folder;
+         later++) {
+        if (later->base && later->cluster_id == f->cluster_id && later->index <= head->index) {
             return false;
         }
     }
@@ -145,6 +150,7 @@ static void apply_logs(const struct archive *a, struct archive_replay *p, struct
 {
     bool *read = memset(mem_must_alloc(a->list.count), 0, a->list.count);
     while (!p->passed && p->head->index < p->until.index) {
+        /* Of the unread files that may have the next entry, choose the one that starts last. */
         const struct archive_file *best = NULL;
         for (size_t i = 0; i < a->list.count; i++) {
             if (!read[i] && (best == NULL || a->list.files[i].index > best->index) &&
@@ -157,9 +163,10 @@ static void apply_logs(const struct archive *a, struct archive_replay *p, struct
         }
         read[best - a->list.files] = true;
         struct error e = { 0 };
-        uint64_t before = p->head->index;
+        uint64_t index_before = p->head->index;
         int rc = archive_read_log(a->env, best, a->keys, apply_entry, p, &e);
-        if (p->head->index > before || (rc != 0 && problem->code == 0)) {
+        /* Keep the first read error since an entry was last applied. */
+        if (p->head->index > index_before || (rc != 0 && problem->code == 0)) {
             *problem = e;
         }
     }
@@ -168,7 +175,7 @@ static void apply_logs(const struct archive *a, struct archive_replay *p, struct
 
 /* Returns the log index of the first full backup (base) that is newer than `head` and from the same
  * cluster, or 0 if there is none. */
-static uint64_t resumes_at(const struct archive *a, const struct backup_head *head)
+static uint64_t next_base_index(const struct archive *a, const struct backup_head *head)
 {
     uint64_t lowest = 0;
     for (size_t i = 0; i < a->list.count; i++) {
@@ -205,19 +212,19 @@ static int roll_forward(const struct archive *a, struct restore_point until,
     head->time_ms = store_time_ms(store);
     head->digest = store_digest(store);
     store_stats(store, &result->stats);
-    uint64_t resumes = resumes_at(a, head);
+    uint64_t next_backup_index = next_base_index(a, head);
     if (p.passed || head->index == until.index) {
-        return 0;
+        return 0; /* The restore point was reached. */
     }
     if (problem.code != 0) {
         *e = problem;
-    } else if (resumes != 0) {
+    } else if (next_backup_index != 0) {
         error_set(e, ERR_NOTFOUND,
                   "the archive lacks the entries after %" PRIu64 ", and resumes at %" PRIu64,
-                  head->index, resumes);
+                  head->index, next_backup_index);
     } else if (has_later_log(a, head)) {
         error_set(e, ERR_NOTFOUND, "the archive lacks entry %" PRIu64, head->index + 1);
-    } else if (until.index != UINT64_MAX) {
+    } else if (until.index != UINT64_MAX) { /* The caller asked for a specific entry. */
         error_set(e, ERR_NOTFOUND, "the archive ends at entry %" PRIu64, head->index);
     } else {
         return 0;
@@ -243,6 +250,8 @@ static const struct archive_file *newest_base(const struct archive *a, uint64_t 
             f->index > until.index || f->time_ms > until.time_ms) {
             continue;
         }
+        /* Backups of one cluster are compared by log index, and those of different clusters by
+         * time. */
         bool same_cluster = best != NULL && best->cluster_id == f->cluster_id;
         if (best == NULL || (same_cluster ? f->index > best->index : f->time_ms > best->time_ms)) {
             best = f;
@@ -264,7 +273,7 @@ static int load_base(const struct archive *a, uint64_t cluster_id, struct restor
 {
     bool *tried = memset(mem_must_alloc(a->list.count), 0, a->list.count);
     char path[ARCHIVE_PATH_BYTES];
-    struct error first = { 0 };
+    struct error first_error = { 0 };
     for (const struct archive_file *f;
          *store == NULL && (f = newest_base(a, cluster_id, until, tried)) != NULL;) {
         tried[f - a->list.files] = true;
@@ -273,17 +282,21 @@ static int load_base(const struct archive *a, uint64_t cluster_id, struct restor
         error_clear(e);
         if (restore_load(a->env, path, a->keys, result, store, e) != 0 ||
             is_after(&result->head, until)) {
-            first = first.code == 0 ? *e : first;
+            if (first_error.code == 0) {
+                first_error = *e;
+            }
             store_free(*store);
             *store = NULL;
         }
     }
     mem_free(tried);
-    if (*store == NULL && first.code == 0) {
-        error_set(&first, ERR_NOTFOUND, "the archive has no backup from before that point");
-        error_hint(&first, "choose a later point, or give an older backup as FILE");
+    if (*store == NULL && first_error.code == 0) {
+        error_set(&first_error, ERR_NOTFOUND, "the archive has no backup from before that point");
+        error_hint(&first_error, "choose a later point, or give an older backup as FILE");
     }
-    *e = *store == NULL ? first : *e;
+    if (*store == NULL) {
+        *e = first_error;
+    }
     return e->code;
 }
 
@@ -293,7 +306,7 @@ int archive_load(struct archive *a, const char *file, struct restore_point until
                  struct restore_result *result, struct store **store, struct error *e)
 {
     int rc = file != NULL ? restore_load(a->env, file, a->keys, result, store, e)
-                          : load_base(a, 0, until, result, store, e);
+                          : load_base(a, /*cluster_id=*/0, until, result, store, e);
     if (rc != 0) {
         return rc;
     }
@@ -303,13 +316,13 @@ int archive_load(struct archive *a, const char *file, struct restore_point until
         error_hint(e, "leave out FILE to start from a backup in the archive");
         return ERR_BADARG;
     }
-    bool known = false;
+    bool cluster_in_archive = false;
     for (size_t i = 0; i < a->list.count; i++) {
         const struct archive_file *f = &a->list.files[i];
-        known = known || f->cluster_id == result->head.cluster_id;
+        cluster_in_archive = cluster_in_archive || f->cluster_id == result->head.cluster_id;
         result->last_index = f->index > result->last_index ? f->index : result->last_index;
     }
-    if (!known) {
+    if (!cluster_in_archive) {
         return error_set(e, ERR_NOTFOUND, "the archive has no files of the cluster that wrote %s",
                          file);
     }
@@ -323,7 +336,7 @@ int archive_load(struct archive *a, const char *file, struct restore_point until
 int archive_load_newest(struct archive *a, const char *file, const struct backup_head *restored,
                         struct restore_result *result, struct store **store, struct error *e)
 {
-    const struct restore_point end = { UINT64_MAX, UINT64_MAX };
+    const struct restore_point end = { .index = UINT64_MAX, .time_ms = UINT64_MAX };
     int rc = load_base(a, restored->cluster_id, end, result, store, e);
     if (file != NULL && (rc != 0 || result->head.index < restored->index)) {
         /* Start from the backup `file` instead, because the archive may lack the entries that

@@ -1,8 +1,8 @@
 /* Writes the log archive. One activity runs at a time, and all file I/O is on a worker thread:
  *
  * - A scan deletes expired files, and finds the entry after which the archive must continue.
- * - A base is written if the folder has none that the log can continue, and once per interval. A
- *   scan follows it.
+ * - A base (a full backup) is written once per BASE_INTERVAL_MS, and whenever the folder has none
+ *   that the log can continue. A scan follows it.
  * - A write appends the collected entries to the current log file as one frame, and syncs it.
  *
  * The archiver holds references to the entries that it has collected, so it neither copies them on
@@ -123,7 +123,7 @@ static int scan_log(struct archiver *a, const struct archive_file *f)
     if (rc == 0) {
         rc = archive_read_log(env, f, a->c->o.backup_keys, note_last, &a->found.last, &a->error);
     }
-    if (rc == ERR_CORRUPT || rc == ERR_BADARG) {
+    if (rc == ERR_CORRUPT || rc == ERR_BADARG) { /* ERR_BADARG: an unknown format or key. */
         log_warn("%s", a->error.message);
         return 0;
     }
@@ -136,7 +136,7 @@ static int scan_log(struct archiver *a, const struct archive_file *f)
 static int remove_expired(struct archiver *a, const struct archive_list *list)
 {
     char path[ARCHIVE_PATH_BYTES];
-    size_t expired = 0;
+    size_t expired = 0; /* The number of files to delete from the start of the list. */
     int rc = 0;
     for (size_t i = 0; i < list->count; i++) {
         const struct archive_file *f = &list->files[i];
@@ -170,20 +170,21 @@ static void remove_partial(void *arg, const char *name)
  * a->found. */
 static int find_end(struct archiver *a, const struct archive_list *list)
 {
-    size_t after = list->count;
+    size_t after_base = list->count; /* The position after the newest base, or 0 if none. */
     int rc = 0;
-    while (after > 0 && !list->files[after - 1].base) {
-        after--;
+    while (after_base > 0 && !list->files[after_base - 1].base) {
+        after_base--;
     }
     a->found.number = list->count > 0 ? list->files[list->count - 1].number : 0;
-    if (after == 0 || list->files[after - 1].cluster_id != a->cluster_id) {
+    if (after_base == 0 || list->files[after_base - 1].cluster_id != a->cluster_id) {
         return 0;
     }
-    a->found.last = a->found.base_index = list->files[after - 1].index;
-    a->found.base_ms = list->files[after - 1].time_ms;
-    if (after < list->count && list->files[list->count - 1].cluster_id == a->cluster_id) {
+    a->found.last = a->found.base_index = list->files[after_base - 1].index;
+    a->found.base_ms = list->files[after_base - 1].time_ms;
+    if (after_base < list->count && list->files[list->count - 1].cluster_id == a->cluster_id) {
         const struct archive_file *newest = &list->files[list->count - 1];
-        a->found.last = newest->index > a->found.last ? newest->index - 1 : a->found.last; /* AR2 */
+        /* Log files have no gaps, so all entries before the newest file are archived (AR2). */
+        a->found.last = newest->index > a->found.last ? newest->index - 1 : a->found.last;
         rc = scan_log(a, newest);
     }
     return rc;
@@ -248,6 +249,7 @@ static int start_log_file(struct archiver *a)
                                      .index = a->writing.first,
                                      .time_ms = a->began_wall_ms,
                                      .folder = a->folder };
+    /* A log file is useless without a full backup (base) before it, so check that one exists. */
     int rc = a->c->env->ops->list_dir(a->c->env, a->folder, count_base, &bases, &a->error);
     if (rc == 0 && bases == 0) {
         rc = error_set(&a->error, ERR_NOTFOUND, "the backups in %s were deleted", a->folder);
@@ -266,6 +268,7 @@ static void run_write(struct env_job *job)
 {
     struct archiver *a = job->arg;
     struct buf payload = BUF_INIT, frame = BUF_INIT;
+    /* Start a new file if there is no current one, or if it is full. */
     int rc = a->file_bytes == 0 || a->file_bytes >= FILE_BYTES_MAX ? start_log_file(a) : 0;
     archive_frame_begin(&payload, a->cluster_id, a->writing.first);
     for (size_t i = 0; i < a->writing.count; i++) {
@@ -348,11 +351,12 @@ static void on_scanned(struct env_job *job)
     if (a->status == 0) {
         /* After a failed sync, the scan may read entries from the page cache that never reached the
          * disk. Do not count those entries as archived. */
-        bool unsure = a->archived >= a->found.base_index && a->archived < a->found.last;
-        a->archived = unsure ? a->archived : a->found.last;
+        bool may_be_unsynced = a->archived >= a->found.base_index && a->archived < a->found.last;
+        a->archived = may_be_unsynced ? a->archived : a->found.last;
         a->scanned = true;
-        a->file_bytes = 0; /* Invariant AR4. */
+        a->file_bytes = 0; /* The next write starts a new file (invariant AR4). */
         a->has_gap = a->archived == 0;
+        /* Unless the queued entries continue the archive, collect entries again from its end. */
         if (a->has_gap || a->queue.count == 0 || a->queue.first > a->archived + 1) {
             queue_release(&a->queue);
             a->collected = a->archived;
@@ -372,6 +376,7 @@ static void on_written(struct env_job *job)
     uint64_t last = a->writing.first + a->writing.count - 1;
     if (a->status == 0) {
         a->archived = last > a->archived ? last : a->archived;
+        /* Unless the queue was full, it held every entry that was applied when the write began. */
         a->current_ms = a->writing.bytes < QUEUE_BYTES_MAX ? a->began_ms : a->current_ms;
         a->due_ms = a->began_ms + WRITE_INTERVAL_MS;
         clear_failure(a);
@@ -385,6 +390,7 @@ static void start_write(struct archiver *a)
 {
     a->writing = a->queue;
     a->queue = (struct entry_queue){ 0 };
+    /* The write needs a fresh salt for encryption if it starts a new file. */
     a->c->env->ops->random(a->c->env, a->salt, sizeof a->salt);
     start_job(a, run_write, on_written);
 }
@@ -432,6 +438,7 @@ static void start_base(struct archiver *a)
                  ", so the archive continues from a new backup",
                  a->archived);
     }
+    /* After a gap, the backup covers everything applied so far, so collect only later entries. */
     a->collected = a->has_gap ? a->c->applied : a->collected;
     a->has_gap = false;
     begin_activity(a);
@@ -442,10 +449,11 @@ static void start_base(struct archiver *a)
 static void collect(struct archiver *a)
 {
     struct entry_queue *q = &a->queue;
+    /* a->collected is 0 while the archiver does not know where to continue. */
     while (a->collected != 0 && a->collected < a->c->applied && q->bytes < QUEUE_BYTES_MAX) {
         const struct log_entry *e = log_cache_get(&a->c->log, a->collected + 1);
         if (e == NULL) {
-            a->has_gap = true;
+            a->has_gap = true; /* Compaction has already removed the entry. */
             return;
         }
         if (q->count == q->cap) {
@@ -463,8 +471,8 @@ static void collect(struct archiver *a)
 }
 
 /* Returns true if the archive needs a new full backup (base), because the newest one is older than
- * a day or older than the retention period. The same limits apply if that backup's time is in the
- * future, which happens when the clock has been set back. */
+ * a day or older than the retention period. If the clock has been set back, that backup's time can
+ * be in the future. The time until then counts as its age. */
 static bool is_base_due(const struct archiver *a)
 {
     uint64_t now = a->c->env->ops->wall_ms(a->c->env), then = a->found.base_ms;
@@ -493,6 +501,8 @@ void archiver_run(struct cluster *c)
         start_job(a, run_scan, on_scanned);
     } else if (may_start_base &&
                (a->has_gap ? a->queue.count == 0 : now >= a->base_retry_ms && is_base_due(a))) {
+        /* After a gap in the log, a full backup starts as soon as the queued entries are written.
+         * Otherwise it starts when the periodic one is due. */
         start_base(a);
     } else if (a->queue.count > 0) {
         start_write(a);
@@ -536,6 +546,7 @@ void archiver_close(struct cluster *c)
     }
 }
 
+/* Reports how far the log has been archived, and the last error. */
 void cluster_archive_status(const struct cluster *c, struct archive_status *out)
 {
     const struct archiver *a = c->archiver;

@@ -71,7 +71,9 @@ static int open_part(struct backup_file *f, struct error *e)
         error_hint(e, "choose another name, or remove that file on the node");
         return ERR_CONFLICT;
     }
-    rc = rc == ERR_NOTFOUND ? ops->make_dir(f->c->env, f->dir, e) : rc;
+    if (rc == ERR_NOTFOUND) { /* The expected result: the name is not in use. */
+        rc = ops->make_dir(f->c->env, f->dir, e);
+    }
     return rc != 0 ? rc
                    : ops->file_open(f->c->env, f->part, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE,
                                     &f->file, e);
@@ -92,6 +94,7 @@ static void count_sibling(void *arg, const char *other)
 {
     struct siblings *s = arg;
     const char *a = s->name, *b = other;
+    /* Compare the names, treating any two digits as equal. */
     while (*a != 0 && (*a == *b || (isdigit((unsigned char)*a) && isdigit((unsigned char)*b)))) {
         a++;
         b++;
@@ -116,6 +119,7 @@ static void remove_oldest(const struct backup_file *f)
         struct siblings s = { .name = strrchr(f->path, '/') + 1 };
         error_clear(&e);
         int rc = env->ops->list_dir(env, f->dir, count_sibling, &s, &e);
+        /* Each pass removes one file. The new backup is never removed, even if it sorts first. */
         more = rc == 0 && s.count > f->keep && strcmp(s.oldest, s.name) != 0;
         if (more) {
             (void)snprintf(path, sizeof path, "%s/%s", f->dir, s.oldest);
@@ -149,7 +153,7 @@ static void run_job(struct env_job *job)
 {
     struct backup_file *f = job->arg;
     const struct env_ops *ops = f->c->env->ops;
-    if (f->status == 0 && f->at == 0) {
+    if (f->status == 0 && f->at == 0) { /* This is the first piece. */
         f->status = open_part(f, &f->error);
         if (f->status != 0) {
             f->file = NULL;
@@ -214,11 +218,12 @@ static void on_piece(void *arg, int status, const struct error *e, struct buf *b
     if (status != 0) {
         f->status = status;
         f->error = *e;
-        if (f->at == 0) {
+        if (f->at == 0) { /* Nothing has been written, so there is no file to remove. */
             end_backup(f, status, &f->error);
             return;
         }
     }
+    /* The callback f->name chooses the file name once the first piece has provided the header. */
     if (f->name != NULL && f->at == 0) {
         char name[FILE_NAME_BYTES_MAX];
         f->name(f->arg, cluster_backup_head(f->b), name);
@@ -236,9 +241,12 @@ static bool name_ok(struct span name)
     bool ok = name.len > 0 && name.len <= FILE_NAME_BYTES_MAX && name.data[0] != '.';
     for (size_t i = 0; ok && i < name.len; i++) {
         unsigned char ch = (unsigned char)name.data[i];
+        /* Reject spaces, control characters and path separators. */
         ok = ch > 0x20 && ch != 0x7f && ch != '/' && ch != '\\';
     }
-    return ok && !(name.len > 5 && memcmp(name.data + name.len - 5, ".part", 5) == 0);
+    const size_t suffix_len = sizeof ".part" - 1;
+    return ok && !(name.len > suffix_len &&
+                   memcmp(name.data + name.len - suffix_len, ".part", suffix_len) == 0);
 }
 
 static struct backup_file *backup_file_new(struct cluster *c, const char *dir,
@@ -267,6 +275,7 @@ void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct sp
 {
     struct error e;
     if (!name_ok(name)) {
+        /* The modulo keeps the printed length of a very long name small. */
         (void)error_set(&e, ERR_BADARG, "`%.*s` is not a valid file name", (int)(name.len % 1000),
                         name.data);
         error_hint(
@@ -290,5 +299,5 @@ void cluster_backup_into(struct cluster *c, const char *dir, cluster_backup_name
 {
     struct backup_file *f = backup_file_new(c, dir, cb, arg);
     f->name = name;
-    start_backup(f, true);
+    start_backup(f, /*local=*/true);
 }

@@ -1,6 +1,7 @@
 /* Streams a backup from the newest snapshot. A backup passes through these states:
  *
- * - PROVING: It waits for a read index, unless it is local.
+ * - PROVING: It waits for a log index that covers all acknowledged writes (the read index). A local
+ *   backup does not contact the leader, and uses this node's applied index instead.
  * - WAITING: It waits for a snapshot at that index or a later one.
  * - READING: Background jobs read the snapshot file, and add the backup's header and trailer.
  * - ENDED: The last piece or an error has been delivered.
@@ -71,8 +72,8 @@ static void backup_destroy(struct cluster_backup *b)
     mem_free(b);
 }
 
-/* Releases the backup's memory and returns true if cluster_backup_free() was called while a
- * callback or job was pending. Call this function when such a callback or job completes. */
+/* Marks the backup as no longer busy, after a callback or job has completed. If
+ * cluster_backup_free() was called in the meantime, it destroys the backup and returns true. */
 static bool destroy_if_freed(struct cluster_backup *b)
 {
     ASSERT(b->busy);
@@ -91,7 +92,7 @@ static void deliver_error(struct cluster_backup *b, int code, const struct error
     b->state = BACKUP_ENDED;
     b->cb = NULL;
     if (cb != NULL) {
-        cb(b->arg, code, e, &b->out, true);
+        cb(b->arg, code, e, &b->out, /*last=*/true);
     }
 }
 
@@ -113,6 +114,7 @@ static void fail_backup(struct cluster_backup *b, int code)
         error_hint(&e, "use another node");
         break;
     default:
+        /* If the node is not ready, this call stores that reason in `e` instead. */
         if (cluster_local_ready(b->c, &e) == 0) {
             (void)error_set(&e, code, "no snapshot can be written now (%s)", error_text(code));
             error_hint(&e, code == ERR_NOSPACE
@@ -142,7 +144,8 @@ static void put_backup_header(struct cluster_backup *b)
     buf_put(&b->out, head, sizeof head);
 }
 
-/* Replaces the piece in b->out with its encrypted form. */
+/* Replaces the piece in b->out with its encrypted form. The first piece also gets the file's
+ * header, and the last one is followed by an empty frame that marks the end. */
 static int encrypt_piece(struct cluster_backup *b, bool first)
 {
     struct buf plain = b->out;
@@ -206,6 +209,7 @@ static bool restart_with_new_snapshot(struct cluster_backup *b)
     if (!snapshot_unreadable(b->c, b->head.index, b->status, &b->error)) {
         return false;
     }
+    /* A backup cannot restart once some of its bytes have been delivered. */
     if (b->bytes > 0 || ++b->tries >= SNAPSHOT_ATTEMPTS_MAX) {
         error_hint(&b->error, "a new snapshot is being written; try again in a moment");
         return false;
@@ -300,6 +304,7 @@ static void on_snapshot(void *arg, int status)
         return;
     }
     b->tries++;
+    /* A cancelled snapshot is not a failure, because the backup can try again. */
     if ((status != 0 && status != ERR_CANCELED) || is_halted(b->c)) {
         fail_backup(b, status != 0 ? status : ERR_CANCELED);
     } else if (b->tries >= SNAPSHOT_ATTEMPTS_MAX) {
@@ -341,6 +346,8 @@ static int check_local(const struct cluster *c, struct error *e)
     return cluster_local_ready(c, e);
 }
 
+/* Creates a backup stream, or returns NULL if memory runs out. If `local` is true, the backup holds
+ * the state that this node has applied, and no leader is contacted. */
 struct cluster_backup *cluster_backup_new(struct cluster *c, bool local)
 {
     struct cluster_backup *b = mem_zalloc(sizeof *b);
@@ -367,7 +374,8 @@ void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *a
     b->busy = true;
     if (b->local) {
         struct error e;
-        cluster_defer_callback(b->c, begin_local, b, check_local(b->c, &e));
+        int status = check_local(b->c, &e);
+        cluster_defer_callback(b->c, begin_local, b, status);
     } else {
         cluster_read_index(b->c, on_index, b);
     }

@@ -1,7 +1,7 @@
 /* Creates backups on a running node, as a stream of bytes in the backup file format (see
  * docs/internals/storage-formats.md).
  *
- * * The node obtains a log index that covers all acknowledged writes, and takes a snapshot unless
+ * The node obtains a log index that covers all acknowledged writes, and takes a snapshot unless
  * an existing one includes that index. It then reads the snapshot file on a background thread and
  * returns it in pieces. A slow consumer only keeps that file open, and does not block the store. */
 #ifndef USHER_CLUSTER_BACKUP_STREAM_H

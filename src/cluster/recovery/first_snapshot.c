@@ -1,6 +1,6 @@
 /* Writes the first snapshot of a restored or recovered cluster.
  *
- * * The snapshot's log index is derived from the wall clock. Adding a fixed amount to the surviving
+ * The snapshot's log index is derived from the wall clock. Adding a fixed amount to the surviving
  * state's index instead would give the same index twice if one backup were restored twice. */
 #include "cluster/recovery/first_snapshot.h"
 
@@ -10,10 +10,10 @@
 #include "cluster/snapshot/cluster_snapshot.h"
 #include "raftio/journal/journal.h"
 
-/* The first log index of a restored cluster is the number of milliseconds since EPOCH_MS times this
- * factor. No cluster commits 50 entries per millisecond on average, so the result exceeds any index
- * of the old cluster. lua-cjson prints at most 14 digits exactly, and the indices stay within that
- * length until 2087. */
+/* The first log index of a restored cluster is (milliseconds since EPOCH_MS) * INDICES_PER_MS. No
+ * cluster commits 50 entries per millisecond on average, so the result exceeds any index of the old
+ * cluster. The factor is also small enough to keep indexes within 14 digits until 2087. That is the
+ * most that the JSON library lua-cjson prints exactly. */
 #define INDICES_PER_MS  50
 #define EPOCH_MS        UINT64_C(1704067200000) /* 2024-01-01 00:00 UTC. */
 /* A restored cluster's first log index normally comes from the clock. If that value is not above
@@ -24,12 +24,13 @@
 #define FIRST_INDEX_MAX (UINT64_C(1) << 47)
 
 /* Chooses the snapshot's log index, which is derived from the wall clock and is always above
- * `last`. */
-static int choose_index(struct env *env, uint64_t last, uint64_t *index, struct error *e)
+ * `old_last_index`, the last log index of the old cluster. */
+static int choose_index(struct env *env, uint64_t old_last_index, uint64_t *index, struct error *e)
 {
     uint64_t now = env->ops->wall_ms(env);
     uint64_t by_clock = now > EPOCH_MS ? (now - EPOCH_MS) * INDICES_PER_MS : 0;
-    *index = by_clock > last ? by_clock : last + FALLBACK_GAP;
+    /* If the clock gives too low an index, skip a fixed number of indexes instead. */
+    *index = by_clock > old_last_index ? by_clock : old_last_index + FALLBACK_GAP;
     if (by_clock > FIRST_INDEX_MAX) {
         error_set(e, ERR_CONFLICT, "this machine's clock is too far in the future");
         error_hint(e, "set the clock, then run the command again");

@@ -12,12 +12,17 @@
 
 #define MAGIC           "USHRFRM\0"
 #define VERSION         1
+#define VERSION_AT      8
 #define KIND_AT         12
 #define ENCRYPTED_AT    13
 #define SALT_AT         16
 #define KEY_CHECK_AT    48
 #define KEY_CHECK_BYTES 8
 #define CHECKSUM_AT     56
+
+/* Offsets in a frame's header, which starts with the 4-byte length of the frame's body. */
+#define LENGTH_SUM_AT 4
+#define BODY_SUM_AT   12
 
 static uint64_t get_u64(const uint8_t *p)
 {
@@ -70,13 +75,15 @@ void frame_file_close(struct frame_file *f)
 
 /* ---- Writing ---- */
 
+/* Starts a new frame file and appends its header to `out`. The first of `keys`, if there is one,
+ * encrypts the file. */
 int frame_file_create(struct frame_file *f, enum frame_file_kind kind, const char *const *keys,
                       const uint8_t salt[FRAME_FILE_SALT_BYTES], struct buf *out, struct error *e)
 {
     uint8_t check[KEY_BYTES] = { 0 };
     frame_file_close(f);
     memcpy(f->header, MAGIC, 8);
-    f->header[8] = VERSION;
+    f->header[VERSION_AT] = VERSION;
     f->header[KIND_AT] = (uint8_t)kind;
     f->header[ENCRYPTED_AT] = has_backup_key(keys);
     memcpy(f->header + SALT_AT, salt, FRAME_FILE_SALT_BYTES);
@@ -133,6 +140,7 @@ static int find_key(struct frame_file *f, const char *const *keys, struct error 
     return ERR_BADARG;
 }
 
+/* Validates the header of the frame file in `data`, and prepares `f` for reading its frames. */
 int frame_file_open(struct frame_file *f, enum frame_file_kind kind, const char *const *keys,
                     uint8_t *data, size_t len, struct error *e)
 {
@@ -141,11 +149,12 @@ int frame_file_open(struct frame_file *f, enum frame_file_kind kind, const char 
         get_u64(data + CHECKSUM_AT) != hash64(data, CHECKSUM_AT)) {
         return error_set(e, ERR_CORRUPT, "the header is damaged");
     }
-    if ((uint32_t)get_u64(data + 8) != VERSION) {
+    if ((uint32_t)get_u64(data + VERSION_AT) != VERSION) {
         error_set(e, ERR_BADARG, "this version of usher does not support the file's format");
         error_hint(e, "use the version of usher that wrote it, or a newer one");
         return ERR_BADARG;
     }
+    /* A backup uses this file format only if it is encrypted. */
     if (data[KIND_AT] != kind || (kind == FRAME_FILE_BACKUP && data[ENCRYPTED_AT] == 0)) {
         return error_set(e, ERR_BADARG, "the file is not %s",
                          kind == FRAME_FILE_BACKUP ? "a backup" : "a log file of an archive");
@@ -162,8 +171,8 @@ static bool has_frame_header(const struct frame_file *f, size_t at, uint64_t num
     if (f->len - at < FRAME_HEADER_BYTES) {
         return false;
     }
-    *len = (uint32_t)get_u64(f->data + at);
-    return get_u64(f->data + at + 4) == length_checksum(f, number, *len);
+    *len = (uint32_t)get_u64(f->data + at); /* The cast keeps only the first 4 bytes. */
+    return get_u64(f->data + at + LENGTH_SUM_AT) == length_checksum(f, number, *len);
 }
 
 /* Returns true if a valid frame header follows the invalid frame at f->at, which shows that the
@@ -172,6 +181,7 @@ static bool has_frame_header(const struct frame_file *f, size_t at, uint64_t num
 static bool has_later_frame(const struct frame_file *f)
 {
     for (size_t at = f->at + 1; at + FRAME_HEADER_BYTES <= f->len; at++) {
+        /* A header at this offset would start with a 4-byte length. */
         uint32_t len = (uint32_t)get_u64(f->data + at);
         bool plausible = len != 0 && len <= f->len - at - FRAME_HEADER_BYTES;
         for (uint64_t n = 1; plausible && n <= 256; n++) {
@@ -195,7 +205,9 @@ bool frame_file_next(struct frame_file *f, struct span *payload, struct error *e
     uint8_t *head = f->data + f->at;
     if (!has_frame_header(f, f->at, f->frames, &len) || len > INT32_MAX ||
         len > f->len - f->at - FRAME_HEADER_BYTES ||
-        get_u64(head + 12) != hash64_seed(head + FRAME_HEADER_BYTES, len, get_u64(head + 4))) {
+        get_u64(head + BODY_SUM_AT) !=
+            hash64_seed(head + FRAME_HEADER_BYTES, len, get_u64(head + LENGTH_SUM_AT))) {
+        /* An invalid frame at the end is an interrupted (torn) write, and not damage. */
         f->torn = !has_later_frame(f);
         if (!f->torn) {
             error_set(e, ERR_CORRUPT, "the file is damaged at byte %zu", f->at);
@@ -203,32 +215,34 @@ bool frame_file_next(struct frame_file *f, struct span *payload, struct error *e
         return false;
     }
     uint8_t *body = head + FRAME_HEADER_BYTES;
-    size_t tag = f->header[ENCRYPTED_AT] != 0 ? MAC_BYTES : 0;
-    if (len < tag || (f->cipher != NULL && frame_cipher_open(f->cipher, header_span(f), body,
-                                                             len - tag, body) == NULL)) {
+    size_t mac_len = f->header[ENCRYPTED_AT] != 0 ? MAC_BYTES : 0;
+    if (len < mac_len || (f->cipher != NULL && frame_cipher_open(f->cipher, header_span(f), body,
+                                                                 len - mac_len, body) == NULL)) {
         error_set(e, ERR_CORRUPT, "the data at byte %zu was altered after it was encrypted", f->at);
         return false;
     }
-    *payload = span_make((const char *)body, len - tag);
+    *payload = span_make((const char *)body, len - mac_len);
     f->at += FRAME_HEADER_BYTES + (size_t)len;
     f->frames++;
     return true;
 }
 
+/* Replaces the encrypted backup in `file` with its decrypted contents. */
 int frame_file_decrypt_backup(struct buf *file, const char *const *keys, struct error *e)
 {
     struct frame_file f = { 0 };
     struct span payload;
     bool ended = false;
     int rc = frame_file_open(&f, FRAME_FILE_BACKUP, keys, file->data, file->len, e);
-    file->len = 0;
+    file->len = 0; /* The decrypted payloads are moved to the start of the same buffer. */
     while (rc == 0 && !ended && frame_file_next(&f, &payload, e)) {
         memmove(file->data + file->len, payload.data, payload.len);
         file->len += payload.len;
         ended = payload.len == 0;
     }
     rc = rc != 0 ? rc : e->code;
-    if (rc == 0 && (!ended || f.at != f.len)) { /* Invariant FF3. */
+    /* A complete backup ends with an empty frame, and nothing follows that (invariant FF3). */
+    if (rc == 0 && (!ended || f.at != f.len)) {
         rc = error_set(e, ERR_CORRUPT, "the file is truncated or damaged at byte %zu", f.at);
     }
     frame_file_close(&f);
@@ -246,6 +260,7 @@ int read_whole_file(struct env *env, const char *path, size_t bytes_max, struct 
     }
     rc = env->ops->file_size(file, &size, e);
     size = size < bytes_max ? size : bytes_max;
+    /* With the extra byte, out->data is not NULL even for an empty file. */
     if (rc == 0 && !buf_reserve(out, size + 1)) {
         rc = error_set(e, ERR_NOMEM, "out of memory");
     }

@@ -58,17 +58,20 @@ static int load_snapshot(struct journal_inspection *in, const struct inspected_s
     uint8_t *piece = mem_alloc(SNAPSHOT_CHUNK_BYTES);
     struct span conf;
     uint64_t conf_index;
-    size_t got = 1;
+    size_t got = 1; /* Size of the last piece read. It is 0 at the end of the file. */
     int rc = loader == NULL || piece == NULL ? error_set(e, ERR_NOMEM, "out of memory")
                                              : journal_inspect_snapshot(in, s, &r, &meta, e);
-    rc = rc != 0 ? rc
-                 : snapshot_meta_get(span_make((char *)meta.data, meta.len), &conf_index, &conf, e);
+    if (rc == 0) {
+        rc = snapshot_meta_get(span_make((char *)meta.data, meta.len), &conf_index, &conf, e);
+    }
     if (rc == 0 && conf_out != NULL) {
         store_conf(conf_out, conf_index, conf.data, conf.len);
     }
     while (rc == 0 && got > 0) {
         rc = journal_snapshot_read(r, piece, SNAPSHOT_CHUNK_BYTES, &got, e);
-        rc = rc != 0 || got == 0 ? rc : store_load_feed(loader, piece, got, e);
+        if (rc == 0 && got > 0) {
+            rc = store_load_feed(loader, piece, got, e);
+        }
     }
     if (rc == 0) {
         rc = store_load_end(loader, store, e);
@@ -138,8 +141,9 @@ static int compare_snapshot(struct journal_inspection *in, const struct cluster_
 }
 
 /* Loads the state from which the log is replayed. That is an empty store if the log starts at entry
- * 1, and otherwise the oldest intact snapshot that the log continues from. in->snapshots[*next] is
- * then the first snapshot that is newer than the loaded state. */
+ * 1, or if there is a log but no snapshot. Otherwise it is the oldest intact snapshot that the log
+ * continues from. in->snapshots[*next] is then the first snapshot that is newer than the loaded
+ * state. */
 static int load_starting_state(struct journal_inspection *in, struct cluster_inspection *out,
                                size_t *next, struct error *e)
 {
@@ -168,15 +172,17 @@ int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *ou
     struct error local = { 0 };
     e = e != NULL ? e : &local;
     *out = (struct cluster_inspection){ 0 };
-    size_t next;
-    int rc = load_starting_state(in, out, &next, e);
+    size_t next_snapshot;
+    int rc = load_starting_state(in, out, &next_snapshot, e);
     bool replaying = rc == 0 && out->store != NULL;
     for (size_t i = 0; i < rec->entries_count && replaying && rc == 0; i++) {
         uint64_t index = rec->first_index + i;
+        /* Skip the entries that the starting snapshot already includes. */
         replaying = index <= out->index || replay_entry(in, out, index, &rec->entries[i]);
-        while (replaying && rc == 0 && next < in->snapshots_count &&
-               in->snapshots[next].index <= index) {
-            const struct inspected_snapshot *s = &in->snapshots[next++];
+        /* If an intact snapshot ends at this entry, compare the state with it. */
+        while (replaying && rc == 0 && next_snapshot < in->snapshots_count &&
+               in->snapshots[next_snapshot].index <= index) {
+            const struct inspected_snapshot *s = &in->snapshots[next_snapshot++];
             rc = s->whole && s->index == index ? compare_snapshot(in, out, s, e) : 0;
         }
     }

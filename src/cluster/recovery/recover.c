@@ -53,19 +53,19 @@ static int read_members(const struct cluster_inspection *state, struct recover_f
         error_hint(e, "there is nothing to recover here; restore a backup: `usher restore FILE`");
         return ERR_NOTREADY;
     }
-    bool self = false;
+    bool found_self = false;
     for (unsigned i = 0; i < conf.n && i < CLUSTER_MEMBERS_MAX; i++) {
         struct recover_member *m = &out->members[out->members_count++];
         m->node_id = conf.servers[i].id;
         m->voter = conf.servers[i].role == RAFT_VOTER;
         m->self = m->node_id == out->node_id;
-        self = self || m->self;
+        found_self = found_self || m->self;
         out->voters += m->voter;
         (void)snprintf(m->address, sizeof m->address, "%s", conf.servers[i].address);
     }
     raft_configuration_close(&conf);
     out->quorum = out->voters / 2 + 1;
-    if (!self) {
+    if (!found_self) {
         error_set(e, ERR_NOTREADY,
                   "this node was removed from the cluster (entry %llu); its data ends there",
                   (unsigned long long)state->conf_index);
@@ -181,12 +181,17 @@ static int write_all(struct env *env, struct recover_write *w, const struct reco
         store == NULL || store_digest(store) != f->digest) {
         return error_set(e, ERR_CONFLICT, "the directory changed after it was inspected");
     }
-    term = (rec->term > term ? rec->term : term) + 1; /* Invariant RC2. */
+    /* The new term is higher than any term that this node has seen (invariant RC2). */
+    term = (rec->term > term ? rec->term : term) + 1;
     struct journal_identity id = rec->identity;
     do {
         env->ops->random(env, &id.cluster_id, sizeof id.cluster_id);
     } while (id.cluster_id == 0 || id.cluster_id == f->cluster_id);
-    const struct first_snapshot first = { store, index, term, f->node_id, f->address };
+    const struct first_snapshot first = { .store = store,
+                                          .last_index = index,
+                                          .term = term,
+                                          .node_id = f->node_id,
+                                          .address = f->address };
     int rc = journal_set_vote_now(w->journal, term, f->node_id, e);
     rc = rc != 0 ? rc : journal_set_identity(w->journal, &id, e);
     rc = rc != 0 ? rc : first_snapshot_write(env, w->journal, &first, &w->result->index, e);

@@ -1,7 +1,7 @@
 /* Turns a surviving node's data directory into a cluster of one, after a majority has been lost.
  * This works offline.
  *
- * * recover_inspect() only reads the directory. recover_write() replaces the log with a snapshot
+ * recover_inspect() only reads the directory. recover_write() replaces the log with a snapshot
  * that has this node as its only member, in a new term. It also assigns a new cluster ID, so that
  * old members that come back belong to a different cluster and cannot affect this node. */
 #ifndef USHER_CLUSTER_RECOVER_H

@@ -13,7 +13,9 @@
 void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out)
 {
     struct snapshot_id id = replay_window_find(c, index);
-    *out = (struct cluster_replay){ id.index, id.term, c->applied };
+    *out = (struct cluster_replay){ .snapshot_index = id.index,
+                                    .snapshot_term = id.term,
+                                    .commit = c->applied };
 }
 
 /* Appends the committed command entries that follow log index *at to `out`, and advances *at. It
@@ -64,13 +66,15 @@ static int load_snapshot(struct state_job *s, struct store_loader *loader, uint8
     struct journal_snapshot_reader *r = NULL;
     struct buf meta = BUF_INIT;
     uint64_t total;
-    size_t got = 1;
+    size_t got = 1; /* Size of the last piece read. It is 0 at the end of the file. */
     int rc = journal_snapshot_open(s->c->journal, s->from.snapshot_index, s->from.snapshot_term, &r,
                                    &meta, &total, &s->error);
     while (rc == 0 && got > 0) {
         s->c->env->ops->rest(s->c->env, &s->job);
         rc = journal_snapshot_read(r, piece, PIECE_BYTES, &got, &s->error);
-        rc = rc != 0 || got == 0 ? rc : store_load_feed(loader, piece, got, &s->error);
+        if (rc == 0 && got > 0) {
+            rc = store_load_feed(loader, piece, got, &s->error);
+        }
     }
     if (r != NULL) {
         journal_snapshot_close(r);
@@ -155,7 +159,7 @@ struct replay_reader *replay_reader_new(const struct cluster_replay *r)
  * completes. */
 void replay_reader_free(struct replay_reader *r)
 {
-    if (r != NULL && r->c != NULL) {
+    if (r != NULL && r->c != NULL) { /* r->c is set only while a read is pending. */
         r->freed = true;
     } else if (r != NULL) {
         journal_snapshot_close(r->file);
@@ -187,8 +191,8 @@ static void on_part_read(struct env_job *job)
     struct cluster *c = r->c;
     c->jobs--;
     r->cb(r->arg, span_make(r->part, r->len), &r->error);
-    r->c = NULL;
-    if (r->freed) {
+    r->c = NULL;    /* Marks the reader as idle, so that it can be freed. */
+    if (r->freed) { /* The owner called replay_reader_free() during the read. */
         replay_reader_free(r);
     }
     cluster_wake(c);

@@ -33,11 +33,13 @@ static int load_store(struct backup_reader *r, struct store **out, struct error 
 {
     struct store_loader *loader = store_load_begin();
     uint8_t *piece = mem_alloc(SNAPSHOT_CHUNK_BYTES);
-    size_t got = 1;
+    size_t got = 1; /* Size of the last piece read. It is 0 at the end of the backup. */
     int rc = loader == NULL || piece == NULL ? error_set(e, ERR_NOMEM, "out of memory") : 0;
     while (rc == 0 && got > 0) {
         rc = backup_read(r, piece, SNAPSHOT_CHUNK_BYTES, &got, e);
-        rc = rc != 0 || got == 0 ? rc : store_load_feed(loader, piece, got, e);
+        if (rc == 0 && got > 0) {
+            rc = store_load_feed(loader, piece, got, e);
+        }
     }
     mem_free(piece);
     if (rc == 0) {
@@ -77,6 +79,7 @@ static int check_backup(const char *file, struct store *s, struct restore_result
 static int decrypt_backup(struct env *env, const char *file, const char *const *keys,
                           struct buf *plain, struct error *e)
 {
+    /* Read only the header first, to find out whether the file is encrypted. */
     int rc = read_whole_file(env, file, FRAME_FILE_HEADER_BYTES, plain, e);
     bool encrypted = rc == 0 && frame_file_detect(plain->data, plain->len);
     buf_free(plain);
@@ -111,12 +114,15 @@ int restore_load(struct env *env, const char *file, const char *const *keys,
         error_prefix(e, "%s", file);
         error_hint(e, "use another copy of the file, or an older backup; nothing was changed");
     }
-    rc = rc != 0 || !readable ? rc : check_backup(file, *store, result, e);
+    if (rc == 0 && readable) {
+        rc = check_backup(file, *store, result, e);
+    }
     backup_close(r);
     buf_free(&plain);
     return rc;
 }
 
+/* Verifies a backup file as far as that is possible without a key. */
 int restore_verify(struct env *env, const char *file, struct restore_result *result,
                    struct error *e)
 {
@@ -141,7 +147,11 @@ static int check_empty(struct env *env, const char *dir, struct error *e)
     size_t names = 0;
     struct error why = { 0 };
     if (env->ops->list_dir(env, dir, count_name, &names, &why) != 0) {
-        return why.code == ERR_NOTFOUND ? 0 : (*e = why, why.code);
+        if (why.code == ERR_NOTFOUND) {
+            return 0;
+        }
+        *e = why;
+        return why.code;
     }
     if (names == 0) {
         return 0;
@@ -181,12 +191,18 @@ static int fill_directory(struct restore *restore, struct store *store, const ch
 {
     const struct backup_head *h = &result->head;
     uint64_t last = result->last_index > h->index ? result->last_index : h->index;
-    const struct first_snapshot first = { store, last + 1, h->term, id->node_id, address };
+    /* pause_jobs() uses one more log index. */
+    const struct first_snapshot first = { .store = store,
+                                          .last_index = last + 1,
+                                          .term = h->term,
+                                          .node_id = id->node_id,
+                                          .address = address };
     int rc = pause_jobs(store, result, e);
     rc = rc != 0 ? rc
                  : first_snapshot_write(restore->env, restore->journal, &first,
                                         &result->first_index, e);
     rc = rc != 0 ? rc : journal_set_vote_now(restore->journal, h->term, id->node_id, e);
+    /* Choose a random cluster ID that differs from the old cluster's. */
     while (id->cluster_id == 0 || id->cluster_id == h->cluster_id) {
         restore->env->ops->random(restore->env, &id->cluster_id, sizeof id->cluster_id);
     }
@@ -220,6 +236,7 @@ static struct restore *restore_new(struct env *env, const char *dir)
 {
     struct restore *restore = mem_must_alloc(sizeof *restore);
     *restore = (struct restore){ .env = env, .dir = mem_must_strndup(dir, strlen(dir)) };
+    /* Remove trailing slashes. */
     for (size_t n = strlen(restore->dir); n > 1 && restore->dir[n - 1] == '/'; n--) {
         restore->dir[n - 1] = '\0';
     }
@@ -265,6 +282,7 @@ static int create_temp_journal(struct restore *restore, struct journal_recovery 
     return rc;
 }
 
+/* Checks that both `dir` and the temporary directory DIR.restoring are empty or absent. */
 int restore_check_directory(struct env *env, const char *dir, struct error *e)
 {
     struct restore *restore = restore_new(env, dir);
@@ -303,6 +321,7 @@ int restore_write(struct env *env, struct store *store, const char *dir, const c
 static int sync_parent(struct restore *restore, struct error *e)
 {
     const char *slash = strrchr(restore->dir, '/'), *name = slash == NULL ? "." : restore->dir;
+    /* The length is 1 if the parent is "." or "/". */
     size_t len = slash == NULL || slash == restore->dir ? 1 : (size_t)(slash - restore->dir);
     char *parent = mem_strndup(name, len);
     int rc = parent == NULL ? error_set(e, ERR_NOMEM, "out of memory")

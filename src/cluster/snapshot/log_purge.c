@@ -25,6 +25,7 @@ static void on_deleted(void *arg, int status)
     struct cluster *c = arg;
     struct log_purge *p = &c->snapshot_state->purge;
     p->waiting = false;
+    /* After a failure, go back to the step that starts the deletion. */
     p->step = status == 0 ? PURGE_DONE : PURGE_SNAPSHOT;
     p->retry_ms = status == 0 ? 0 : now_ms(c) + RETRY_MS;
 }
@@ -38,6 +39,8 @@ static bool is_compacted(const struct cluster *c)
     return c->log.snapshot_index >= boundary && c->log.first >= boundary;
 }
 
+/* Returns true if a purge is waiting for a snapshot, and the entries that the snapshot must cover
+ * (up to p->boundary) have been applied. */
 bool purge_wants_snapshot(const struct cluster *c)
 {
     const struct log_purge *p = &c->snapshot_state->purge;
@@ -63,8 +66,9 @@ bool cluster_purge(struct cluster *c, uint64_t index)
         p->waiting = true;
         journal_new_segment(c->journal, on_new_segment, c);
     } else if (p->step == PURGE_SNAPSHOT && !is_compacted(c)) {
-        cluster_schedule(c);
+        cluster_schedule(c); /* The work loop takes the snapshot that the purge is waiting for. */
     } else if (p->step == PURGE_SNAPSHOT && now_ms(c) >= p->retry_ms) {
+        /* Delete the files now, including the older snapshots that were kept for replays. */
         c->snapshot_state->older_count = 0;
         p->waiting = true;
         journal_compact(c->journal, p->boundary + 1);

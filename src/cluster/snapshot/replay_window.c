@@ -2,9 +2,9 @@
  * replayed after a new snapshot has been written. Requests stay available for the period
  * replay_window_ms, which is called the replay window.
  *
- * Two older snapshots are enough, however often snapshots are taken. Replays start from the first,
- * which was taken before the window began. Once the second is older than the window too, it takes
- * the place of the first. Index 0 stands for the empty state of a new cluster, which needs no
+ * Two older snapshots are enough, however often snapshots are taken. Replays start from the older
+ * of the two, which was taken before the window began. Once the newer one also precedes the window,
+ * it replaces the older one. Index 0 stands for the empty state of a new cluster, which needs no
  * file. */
 #include <raft.h>
 #include <stdlib.h>
@@ -32,6 +32,7 @@ uint64_t cluster_replay_bytes(const struct cluster *c)
 static bool log_follows(const struct cluster *c, struct snapshot_id id)
 {
     const struct log_entry *e = log_cache_get(&c->log, id.index);
+    /* The log must contain the snapshot's last entry, or start right after it. */
     return e != NULL ? e->term == id.term : id.index + 1 == c->log.first;
 }
 
@@ -41,6 +42,7 @@ static bool log_follows(const struct cluster *c, struct snapshot_id id)
 static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
 {
     uint64_t bytes = 0, bytes_max = cluster_replay_bytes(c);
+    /* Move `last` backward until the size limit or the start of the log is reached. */
     for (const struct log_entry *e; (e = log_cache_get(&c->log, last)) != NULL; last--) {
         bytes += e->len;
         if (bytes > bytes_max) {
@@ -54,6 +56,7 @@ static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
  * longer needs to be available for replay. */
 static bool precedes_window(const struct cluster *c, uint64_t index)
 {
+    /* Search backward for the newest entry that has a timestamp. Earlier entries are not newer. */
     for (const struct log_entry *e; (e = log_cache_get(&c->log, index)) != NULL; index--) {
         struct reader r;
         struct entry_head head;
@@ -65,6 +68,7 @@ static bool precedes_window(const struct cluster *c, uint64_t index)
     return true;
 }
 
+/* Orders snapshots by ascending log index, for qsort(). */
 static int compare_indexes(const void *a, const void *b)
 {
     const struct snapshot_id *x = a, *y = b;
@@ -85,6 +89,8 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
         uint64_t lowest = lowest_index_that_fits(c, newest);
         qsort(ids, count, sizeof *ids, compare_indexes);
         for (size_t i = 0; i < count && ids[i].index < newest; i++) {
+            /* Skip a snapshot that needs too much log, must be purged, is no longer followed by log
+             * entries, or is a duplicate. */
             if (ids[i].index < lowest || ids[i].index < state->purge.boundary ||
                 !log_follows(c, ids[i]) || (i > 0 && ids[i].index == ids[i - 1].index)) {
                 continue;
@@ -119,12 +125,13 @@ void replay_window_open(struct cluster *c, const struct journal_recovery *rec)
 void replay_window_advance(struct cluster *c, uint64_t index)
 {
     struct snapshot_state *state = c->snapshot_state;
+    /* The candidates are the newest snapshot in ids[0], followed by the older ones. */
     struct snapshot_id ids[JOURNAL_OLDER_SNAPSHOTS + 1] = { { c->log.snapshot_index,
                                                               c->log.snapshot_term } };
     for (size_t i = 0; i < state->older_count; i++) {
         ids[i + 1] = state->older[i];
     }
-    size_t unusable = snapshot_is_damaged(c) ? 1 : 0;
+    size_t unusable = snapshot_is_damaged(c) ? 1 : 0; /* Skips ids[0] if it is damaged. */
     choose_snapshots(c, ids + unusable, state->older_count + 1 - unusable, index);
     state->began_ms = now_ms(c);
 }

@@ -62,7 +62,8 @@ struct snapshot_receiving {
     struct store *loaded;
     struct received_chunk queue[CHUNKS_MAX];
     unsigned queued;
-    /* Bytes received, and bytes that have been both written and loaded. */
+    /* `expected` is the offset of the next chunk, which equals the number of bytes received.
+     * `processed` counts the bytes that have been both written and loaded. */
     uint64_t expected, processed;
     struct env_job job;
     struct buf feed; /* The loader's copy of the current chunk. */
@@ -106,7 +107,7 @@ static void send_ack(struct snapshot_receiving *r, enum snap_ack state)
     r->ack_sent_ms = now_ms(r->c);
     if (p != NULL) {
         struct buf b = BUF_INIT;
-        wire_put_words(&b, WIRE_SNAP_ACK, 3, r->transfer, r->processed, state);
+        wire_put_words(&b, WIRE_SNAP_ACK, /*n=*/3, r->transfer, r->processed, state);
         peer_send(r->c, p, &b);
     }
 }
@@ -164,7 +165,7 @@ static void pass_snapshot_to_raft(struct cluster *c, struct snapshot_receiving *
     event.receive.message = &m;
     driver_must_step(c, &event, "snapshot");
     if (c->installing) {
-        r->loaded = NULL; /* on_restarted() will install the loaded store. */
+        r->loaded = NULL; /* libraft accepted the snapshot, and on_restarted() will install it. */
     } else {
         c->snapshot_state->install_store = NULL; /* libraft does not need the snapshot. */
     }
@@ -236,7 +237,7 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
         apply_set_conf(c, meta->configuration_index, b.base, b.len);
         raft_free(b.base);
     } else {
-        cluster_fail(c, true, ERR_NOMEM, "out of memory");
+        cluster_fail(c, /*stop_process=*/true, ERR_NOMEM, "out of memory");
     }
     log_cache_restart(&c->log, meta->index, meta->term);
     appends_invalidate(c);
@@ -315,7 +316,7 @@ static void on_feed_done(struct env_job *job)
 {
     struct snapshot_receiving *r = job->arg;
     r->feeding = false;
-    if (r->feed.failed) {
+    if (r->feed.failed) { /* The job reports a failure through this flag. */
         r->status = r->error.code != 0 ? r->error.code : ERR_CORRUPT;
         r->feed.failed = false;
     }
@@ -344,7 +345,7 @@ static void process_next_chunk(struct snapshot_receiving *r)
     r->queued--;
     memmove(r->queue, r->queue + 1, r->queued * sizeof r->queue[0]);
     buf_clear(&r->feed);
-    if (chunk.last) {
+    if (chunk.last) { /* This chunk only marks the end, and has no data to write. */
         buf_free(&chunk.bytes);
         r->ending = true;
         start_feed(r);
@@ -358,7 +359,7 @@ static void process_next_chunk(struct snapshot_receiving *r)
         return;
     }
     r->writing = true;
-    r->c->jobs++;
+    r->c->jobs++; /* Counts the write. start_feed() counts its own job. */
     start_feed(r);
     journal_snapshot_write(r->writer, &chunk.bytes, on_written, r);
 }
@@ -376,6 +377,8 @@ void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct re
         return;
     }
     r->heard_ms = now_ms(c);
+    /* The chunk must be the next one and fit into the queue. The last chunk must be empty, and any
+     * other must have 1 to SNAPSHOT_CHUNK_BYTES bytes. */
     if (offset != r->expected || r->queued == CHUNKS_MAX || (last && len > 0) ||
         (!last && (len == 0 || len > SNAPSHOT_CHUNK_BYTES))) {
         fail_transfer(r, "a chunk is missing");
@@ -402,11 +405,12 @@ void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
     struct snapshot_state *state = c->snapshot_state;
     uint64_t conf_index;
     struct span conf;
+    /* s->raft_term is the sender's current term, and s->index is the snapshot's last entry. */
     if (!raft_is_running(c) || c->installing || s->raft_term < c->raft.current_term ||
         s->index <= c->log.snapshot_index ||
         snapshot_meta_get(s->meta, &conf_index, &conf, NULL) != 0) {
         struct buf b = BUF_INIT;
-        wire_put_words(&b, WIRE_SNAP_ACK, 3, s->transfer, 0, SNAP_FAILED);
+        wire_put_words(&b, WIRE_SNAP_ACK, /*n=*/3, s->transfer, 0, SNAP_FAILED);
         peer_send(c, p, &b);
         return;
     }

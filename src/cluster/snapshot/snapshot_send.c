@@ -60,6 +60,7 @@ static void send_free(struct snapshot_sending *s)
     mem_free(s);
 }
 
+/* Ends the snapshot transfer to `p`, if there is one. Logs `why` unless it is NULL. */
 void snapshot_send_abort(struct cluster_peer *p, const char *why)
 {
     struct snapshot_sending *s = p->send;
@@ -70,7 +71,7 @@ void snapshot_send_abort(struct cluster_peer *p, const char *why)
     if (why != NULL) {
         log_info("stopped sending the snapshot to %s: %s", p->address, why);
     }
-    s->peer = NULL;
+    s->peer = NULL; /* If the background job is running, on_job_done() sees this and frees `s`. */
     if (!s->busy) {
         send_free(s);
     }
@@ -134,8 +135,8 @@ static void read_chunk(struct snapshot_sending *s)
     buf_put_u8(&s->chunk, WIRE_SNAP_CHUNK);
     buf_put_u64(&s->chunk, s->transfer);
     buf_put_u64(&s->chunk, s->offset);
-    size_t last_at = s->chunk.len, got = 0;
-    buf_put_u8(&s->chunk, 0);
+    size_t end_flag_at = s->chunk.len, got = 0;
+    buf_put_u8(&s->chunk, 0); /* The end-of-file flag, which is filled in after the read. */
     if (!buf_reserve(&s->chunk, SNAPSHOT_CHUNK_BYTES)) {
         s->status = error_set(&s->error, ERR_NOMEM, "out of memory");
         return;
@@ -144,7 +145,7 @@ static void read_chunk(struct snapshot_sending *s)
                                       &got, &s->error);
     s->chunk.len += got;
     s->end = got == 0;
-    s->chunk.data[last_at] = s->end ? 1 : 0;
+    s->chunk.data[end_flag_at] = s->end ? 1 : 0;
 }
 
 /* Opens the snapshot file on the first run, and reads one chunk on each later run. It runs on a
@@ -185,7 +186,8 @@ static void send_begin(struct snapshot_sending *s)
 static void on_unreadable(struct snapshot_sending *s)
 {
     struct cluster *c = s->c;
-    if (!snapshot_unreadable(c, s->index, s->status, &s->error)) {
+    bool damaged = snapshot_unreadable(c, s->index, s->status, &s->error);
+    if (!damaged) {
         if (log_allowed(&c->snapshot_state->send_log, now_ms(c), SEND_LOG_MS)) {
             log_error("the snapshot of entry %llu cannot be read now: %s",
                       (unsigned long long)s->index, s->error.message);
@@ -205,7 +207,7 @@ static void on_job_done(struct env_job *job)
      * disk is not blamed on the follower. */
     s->heard_ms = now_ms(c);
     c->jobs--;
-    if (s->peer == NULL) {
+    if (s->peer == NULL) { /* The transfer was aborted while the job was running. */
         send_free(s);
     } else if (s->status != 0) {
         on_unreadable(s);
@@ -223,8 +225,8 @@ static void on_job_done(struct env_job *job)
     cluster_wake(c);
 }
 
-/* Starts reading the next chunk of the snapshot on a background thread, unless WINDOW chunks are
- * still unacknowledged. */
+/* Starts reading the next chunk of the snapshot on a background thread, unless a read is running,
+ * the whole file has been read, or WINDOW chunks are still unacknowledged. */
 static void start_job(struct snapshot_sending *s)
 {
     if (s->busy || s->end || s->offset - s->acked >= (uint64_t)WINDOW * SNAPSHOT_CHUNK_BYTES) {
@@ -283,7 +285,7 @@ void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t trans
         start_job(s);
     } else if (state == SNAP_DONE) {
         snapshot_send_reset_backoff(p);
-        snapshot_send_abort(p, NULL);
+        snapshot_send_abort(p, NULL); /* The transfer has succeeded. This only frees its state. */
     } else {
         bool should_log = log_allowed(&p->rejected_log, now_ms(c), SEND_LOG_MS);
         snapshot_send_abort(p, should_log ? "the follower rejected it" : NULL);

@@ -96,7 +96,9 @@ static void taking_free(struct snapshot_taking *s)
  * past requests. */
 static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
 {
-    uint64_t keep = trigger_bytes(c) / 8, bytes = 0, at = index;
+    uint64_t keep = trigger_bytes(c) / 8, bytes = 0;
+    /* `at` is the oldest entry to keep. It moves back until `keep` bytes are covered. */
+    uint64_t at = index;
     if (keep < TRAILING_BYTES_MIN && c->o.snapshot_bytes == 0) {
         keep = TRAILING_BYTES_MIN;
     }
@@ -109,6 +111,7 @@ static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
         at--;
     }
     const struct snapshot_state *state = c->snapshot_state;
+    /* Replays need all entries after the oldest snapshot that is kept. */
     uint64_t drop =
         state->older_count > 0 && state->older[0].index < at ? state->older[0].index : at - 1;
     /* Old entries are normally kept for lagging followers and for replaying requests. A purge,
@@ -141,10 +144,12 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
         snapshot_meta_get(span_make((char *)s->meta.data, s->meta.len), &conf_index, &conf, NULL);
     struct raft_buffer b = { (void *)(uintptr_t)conf.data, conf.len };
     if (rv != 0 || raft_configuration_decode(&b, &m->configuration) != 0) {
-        cluster_fail(c, true, ERR_INTERNAL, "the snapshot's own header cannot be read");
+        cluster_fail(c, /*stop_process=*/true, ERR_INTERNAL,
+                     "the snapshot's own header cannot be read");
         return;
     }
     m->configuration_index = conf_index;
+    /* `trailing` is the number of entries up to the snapshot's index that stay in the log. */
     event.snapshot.trailing = (unsigned)(s->index - drop);
     driver_must_step(c, &event, "snapshot"); /* libraft takes ownership of the configuration. */
     pacing_flush(c);
@@ -274,7 +279,7 @@ static int begin_snapshot(struct cluster *c)
     }
     s->c = c;
     s->index = c->applied;
-    s->term = log_cache_term(&c->log, c->applied); /* Invariant SN1. */
+    s->term = log_cache_term(&c->log, c->applied);
     snapshot_meta_put(&s->meta, c->conf_index, c->conf.data, c->conf.len);
     ASSERT(s->term != 0);
     if (s->meta.failed || store_snapshot_begin(c->store, &s->snap, &e) != 0) {
@@ -316,6 +321,8 @@ void snapshot_abandon(struct cluster *c)
  * compact the log further. */
 static bool can_begin(const struct cluster *c)
 {
+    /* The state must match the log, and no batch may be open. The snapshot also needs a Raft
+     * configuration and the term of the last applied entry. */
     return raft_is_running(c) && !c->installing && c->snapshot_state->taking == NULL &&
            !batch_is_open(c) && mismatch_index(c) == 0 && c->conf.len > 0 &&
            (c->applied > c->log.snapshot_index || snapshot_is_damaged(c) ||
@@ -350,14 +357,14 @@ bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const st
 void snapshot_run(struct cluster *c)
 {
     struct snapshot_state *state = c->snapshot_state;
-    uint64_t trigger = trigger_bytes(c);
+    uint64_t log_bytes_limit = trigger_bytes(c);
     if (snapshot_send_active(c)) {
         /* Postpone compaction, because the follower that is receiving a snapshot will need the
          * entries after it (invariant SN3). */
-        trigger *= 4;
+        log_bytes_limit *= 4;
     }
     bool rewrite = snapshot_is_damaged(c) && now_ms(c) >= state->rewrite_retry_ms;
-    bool outdated = bytes_since_snapshot(c) >= trigger || replay_window_wants_snapshot(c) ||
+    bool outdated = bytes_since_snapshot(c) >= log_bytes_limit || replay_window_wants_snapshot(c) ||
                     purge_wants_snapshot(c);
     bool due = outdated && now_ms(c) >= state->auto_retry_ms;
     bool wanted = state->waiters != NULL || due || rewrite;
@@ -366,6 +373,7 @@ void snapshot_run(struct cluster *c)
     }
     if (!can_begin(c)) {
         if (state->waiters != NULL && has_cluster(c) && !c->installing) {
+            /* The request succeeds if the existing snapshot already has the latest state. */
             complete_waiters(c, c->applied == c->log.snapshot_index ? 0 : ERR_NOTREADY);
         }
         return;
@@ -403,7 +411,7 @@ static int load_store_from_snapshot(struct cluster *c, struct journal_snapshot_r
     struct store_loader *loader = store_load_begin();
     uint8_t *chunk = mem_alloc(SNAPSHOT_CHUNK_BYTES);
     int rv = loader != NULL && chunk != NULL ? 0 : error_set(e, ERR_NOMEM, "out of memory");
-    size_t got = 1;
+    size_t got = 1; /* Size of the last chunk read. It is 0 at the end of the file. */
     while (rv == 0 && got > 0) {
         rv = journal_snapshot_read(r, chunk, SNAPSHOT_CHUNK_BYTES, &got, e);
         if (rv == 0 && got > 0) {

@@ -23,12 +23,12 @@ static struct log_payload *payload_new(void *base, bool of_raft)
     return p;
 }
 
-struct log_payload *payload_of_raft(void *base) { return payload_new(base, true); }
+struct log_payload *payload_of_raft(void *base) { return payload_new(base, /*of_raft=*/true); }
 
 /* Moves the memory of `b` into a new reference-counted payload, and leaves `b` empty. */
 struct log_payload *payload_of_buf(struct buf *b)
 {
-    struct log_payload *p = payload_new(b->data, false);
+    struct log_payload *p = payload_new(b->data, /*of_raft=*/false);
     buf_init(b);
     return p;
 }
@@ -135,6 +135,8 @@ const struct log_entry *log_cache_get(const struct log_cache *l, uint64_t index)
     return slot_at(l, (size_t)(index - l->first));
 }
 
+/* Returns the term of the entry at `index`, or 0 if it is unknown. The term of the snapshot's last
+ * entry stays known after that entry has been removed. */
 uint64_t log_cache_term(const struct log_cache *l, uint64_t index)
 {
     const struct log_entry *e = log_cache_get(l, index);

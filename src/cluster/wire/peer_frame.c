@@ -2,6 +2,10 @@
  * buf.failed. A decoder accepts only what the matching encoder writes. */
 #include "cluster/wire/peer_frame.h"
 
+/* The bits of the flags byte in a WIRE_CHANGE_REQUEST. */
+#define CHANGE_FLAG_FORCE  1
+#define CHANGE_FLAG_CANCEL 2
+
 /* Encodes a WIRE_HELLO message, including its type byte. */
 void wire_put_hello(struct buf *b, const struct wire_hello *h)
 {
@@ -61,6 +65,7 @@ int wire_get_snapshot(struct reader *r, struct wire_snapshot *s)
     s->term = reader_u64(r);
     s->bytes = reader_u64(r);
     s->meta = reader_bytes(r);
+    /* The term of the snapshot's last entry cannot be higher than the sender's term, raft_term. */
     if (r->failed || reader_left(r) != 0 || s->index == 0 || s->term == 0 ||
         s->term > s->raft_term) {
         return ERR_CORRUPT;
@@ -75,7 +80,8 @@ void wire_put_change(struct buf *b, const struct wire_change *change)
     buf_put_u64(b, change->id);
     buf_put_u64(b, change->timeout_ms);
     buf_put_u8(b, change->kind);
-    buf_put_u8(b, (uint8_t)((change->force ? 1 : 0) | (change->cancel ? 2 : 0)));
+    int flags = (change->force ? CHANGE_FLAG_FORCE : 0) | (change->cancel ? CHANGE_FLAG_CANCEL : 0);
+    buf_put_u8(b, (uint8_t)flags);
     buf_put_span(b, change->address);
     buf_put_span(b, change->other);
 }
@@ -87,8 +93,8 @@ int wire_get_change(struct reader *r, struct wire_change *change)
     change->timeout_ms = reader_u64(r);
     change->kind = reader_u8(r);
     uint8_t flags = reader_u8(r);
-    change->force = (flags & 1) != 0;
-    change->cancel = (flags & 2) != 0;
+    change->force = (flags & CHANGE_FLAG_FORCE) != 0;
+    change->cancel = (flags & CHANGE_FLAG_CANCEL) != 0;
     change->address = reader_bytes(r);
     change->other = reader_bytes(r);
     bool fits = change->address.len <= ADDRESS_BYTES_MAX && change->other.len <= ADDRESS_BYTES_MAX;

@@ -13,7 +13,7 @@
 
 enum wire_kind {
     WIRE_HELLO = 1, /* The sender's identity and state, for bootstrapping and joining. */
-    /* The node that creates a cluster asks the receiver to agree to join it. */
+    /* The sender is creating a cluster, and asks the receiver to agree to join that cluster. */
     WIRE_PROMISE_REQUEST = 2,
     /* The sender has agreed to join the receiver's new cluster, and has stored that durably. */
     WIRE_PROMISE = 3,
@@ -22,8 +22,8 @@ enum wire_kind {
     /* Before a read, the leader asks a follower to confirm that the sender is still the leader. */
     WIRE_ROUND = 6,
     WIRE_ECHO = 7, /* The follower's confirmation of a WIRE_ROUND. */
-    /* Carries the checksum that the sender's state had just before a given log entry, and asks for
-     * the receiver's checksum at the same point. */
+    /* Carries the hash (digest) that the sender's state had just before a given log entry, and asks
+     * for the receiver's digest at the same point. */
     WIRE_DIGEST_REQUEST = 8,
     WIRE_DIGEST = 9,      /* The response to WIRE_DIGEST_REQUEST. */
     WIRE_SNAP_BEGIN = 10, /* Announces a snapshot, which follows in chunks. */

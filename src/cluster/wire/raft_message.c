@@ -64,7 +64,7 @@ static int put_append_entries(const struct raft_append_entries *m, struct buf *o
         total += len;
         n++;
     }
-    /* Reserve everything at once, including space for the MAC that the transport appends. */
+    /* Reserve everything at once, with 64 spare bytes so that the transport can append its MAC. */
     (void)buf_reserve(out, APPEND_HEAD_BYTES + n * ENTRY_HEAD_BYTES + total + 64);
     buf_put_u64(out, m->term);
     buf_put_u64(out, m->prev_log_index);
@@ -82,6 +82,7 @@ static int put_append_entries(const struct raft_append_entries *m, struct buf *o
     return 0;
 }
 
+/* Encodes an InstallSnapshot message, whose configuration must not be empty. */
 static int put_install_snapshot(const struct raft_install_snapshot *m, struct buf *out)
 {
     struct raft_buffer conf;
@@ -145,7 +146,7 @@ int message_encode(const struct raft_message *m, struct buf *out)
         rv = ERR_NOMEM;
     }
     if (rv != 0) {
-        out->len = out->len > start ? start : out->len;
+        out->len = out->len > start ? start : out->len; /* Remove the partial message. */
     }
     return rv;
 }
@@ -181,7 +182,7 @@ static bool read_server(struct reader *r, uint64_t *id, struct span *address, ui
     }
     for (size_t i = 0; i < address->len; i++) {
         if ((uint8_t)address->data[i] <= 0x20 || (uint8_t)address->data[i] >= 0x7f) {
-            return false;
+            return false; /* Only printable ASCII characters other than space are allowed. */
         }
     }
     return *role == RAFT_STANDBY || *role == RAFT_VOTER || *role == RAFT_SPARE;
@@ -220,7 +221,7 @@ int message_check_configuration(const void *data, size_t len, struct error *e)
     if (voters == 0) {
         return error_set(e, ERR_CORRUPT, "configuration: no voter");
     }
-    if (reader_left(&r) >= 8) {
+    if (reader_left(&r) >= 8) { /* Only padding may remain, which is shorter than 8 bytes. */
         return error_set(e, ERR_CORRUPT, "configuration: bytes left over");
     }
     while (reader_left(&r) > 0) {
@@ -247,6 +248,7 @@ static bool get_flags(struct reader *r, bool *a, bool *b)
     return (flags & ~(FLAG_A | FLAG_B)) == 0;
 }
 
+/* Decodes and validates a RequestVote message. */
 static int get_request_vote(struct reader *r, struct raft_request_vote *m, struct error *e)
 {
     m->version = VERSION_REQUEST_VOTE;
@@ -264,6 +266,7 @@ static int get_request_vote(struct reader *r, struct raft_request_vote *m, struc
     return 0;
 }
 
+/* Decodes and validates the response to a RequestVote message. */
 static int get_vote_result(struct reader *r, struct raft_request_vote_result *m, struct error *e)
 {
     m->version = VERSION_VOTE_RESULT;
@@ -276,12 +279,13 @@ static int get_vote_result(struct reader *r, struct raft_request_vote_result *m,
     return term_ok(m->term) ? 0 : malformed(e, "invalid term in a vote result");
 }
 
+/* Decodes and validates the response to an AppendEntries message. */
 static int get_append_result(struct reader *r, struct raft_append_entries_result *m,
                              struct error *e)
 {
     m->version = VERSION_APPEND_RESULT;
     m->term = reader_u64(r);
-    m->rejected = reader_u64(r);
+    m->rejected = reader_u64(r); /* The log index that the follower rejected, or 0 on success. */
     m->last_log_index = reader_u64(r);
     m->features = reader_u16(r);
     m->capacity = reader_u16(r);
@@ -309,16 +313,16 @@ static int get_timeout_now(struct reader *r, struct raft_timeout_now *m, struct 
 static int check_entries(struct reader heads, unsigned n, const struct raft_append_entries *m,
                          struct reader payloads, size_t *total, struct error *e)
 {
-    uint64_t newest = m->prev_log_term;
+    uint64_t previous_term = m->prev_log_term;
     *total = 0;
     for (unsigned i = 0; i < n; i++) {
         uint64_t term = reader_u64(&heads);
         uint8_t type = reader_u8(&heads);
         uint32_t len = reader_u32(&heads);
-        if (!term_ok(term) || term < newest || term > m->term) {
+        if (!term_ok(term) || term < previous_term || term > m->term) {
             return malformed(e, "an entry's term is out of order");
         }
-        newest = term;
+        previous_term = term;
         if (len > ENTRY_BYTES_MAX) {
             return malformed(e, "an entry is too big");
         }
@@ -466,20 +470,21 @@ bool message_split(struct raft_message *m, struct raft_message *rest, int *statu
         return false;
     }
     struct raft_append_entries *a = &m->append_entries;
-    unsigned k = 1;
+    unsigned k = 1; /* The position of the first entry that moves to `rest`. */
     while (k < a->n_entries && a->entries[k].type != RAFT_CHANGE) {
         k++;
     }
     if (k >= a->n_entries) {
         return false;
     }
-    unsigned n = a->n_entries - k;
+    unsigned moved = a->n_entries - k;
     size_t total = 0;
-    for (unsigned i = 0; i < n; i++) {
+    for (unsigned i = 0; i < moved; i++) {
         total += a->entries[k + i].buf.len;
     }
+    /* libraft treats a NULL batch as absent, so allocate a block even if all payloads are empty. */
     uint8_t *batch = raft_malloc(total > 0 ? total : 8);
-    struct raft_entry *entries = raft_malloc(n * sizeof *entries);
+    struct raft_entry *entries = raft_malloc(moved * sizeof *entries);
     if (batch == NULL || entries == NULL) {
         raft_free(batch);
         raft_free(entries);
@@ -487,7 +492,7 @@ bool message_split(struct raft_message *m, struct raft_message *rest, int *statu
         return false;
     }
     size_t at = 0;
-    for (unsigned i = 0; i < n; i++) {
+    for (unsigned i = 0; i < moved; i++) {
         entries[i] = a->entries[k + i];
         memcpy(batch + at, entries[i].buf.base, entries[i].buf.len);
         entries[i].buf.base = batch + at;
@@ -498,7 +503,7 @@ bool message_split(struct raft_message *m, struct raft_message *rest, int *statu
     rest->append_entries.prev_log_index = a->prev_log_index + k;
     rest->append_entries.prev_log_term = a->entries[k - 1].term;
     rest->append_entries.entries = entries;
-    rest->append_entries.n_entries = n;
+    rest->append_entries.n_entries = moved;
     a->n_entries = k;
     return true;
 }
