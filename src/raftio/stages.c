@@ -37,11 +37,12 @@ static uint64_t saturating_sub(uint64_t a, uint64_t b) { return a > b ? a - b : 
 enum stage stage_switch(enum stage to)
 {
     struct stage_clock *c = &stage_clock;
-    struct stage_times now = read_clocks(), *sum = &c->sum.stages[c->now];
     enum stage before = c->now;
-    sum->ns += saturating_sub(now.ns - c->at.ns, c->overhead.ns);
-    sum->cpu_ns += saturating_sub(now.cpu_ns - c->at.cpu_ns, c->overhead.cpu_ns);
-    c->at = now;
+    struct stage_times clocks = read_clocks(), *sum = &c->sum.stages[before];
+    /* c->at holds the clocks at the last switch. c->overhead is the cost of reading them. */
+    sum->ns += saturating_sub(clocks.ns - c->at.ns, c->overhead.ns);
+    sum->cpu_ns += saturating_sub(clocks.cpu_ns - c->at.cpu_ns, c->overhead.cpu_ns);
+    c->at = clocks;
     c->now = to;
     return before;
 }
@@ -77,7 +78,7 @@ void stages_measure(uint64_t ms, struct stage_report *out)
     *out = c->sum;
     c->sum = (struct stage_report){ 0 };
     c->until_ns = clock_ns(CLOCK_MONOTONIC) + ms * 1000000;
-    stages_measured = false;
+    stages_measured = false; /* stages_turn() turns this on again in the next loop iteration. */
 }
 
 /* Resets the profiler and starts measuring. `slept_ns` is the event loop's total idle time so
@@ -98,7 +99,7 @@ void stages_turn(uint64_t slept_ns)
 {
     struct stage_clock *c = &stage_clock;
     if (c->until_ns == 0) {
-        return;
+        return; /* No measurement has been requested. */
     }
     if (!stages_measured) {
         begin_measurement(c, slept_ns);
@@ -109,6 +110,7 @@ void stages_turn(uint64_t slept_ns)
     c->slept_ns = slept_ns;
     c->sum.idle_ns += slept;
     c->sum.wall_ns = c->at.ns - c->began_ns;
+    /* The loop sleeps during STAGE_READ, so do not count the sleep as work of that stage. */
     c->sum.stages[STAGE_READ].ns = saturating_sub(c->sum.stages[STAGE_READ].ns, slept);
     if (c->at.ns >= c->until_ns) {
         stages_measured = false;

@@ -92,7 +92,7 @@ static void timer_fired(uv_timer_t *uv)
 static void timer_start(struct env_timer *t, uint64_t after_ms)
 {
     t->due_ms = mono_ms(NULL) + after_ms;
-    uv_update_time(t->uv.loop);
+    uv_update_time(t->uv.loop); /* libuv counts from its cached time, which may be old. */
     int rc = uv_timer_start(&t->uv, timer_fired, after_ms, 0);
     ASSERT(rc == 0);
 }
@@ -117,6 +117,7 @@ static void defer(struct env *env, struct env_defer *d)
     if (d->pending) {
         return;
     }
+    /* Normal and late calls have separate queues. */
     if (u->deferred[d->late].first == NULL) {
         /* Keep an otherwise idle loop alive until the deferred call has run. */
         uv_ref((uv_handle_t *)&u->prepare);
@@ -145,6 +146,7 @@ static void run_deferred(struct env_uv *u, struct env_defer *d)
  * until no queue has work left. */
 static void run_queued_work(struct env_uv *u)
 {
+    /* deferred[false] holds the normal deferred calls, and deferred[true] those marked `late`. */
     for (;;) {
         if (u->readable.first != NULL) {
             env_uv_receive(u);
@@ -164,6 +166,7 @@ static void run_queued_work(struct env_uv *u)
             }
         }
     }
+    /* Nothing is queued any more, so the `prepare` handle no longer keeps the loop alive. */
     uv_unref((uv_handle_t *)&u->prepare);
     env_uv_notify_if_idle(u);
 }
@@ -285,6 +288,7 @@ void env_uv_free(struct env *env)
         return;
     }
     struct env_uv *u = (struct env_uv *)env;
+    /* No output and no deferred call, whether normal or late, may be queued. */
     ASSERT(!env_uv_is_dirty(u) && u->deferred[false].first == NULL &&
            u->deferred[true].first == NULL);
     env_uv_jobs_close(u);

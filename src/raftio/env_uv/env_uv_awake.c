@@ -79,6 +79,7 @@ static void on_idle(uv_idle_t *idle) { (void)idle; }
 void env_uv_awake_before_sleep(struct env_uv *u)
 {
     struct env_uv_awake *a = &u->awake;
+    /* If no polling is requested, until_ns is 0 and the clock does not need to be read. */
     uint64_t now_ns = a->until_ns != 0 ? uv_hrtime() : 0;
     if (now_ns >= a->until_ns) {
         a->until_ns = 0;

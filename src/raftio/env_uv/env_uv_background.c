@@ -1,10 +1,10 @@
 /* Runs background jobs: long work that no request waits for, such as a policy rehearsal.
  *
  * A background job works in bursts and sleeps between them. The busier the process is, the longer
- * the job sleeps. A low priority alone is not enough. Even a thread in the idle scheduling class
- * keeps its core from taking over threads that wait for another core, which a sleeping thread does
- * not (on two cores, the p99 booking latency tripled). An idle-class thread also starves on a fully
- * loaded machine. The priority is therefore low, but not the lowest.
+ * the job sleeps. A low priority alone is not enough: while any thread runs on a core, the kernel
+ * does not move waiting threads from another core to it. On two cores, that tripled the p99 booking
+ * latency, even in the idle scheduling class. A thread in that class also starves on a fully loaded
+ * machine, so the job's priority is low, but not the lowest.
  *
  *   idle node:  work for 400 us, sleep for 400 us
  *   busy node:  work for 100 us, sleep for 1600 us
@@ -46,6 +46,7 @@ static void measure_load(struct env_uv_background *b, uint64_t now_ns)
     uint64_t load = others > b->other_threads_cpu_ns && elapsed_ns > 0
                         ? (others - b->other_threads_cpu_ns) * 1000 / elapsed_ns
                         : 0;
+    /* Adding half the divisor rounds to the nearest integer. */
     b->load_permille =
         (b->load_permille * (AVERAGE_SAMPLES - 1) + load + AVERAGE_SAMPLES / 2) / AVERAGE_SAMPLES;
     b->other_threads_cpu_ns = others;
@@ -118,7 +119,7 @@ uint64_t env_uv_background_sleep_ns(uint64_t load_permille)
  * longer it sleeps. */
 void env_uv_rest(struct env *env, struct env_job *job)
 {
-    struct env_uv_background *b = job->naps;
+    struct env_uv_background *b = job->naps; /* The state that controls the job's pauses. */
     uint64_t now = clock_ns(CLOCK_MONOTONIC);
     (void)env;
     if (now - b->woke_at_ns >= env_uv_background_burst_ns(b->load_permille)) {

@@ -37,13 +37,14 @@ static void connect_release(struct connecting *c);
 static void connect_timer_closed(uv_handle_t *h)
 {
     struct connecting *c = h->data;
-    c->timer.data = NULL;
+    c->timer.data = NULL; /* Tells connect_release() that the timer has closed. */
     connect_release(c);
 }
 
 /* Frees a connection request once its name lookup has finished and its timer has closed. */
 static void connect_release(struct connecting *c)
 {
+    /* timer.data is set to NULL once the timer has closed. */
     if (c->resolving || c->timer.data != NULL) {
         return;
     }
@@ -114,6 +115,7 @@ static int attempt_start(struct connecting *c, const struct addrinfo *a)
     }
     c->stream->outgoing = true;
     c->stream->arg = c;
+    /* After EINPROGRESS or EINTR, the kernel continues to connect in the background. */
     if (connect(fd, a->ai_addr, a->ai_addrlen) != 0 && errno != EINPROGRESS && errno != EINTR) {
         return -errno;
     }
@@ -178,7 +180,7 @@ static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
     struct connecting *c = req->data;
     c->resolving = false;
     c->addresses = res;
-    if (c->cb == NULL) {
+    if (c->cb == NULL) { /* The request has already timed out. */
         connect_release(c);
         return;
     }
@@ -196,7 +198,7 @@ static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
         return;
     }
     c->next_address = res;
-    c->status = ERR_NOTFOUND;
+    c->status = ERR_NOTFOUND; /* This is the result if there is no address to try. */
     connect_next(c);
 }
 
@@ -213,7 +215,7 @@ void env_uv_connect(struct env *env, const char *address, env_connect_cb cb, voi
     (void)snprintf(c->address, sizeof c->address, "%s", address);
 
     if (address_split(address, c->host, sizeof c->host, c->port) == 0) {
-        c->status = ERR_BADARG;
+        c->status = ERR_BADARG; /* address_split() returns 0 for an invalid address. */
         /* The callback must run from the event loop, not from inside this call. */
         start_timeout(c, 0);
         return;

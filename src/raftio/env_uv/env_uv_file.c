@@ -297,7 +297,8 @@ int env_uv_sync_dir(struct env *env, const char *path, struct error *e)
     return rc == 0 ? 0 : env_uv_sys_error(e, "sync directory", path, err);
 }
 
-/* Creates the directory path[0..len) and syncs its parent, so that the new name is durable. */
+/* Creates the directory path[0..len) and syncs its parent, so that the new name is durable. It is
+ * not an error if the directory already exists. */
 static int make_one_dir(struct env *env, char *path, size_t len, struct error *e)
 {
     char saved = path[len];
@@ -340,6 +341,7 @@ int env_uv_make_dir(struct env *env, const char *path, struct error *e)
     }
     int rc = 0;
     for (size_t i = 1; i <= len && rc == 0; i++) {
+        /* Create the path up to `i` if a path component ends there. */
         if (i == len || (copy[i] == '/' && copy[i - 1] != '/')) {
             rc = make_one_dir(env, copy, i, e);
         }

@@ -85,7 +85,7 @@ struct stream_chunk;
  *   1 The `closed` callback runs exactly once, as the last one, and only after stream_start().
  *   2 `queued` is the number of bytes that were written but not yet accepted by the kernel.
  *   3 A stream is in each of the env's queues at most once, and in none once it is closing.
- *   4 A stream with queued bytes is either dirty or `full`. */
+ *   4 A stream with queued bytes is either waiting to be flushed (`is_dirty`) or `full`. */
 struct env_stream {
     struct env_uv *u;
     struct env_stream_events events;

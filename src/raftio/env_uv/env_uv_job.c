@@ -18,7 +18,7 @@
  *   thread:  read(wake_fd), run the job, done = job, uv_async_send()
  *
  * Invariants
- *   1 `todo` and `done` are each set by one side and taken by the other, with release/acquire.
+ *   1 `todo` and `done` are each stored by one thread (release) and read by the other (acquire).
  *   2 The async handle keeps the loop alive exactly while the dedicated thread has a job.
  *   3 jobs_pending counts a job from env_uv_job() until just before its done() callback. */
 #include <errno.h>
@@ -141,7 +141,7 @@ static int thread_create(struct env_uv *u)
 static bool thread_ready(struct env_uv *u)
 {
     if (u->thread_state == THREAD_NONE) {
-        u->thread_state = THREAD_FAILED;
+        u->thread_state = THREAD_FAILED; /* Stays set unless the thread starts below. */
         u->wake_fd = eventfd(0, EFD_CLOEXEC);
         if (u->wake_fd >= 0 && thread_create(u) == 0) {
             u->thread_state = THREAD_RUNNING;
@@ -162,7 +162,7 @@ int env_uv_jobs_open(struct env_uv *u)
     int rc = uv_async_init(u->loop, &u->async, on_async);
     if (rc == 0) {
         u->async.data = u;
-        uv_unref((uv_handle_t *)&u->async);
+        uv_unref((uv_handle_t *)&u->async); /* An idle worker must not keep the loop alive. */
     }
     return rc;
 }

@@ -96,6 +96,7 @@ static void handle_read_result(struct env_stream *s, const struct socket_call *c
     }
 }
 
+/* Returns true if the stream's socket may be read. Buffered input must be delivered first. */
 static bool may_read(const struct env_stream *s)
 {
     return !s->closing && !s->paused && s->buffered.len == 0;
@@ -106,7 +107,7 @@ static bool may_read(const struct env_stream *s)
 static void read_remaining(struct env_stream *s, struct socket_call call)
 {
     for (int i = 1; i < READS_MAX && call.result == (ssize_t)call.len && may_read(s); i++) {
-        call = (struct socket_call){ s->fd, s->u->read_buffer, READ_BYTES, 0 };
+        call = (struct socket_call){ .fd = s->fd, .data = s->u->read_buffer, .len = READ_BYTES };
         socket_calls_run(s->u->ring, SOCKET_RECV, &call, 1);
         handle_read_result(s, &call);
     }
@@ -141,7 +142,7 @@ void env_uv_receive(struct env_uv *u)
     while (count < SOCKET_CALLS_MAX && u->readable.first != NULL && may_read(u->readable.first)) {
         streams[count++] = next_readable(u);
     }
-    if (count == 0) {
+    if (count == 0) { /* The first stream is paused or has buffered data. */
         struct env_stream *s = next_readable(u);
         if (!s->paused) {
             deliver_buffered(s);
@@ -150,7 +151,9 @@ void env_uv_receive(struct env_uv *u)
     }
     size_t share = READ_BYTES / count;
     for (size_t i = 0; i < count; i++) {
-        calls[i] = (struct socket_call){ streams[i]->fd, u->read_buffer + i * share, share, 0 };
+        calls[i] = (struct socket_call){ .fd = streams[i]->fd,
+                                         .data = u->read_buffer + i * share,
+                                         .len = share };
     }
     socket_calls_run(u->ring, SOCKET_RECV, calls, count);
     for (size_t i = 0; i < count; i++) {
@@ -193,7 +196,8 @@ static void drop_sent_bytes(struct env_stream *s, size_t sent)
     }
 }
 
-/* Queues the stream to be flushed at the end of this event loop iteration. */
+/* Queues the stream to be flushed at the end of this event loop iteration, unless it is already
+ * queued or its socket's send buffer is full. */
 static void schedule_send(struct env_stream *s)
 {
     if (!s->full && !s->is_dirty) {
@@ -217,7 +221,7 @@ static void remove_dirty(struct env_stream *s)
 static void cancel_send(struct env_stream *s)
 {
     remove_dirty(s);
-    drop_sent_bytes(s, s->queued);
+    drop_sent_bytes(s, s->queued); /* Frees everything as if it had been sent. */
 }
 
 /* Queues the bytes of `b` for sending and takes over its memory. A closing stream discards them. */
@@ -288,7 +292,7 @@ void env_uv_stream_finish(struct env_stream *s)
 {
     if (!s->closing && !s->finishing) {
         s->finishing = true;
-        if (!s->is_dirty) {
+        if (!s->is_dirty) { /* Otherwise the pending flush does this. */
             shutdown_if_drained(s);
         }
     }
@@ -298,6 +302,7 @@ void env_uv_stream_finish(struct env_stream *s)
  * sent bytes that still have to be removed from the front of the send queue. */
 static void handle_send_result(struct env_stream *s, ssize_t result)
 {
+    /* These three errors are temporary, and count as 0 bytes sent. */
     if (result < 0 && result != -EAGAIN && result != -EINTR && result != -ENOBUFS) {
         log_debug("write failed: %s", uv_strerror((int)result));
         env_uv_stream_close_with(s, ERR_IO);
@@ -323,7 +328,8 @@ static void send_all(struct env_uv *u, struct env_stream **streams, size_t count
             handle_send_result(s, send_queue(s));
         } else {
             batched[n] = s;
-            calls[n++] = (struct socket_call){ s->fd, c->data + c->sent, s->queued, 0 };
+            calls[n++] =
+                (struct socket_call){ .fd = s->fd, .data = c->data + c->sent, .len = s->queued };
         }
     }
     socket_calls_run(u->ring, SOCKET_SEND, calls, n);
@@ -337,6 +343,7 @@ static void send_all(struct env_uv *u, struct env_stream **streams, size_t count
 /* Returns true if any stream has output to send at the end of this event loop iteration. */
 bool env_uv_is_dirty(const struct env_uv *u)
 {
+    /* One queue holds the outgoing connections, and the other the accepted ones. */
     return u->dirty[true].first != NULL || u->dirty[false].first != NULL;
 }
 
@@ -346,6 +353,8 @@ void env_uv_flush(struct env_uv *u)
 {
     struct env_stream *streams[SOCKET_CALLS_MAX];
     size_t count = 0;
+    /* dirty[true] lists the connections to other nodes that have output, and dirty[false] the
+     * accepted ones. */
     bool outgoing = u->dirty[true].first != NULL;
     enum stage before = stage_enter(outgoing ? STAGE_SEND : STAGE_ANSWER);
     for (; count < SOCKET_CALLS_MAX && u->dirty[outgoing].first != NULL; count++) {
@@ -423,7 +432,8 @@ static void update_poll(struct env_stream *s)
         return;
     }
     s->watched = events;
-    if ((events != 0 ? uv_poll_start(&s->poll, events, on_ready) : uv_poll_stop(&s->poll)) != 0) {
+    int rc = events != 0 ? uv_poll_start(&s->poll, events, on_ready) : uv_poll_stop(&s->poll);
+    if (rc != 0) {
         env_uv_stream_close_with(s, ERR_IO);
     }
 }

@@ -34,7 +34,8 @@
 #define SLOW_NS       (UINT64_C(10) * 1000000)
 #define SLOW_PAUSE_NS (UINT64_C(1000) * 1000000)
 
-/* A libaio request. It is stored in env_job.impl while the kernel performs the write. */
+/* A request for Linux asynchronous I/O (libaio). It is stored in the job's `impl` field while the
+ * kernel performs the write. */
 struct async_write {
     struct iocb cb; /* cb.data points to the job. */
     struct iovec part;
@@ -58,8 +59,9 @@ static bool should_retry_on_worker(struct env_file *f, int err)
         return true;
     }
     if (err != EAGAIN && err != EOPNOTSUPP && err != EINVAL && err != ENOSYS) {
-        return false;
+        return false; /* A real I/O error. */
     }
+    /* Asynchronous writes are not supported for this file, or keep failing with EAGAIN. */
     atomic_store_explicit(&f->direct_disabled, true, memory_order_relaxed);
     return true;
 }
@@ -74,9 +76,12 @@ static void finish_write(struct env_uv *u, struct env_job *job, long res)
         return;
     }
     w->file->direct_eagain_count = 0;
-    w->status = res == (long)w->len ? 0
-                                    : env_uv_sys_error(&w->error, "write and sync", w->file->path,
-                                                       res < 0 ? (int)-res : EIO);
+    if (res == (long)w->len) {
+        w->status = 0;
+    } else {
+        int err = res < 0 ? (int)-res : EIO; /* A short write counts as an I/O error. */
+        w->status = env_uv_sys_error(&w->error, "write and sync", w->file->path, err);
+    }
     env_uv_job_finish(u, job);
 }
 
@@ -85,14 +90,14 @@ static void on_writes_completed(uv_poll_t *poll, int status, int events)
 {
     struct env_uv *u = poll->data;
     struct io_event done[WRITES_MAX];
-    struct timespec now = { 0 };
+    struct timespec no_wait = { 0 };
     uint64_t count;
     (void)status;
     (void)events;
     if (read(u->writes_fd, &count, sizeof count) < 0) {
         return; /* EAGAIN: all finished writes have already been handled. */
     }
-    int n = io_getevents(u->writes, 0, WRITES_MAX, done, &now);
+    int n = io_getevents(u->writes, 0, WRITES_MAX, done, &no_wait);
     ASSERT(n >= 0 || n == -EINTR);
     if (n == -EINTR) {
         uint64_t again = 1; /* Signal the eventfd again to retry in the next iteration. */
@@ -173,6 +178,8 @@ bool env_uv_write_start(struct env_uv *u, struct env_job *job)
         u->writes_paused_until_ns = now_ns + SLOW_PAUSE_NS;
     }
     if (rc != 1) {
+        /* A worker runs the job in any case. This call only disables asynchronous writes for the
+         * file if the error is permanent. */
         (void)should_retry_on_worker(w->file, -rc);
         return false;
     }

@@ -110,6 +110,7 @@ void socket_calls_run(struct socket_ring *r, enum socket_verb verb, struct socke
                       size_t count)
 {
     ASSERT(count <= SOCKET_CALLS_MAX);
+    /* Use io_uring if that is worthwhile and possible. The loop below makes the remaining calls. */
     size_t done = count >= RING_CALLS_MIN && open_ring(r) ? run_in_ring(r, verb, calls, count) : 0;
     for (struct socket_call *c = calls + done; c < calls + count; c++) {
         do {

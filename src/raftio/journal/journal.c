@@ -47,6 +47,7 @@ static void pump_later(struct journal *j) { j->env->ops->defer(j->env, &j->pump)
 
 /* ---- Fatal errors ---- */
 
+/* Marks the journal as failed and calls its `fatal` callback. Only the first call has an effect. */
 void journal_fail(struct journal *j, const struct error *e)
 {
     if (j->failed != 0) {
@@ -66,10 +67,10 @@ void journal_fail(struct journal *j, const struct error *e)
  * SAMPLE_BYTES. */
 void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes)
 {
-    uint64_t before = j->bytes_total;
+    uint64_t bytes_before = j->bytes_total;
     j->bytes_total += bytes;
     size_t n = j->samples_count;
-    if (n > 0 && before - j->samples[n - 1].bytes < SAMPLE_BYTES) {
+    if (n > 0 && bytes_before - j->samples[n - 1].bytes < SAMPLE_BYTES) {
         return;
     }
     if (n == j->samples_cap) {
@@ -81,7 +82,7 @@ void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes)
         j->samples = grown;
         j->samples_cap = cap;
     }
-    j->samples[j->samples_count++] = (struct size_sample){ index, before };
+    j->samples[j->samples_count++] = (struct size_sample){ .index = index, .bytes = bytes_before };
 }
 
 /* Drops the log size samples that were taken at entry `index` or later, after a truncation. */
@@ -102,8 +103,8 @@ static void compact_samples(struct journal *j, uint64_t index)
     }
     /* The log now starts at `index`, so keep the last size sample that was taken at or before
      * it. */
-    drop -= drop > 0;
-    if (drop > 0) {
+    if (drop > 1) {
+        drop--;
         j->samples_count -= drop;
         memmove(j->samples, j->samples + drop, j->samples_count * sizeof *j->samples);
     }
@@ -224,6 +225,7 @@ static void write_done(struct env_job *job)
     j->running = NULL;
     j->write.running = false;
     uint64_t us = (j->env->ops->mono_ns(j->env) - j->write_ns) / 1000;
+    /* Update the moving average, in which the new duration has a weight of 1/16. */
     j->write_us = j->write_us == 0 ? us : (15 * j->write_us + us) / 16;
     int status = j->write.status;
     j->spare_ready = j->log.spare != NULL;
@@ -294,7 +296,7 @@ static bool dequeue_votes(struct journal *j)
 static bool dequeue_batch(struct journal *j, bool *direct)
 {
     uint64_t limit = batch_limit(j), bytes = 0;
-    bool votes = false;
+    bool has_vote = false;
     QUEUE(struct op) batch = { NULL, NULL };
     /* OP_NEW_SEGMENT gets its own batch, because a batch may switch segments only once. */
     if (j->waiting.first->kind == OP_NEW_SEGMENT) {
@@ -310,12 +312,14 @@ static bool dequeue_batch(struct journal *j, bool *direct)
             break;
         }
         bytes += op->bytes;
-        votes = votes || op->kind == OP_VOTE;
+        has_vote = has_vote || op->kind == OP_VOTE;
         QUEUE_POP(&j->waiting, next);
         QUEUE_PUSH(&batch, op, next);
     }
-    *direct = !votes && log_is_direct(&j->log, bytes);
+    *direct = !has_vote && log_is_direct(&j->log, bytes);
     if (batch.first == NULL) {
+        /* Not even the first operation fits. Request a segment with space for it, a header and the
+         * final record. Until then, only votes can be written. */
         journal_request_spare(j, j->waiting.first->bytes + SEGMENT_HEADER_BYTES + record_bytes(0));
         *direct = false;
         return dequeue_votes(j);
@@ -371,11 +375,13 @@ void journal_pump(struct journal *j)
         journal_fail_queued(j, j->failed);
         return;
     }
+    /* Create the next segment (the spare) on request, or once the current one is a quarter full. */
     if (!j->closing && j->log.spare == NULL &&
         (j->spare_wanted || j->log.offset > j->log.capacity / 4)) {
         journal_request_spare(j, 0);
     }
     struct op *first = j->waiting.first;
+    /* A request for a new segment fails if there is no spare yet. Its caller tries again. */
     if (first != NULL && first->kind == OP_NEW_SEGMENT && j->log.spare == NULL) {
         QUEUE_POP(&j->waiting, next);
         first->next = NULL;
@@ -426,7 +432,7 @@ void journal_truncate(struct journal *j, uint64_t index)
     if (index >= j->next_index) {
         return;
     }
-    struct op *op = add_op(j, OP_TRUNCATE, 0, NULL, NULL);
+    struct op *op = add_op(j, OP_TRUNCATE, /*entries=*/0, /*cb=*/NULL, /*arg=*/NULL);
     op->index = index;
     op->bytes = record_bytes(0);
     truncate_samples(j, index);
@@ -436,9 +442,10 @@ void journal_truncate(struct journal *j, uint64_t index)
 /* Queues a record that discards the whole log, which then continues at index + 1. */
 void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg)
 {
-    struct op *op = add_op(j, OP_RESTART, 0, cb, arg);
+    struct op *op = add_op(j, OP_RESTART, /*entries=*/0, cb, arg);
     op->index = index;
     op->bytes = record_bytes(0);
+    /* Nothing that was written so far counts toward the size of the log any more. */
     j->samples_count = 0;
     j->bytes_base = j->bytes_total;
     j->next_index = index + 1;
@@ -597,6 +604,7 @@ static void on_deferred_close(void *arg)
     on_deferred_pump(j);
 }
 
+/* Starts closing the journal. `cb` is called once the queued operations have finished. */
 void journal_close(struct journal *j, void (*cb)(void *arg), void *arg)
 {
     ASSERT(!j->closing);
@@ -604,7 +612,8 @@ void journal_close(struct journal *j, void (*cb)(void *arg), void *arg)
     j->spare_postponed = false; /* Allow one last attempt to create the next segment. */
     j->close_cb = cb;
     j->close_arg = arg;
-    /* Defer the close, because the caller may be inside one of the journal's callbacks. */
+    /* Defer the close, because the caller may be inside one of the journal's callbacks. This reuses
+     * j->pump, the deferred call that normally starts writes. */
     j->env->ops->undefer(j->env, &j->pump);
     j->pump.cb = on_deferred_close;
     pump_later(j);

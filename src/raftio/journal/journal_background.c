@@ -54,7 +54,7 @@ static void removal_done(struct env_job *job)
 {
     struct journal *j = job->arg;
     j->removal.running = false;
-    if (j->removal.status == ERR_BUSY) {
+    if (j->removal.status == ERR_BUSY) { /* No file descriptor was available. */
         /* The failed directory sync is harmless. If a deleted segment reappears after a power loss,
          * the snapshot already covers its entries. */
         log_warn("%s; the directory will be synced when the next segment is deleted",
@@ -74,19 +74,20 @@ void journal_remove_old_segments(struct journal *j)
     if (j->removal.running || j->write.running || j->failed != 0) {
         return;
     }
-    size_t keep = 0;
+    /* Find the last segment that starts at or before compact_index. All earlier ones can go. */
+    size_t first_kept = 0;
     for (size_t i = 1; i < w->segments_count; i++) {
         if (w->segments[i].first_index <= j->compact_index) {
-            keep = i;
+            first_kept = i;
         }
     }
-    if (keep == 0) {
+    if (first_kept == 0) {
         return;
     }
     j->removal_first = w->segments[0].number;
-    j->removal_end = w->segments[keep].number;
-    w->segments_count -= keep;
-    memmove(w->segments, w->segments + keep, w->segments_count * sizeof *w->segments);
+    j->removal_end = w->segments[first_kept].number;
+    w->segments_count -= first_kept;
+    memmove(w->segments, w->segments + first_kept, w->segments_count * sizeof *w->segments);
     j->removal.running = true;
     j->removal.job = (struct env_job){ .run = removal_run, .done = removal_done, .arg = j };
     j->env->ops->job(j->env, &j->removal.job);
@@ -200,21 +201,21 @@ static void tick_done(struct env_job *job)
     }
     if (j->tick_free_known) {
         j->free_bytes = j->tick_free_bytes;
+        uint64_t free_mib = j->tick_free_bytes >> 20;
         bool low = journal_space_is_low(j, j->tick_free_bytes) || j->spare_error == ERR_NOSPACE;
         if (low && !j->low_space) {
             log_warn("%s: the disk is nearly full (%" PRIu64
                      " MiB free): new requests are rejected",
-                     j->dir, j->tick_free_bytes >> 20);
+                     j->dir, free_mib);
         } else if (!low && j->low_space) {
-            log_info("%s: disk space is available again (%" PRIu64 " MiB free)", j->dir,
-                     j->tick_free_bytes >> 20);
+            log_info("%s: disk space is available again (%" PRIu64 " MiB free)", j->dir, free_mib);
         }
         j->low_space = low;
     }
     if (!j->closing) {
         j->spare_postponed = false;
         if (j->spare_error != 0) {
-            journal_request_spare(j, 0);
+            journal_request_spare(j, 0); /* 0 requests the default size. */
         }
         j->env->ops->timer_start(j->timer, JOURNAL_TICK_MS);
     }

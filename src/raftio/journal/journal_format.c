@@ -9,6 +9,23 @@
 #define RECORD_MAGIC 0x5543u     /* "CU" on disk */
 #define BLOCK_MAGIC  0x4b4c4255u /* "UBLK" on disk */
 
+/* ---- The byte offsets of fields. record_encode() lists those of a log record. ---- */
+
+/* Every file header and other fixed-size record starts with an 8-byte magic number. */
+enum { VERSION_AT = 8 };
+/* Segment header. */
+enum { SEGMENT_NODE_AT = 16, SEGMENT_NUMBER_AT = 24, SEGMENT_FIRST_INDEX_AT = 32 };
+/* Slot. */
+enum { SLOT_NODE_AT = 16, SLOT_SEQUENCE_AT = 24, SLOT_A_AT = 32, SLOT_B_AT = 40 };
+/* Identity file. */
+enum { IDENTITY_NODE_AT = 16, IDENTITY_CLUSTER_AT = 24, IDENTITY_ADDRESS_AT = 32 };
+/* Snapshot header. */
+enum { META_LEN_AT = 12, SNAPSHOT_INDEX_AT = 16, SNAPSHOT_TERM_AT = 24, META_SUM_AT = 32 };
+/* Header of a snapshot block, which starts with a 4-byte magic number. */
+enum { BLOCK_LEN_AT = 4, BLOCK_SUM_AT = 8 };
+/* Snapshot trailer. */
+enum { TRAILER_BYTES_AT = 8, TRAILER_BLOCKS_AT = 16, TRAILER_SUM_AT = 24 };
+
 static const char segment_magic[8] = "USHRLOG";
 static const char identity_magic[8] = "USHRID\n";
 static const char snapshot_magic[8] = "USHRSNP";
@@ -59,7 +76,7 @@ static void fixed_record_begin(uint8_t *out, size_t len, const char magic[8])
 {
     memset(out, 0, len);
     memcpy(out, magic, 8);
-    put32(out + 8, JOURNAL_VERSION);
+    put32(out + VERSION_AT, JOURNAL_VERSION);
 }
 
 /* Finishes a file header or other fixed-size record by writing its checksum into its last 8
@@ -83,7 +100,7 @@ static enum format_status fixed_record_check(const uint8_t *p, size_t have, size
     /* Check the version before the checksum. Another version may store its checksum elsewhere, and
      * its files must be rejected rather than treated as damaged. There is no version 0, so 0
      * indicates a torn write. */
-    uint32_t version = get32(p + 8);
+    uint32_t version = get32(p + VERSION_AT);
     if (version != JOURNAL_VERSION) {
         return version != 0 ? FORMAT_VERSION : FORMAT_BAD;
     }
@@ -97,9 +114,9 @@ void segment_header_encode(uint8_t out[SEGMENT_HEADER_BYTES], uint64_t node_id,
                            const struct segment_header *h)
 {
     fixed_record_begin(out, SEGMENT_HEADER_BYTES, segment_magic);
-    put64(out + 16, node_id);
-    put64(out + 24, h->number);
-    put64(out + 32, h->first_index);
+    put64(out + SEGMENT_NODE_AT, node_id);
+    put64(out + SEGMENT_NUMBER_AT, h->number);
+    put64(out + SEGMENT_FIRST_INDEX_AT, h->first_index);
     fixed_record_end(out, SEGMENT_HEADER_BYTES);
 }
 
@@ -111,8 +128,9 @@ enum format_status segment_header_decode(const uint8_t *p, size_t len, uint64_t 
     if (s != FORMAT_OK) {
         return s;
     }
-    *out = (struct segment_header){ .number = get64(p + 24), .first_index = get64(p + 32) };
-    return get64(p + 16) == node_id ? FORMAT_OK : FORMAT_FOREIGN;
+    *out = (struct segment_header){ .number = get64(p + SEGMENT_NUMBER_AT),
+                                    .first_index = get64(p + SEGMENT_FIRST_INDEX_AT) };
+    return get64(p + SEGMENT_NODE_AT) == node_id ? FORMAT_OK : FORMAT_FOREIGN;
 }
 
 /* Appends a log record to `out`. The fields are at these byte offsets:
@@ -154,10 +172,12 @@ enum format_status record_decode(const uint8_t *p, size_t len, uint64_t node_id,
     if (len < RECORD_HEADER_BYTES) {
         return bytes_are_zero(p, len) ? FORMAT_BLANK : FORMAT_BAD;
     }
+    /* Bytes 14 and 15 hold the magic number. */
     if (p[14] != (uint8_t)RECORD_MAGIC || p[15] != (uint8_t)(RECORD_MAGIC >> 8)) {
         return bytes_are_zero(p, RECORD_HEADER_BYTES) ? FORMAT_BLANK : FORMAT_BAD;
     }
     size_t payload = get32(p + 8);
+    /* The payload must fit, and byte 12 must be a known record kind. */
     if (payload > ENTRY_BYTES_MAX || record_bytes(payload) > len || p[12] < RECORD_ENTRY ||
         p[12] > RECORD_SEAL) {
         return FORMAT_BAD;
@@ -184,10 +204,11 @@ void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
                  const struct file_slot *s)
 {
     fixed_record_begin(out, SLOT_BYTES, slot_magic[kind]);
-    put64(out + 16, node_id);
-    put64(out + 24, s->sequence);
-    put64(out + 32, s->a);
-    put64(out + 40, s->b);
+    /* See struct file_slot for the meaning of `a` and `b`. */
+    put64(out + SLOT_NODE_AT, node_id);
+    put64(out + SLOT_SEQUENCE_AT, s->sequence);
+    put64(out + SLOT_A_AT, s->a);
+    put64(out + SLOT_B_AT, s->b);
     fixed_record_end(out, SLOT_BYTES);
 }
 
@@ -200,8 +221,10 @@ enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind
     if (s != FORMAT_OK) {
         return s;
     }
-    *out = (struct file_slot){ .sequence = get64(p + 24), .a = get64(p + 32), .b = get64(p + 40) };
-    return get64(p + 16) == node_id ? FORMAT_OK : FORMAT_FOREIGN;
+    *out = (struct file_slot){ .sequence = get64(p + SLOT_SEQUENCE_AT),
+                               .a = get64(p + SLOT_A_AT),
+                               .b = get64(p + SLOT_B_AT) };
+    return get64(p + SLOT_NODE_AT) == node_id ? FORMAT_OK : FORMAT_FOREIGN;
 }
 
 /* ---- Identity ---- */
@@ -210,9 +233,9 @@ enum format_status slot_decode(const uint8_t *p, size_t len, enum slot_kind kind
 void identity_encode(uint8_t out[IDENTITY_BYTES], const struct journal_identity *id)
 {
     fixed_record_begin(out, IDENTITY_BYTES, identity_magic);
-    put64(out + 16, id->node_id);
-    put64(out + 24, id->cluster_id);
-    memcpy(out + 32, id->address, strnlen(id->address, sizeof id->address - 1));
+    put64(out + IDENTITY_NODE_AT, id->node_id);
+    put64(out + IDENTITY_CLUSTER_AT, id->cluster_id);
+    memcpy(out + IDENTITY_ADDRESS_AT, id->address, strnlen(id->address, sizeof id->address - 1));
     fixed_record_end(out, IDENTITY_BYTES);
 }
 
@@ -221,8 +244,9 @@ enum format_status identity_decode(const uint8_t *p, size_t len, struct journal_
 {
     enum format_status s = fixed_record_check(p, len, IDENTITY_BYTES, identity_magic);
     if (s == FORMAT_OK) {
-        *out = (struct journal_identity){ .node_id = get64(p + 16), .cluster_id = get64(p + 24) };
-        memcpy(out->address, p + 32, sizeof out->address - 1);
+        *out = (struct journal_identity){ .node_id = get64(p + IDENTITY_NODE_AT),
+                                          .cluster_id = get64(p + IDENTITY_CLUSTER_AT) };
+        memcpy(out->address, p + IDENTITY_ADDRESS_AT, sizeof out->address - 1);
     }
     return s == FORMAT_BLANK ? FORMAT_BAD : s;
 }
@@ -234,22 +258,23 @@ void snapshot_header_encode(struct buf *out, const struct snapshot_header *h, co
 {
     uint8_t p[SNAPSHOT_HEADER_BYTES];
     fixed_record_begin(p, sizeof p, snapshot_magic);
-    put32(p + 12, h->meta_len);
-    put64(p + 16, h->index);
-    put64(p + 24, h->term);
-    put64(p + 32, hash64(meta, h->meta_len));
+    put32(p + META_LEN_AT, h->meta_len);
+    put64(p + SNAPSHOT_INDEX_AT, h->index);
+    put64(p + SNAPSHOT_TERM_AT, h->term);
+    put64(p + META_SUM_AT, hash64(meta, h->meta_len));
     fixed_record_end(p, sizeof p);
     buf_put(out, p, sizeof p);
     buf_put(out, meta, h->meta_len);
 }
 
+/* Decodes a snapshot file's header. A header of zeros counts as damaged. */
 enum format_status snapshot_header_decode(const uint8_t *p, size_t len, struct snapshot_header *out)
 {
     enum format_status s = fixed_record_check(p, len, SNAPSHOT_HEADER_BYTES, snapshot_magic);
     if (s == FORMAT_OK) {
-        *out = (struct snapshot_header){ .index = get64(p + 16),
-                                         .term = get64(p + 24),
-                                         .meta_len = get32(p + 12) };
+        *out = (struct snapshot_header){ .index = get64(p + SNAPSHOT_INDEX_AT),
+                                         .term = get64(p + SNAPSHOT_TERM_AT),
+                                         .meta_len = get32(p + META_LEN_AT) };
         return out->meta_len <= SNAPSHOT_META_MAX ? FORMAT_OK : FORMAT_BAD;
     }
     return s == FORMAT_BLANK ? FORMAT_BAD : s;
@@ -258,7 +283,7 @@ enum format_status snapshot_header_decode(const uint8_t *p, size_t len, struct s
 /* Returns true if the snapshot's metadata matches the checksum in its header. */
 bool snapshot_meta_ok(const uint8_t header[SNAPSHOT_HEADER_BYTES], const uint8_t *meta, size_t len)
 {
-    return get64(header + 32) == hash64(meta, len);
+    return get64(header + META_SUM_AT) == hash64(meta, len);
 }
 
 /* Returns the checksum seed for a block. The seed makes the block valid only in this snapshot and
@@ -280,13 +305,13 @@ void snapshot_block_encode(uint8_t out[SNAPSHOT_BLOCK_HEADER], const struct snap
                            uint64_t number, const void *data, size_t len)
 {
     put32(out, BLOCK_MAGIC);
-    put32(out + 4, (uint32_t)len);
-    put64(out + 8, block_sum(h, number, data, len));
+    put32(out + BLOCK_LEN_AT, (uint32_t)len);
+    put64(out + BLOCK_SUM_AT, block_sum(h, number, data, len));
 }
 
 size_t snapshot_block_len(const uint8_t p[SNAPSHOT_BLOCK_HEADER])
 {
-    size_t len = get32(p + 4);
+    size_t len = get32(p + BLOCK_LEN_AT);
     return get32(p) == BLOCK_MAGIC && len <= SNAPSHOT_BLOCK_MAX ? len : 0;
 }
 
@@ -294,13 +319,14 @@ size_t snapshot_block_len(const uint8_t p[SNAPSHOT_BLOCK_HEADER])
 bool snapshot_block_ok(const uint8_t p[SNAPSHOT_BLOCK_HEADER], const struct snapshot_header *h,
                        uint64_t number, const void *data, size_t len)
 {
-    return get64(p + 8) == block_sum(h, number, data, len);
+    return get64(p + BLOCK_SUM_AT) == block_sum(h, number, data, len);
 }
 
 /* Returns the trailer's checksum. It is seeded with the snapshot's index and term, so that the
  * trailer is not valid for any other snapshot. */
 static uint64_t trailer_sum(const uint8_t *p, const struct snapshot_header *h)
 {
+    /* The last 8 bytes hold the checksum itself. No real block has the number UINT64_MAX. */
     return hash64_seed(p, SNAPSHOT_TRAILER_BYTES - 8, block_seed(h, UINT64_MAX));
 }
 
@@ -309,9 +335,9 @@ void snapshot_trailer_encode(uint8_t out[SNAPSHOT_TRAILER_BYTES], const struct s
                              const struct snapshot_trailer *t)
 {
     memcpy(out, trailer_magic, 8);
-    put64(out + 8, t->bytes);
-    put64(out + 16, t->blocks);
-    put64(out + 24, trailer_sum(out, h));
+    put64(out + TRAILER_BYTES_AT, t->bytes);
+    put64(out + TRAILER_BLOCKS_AT, t->blocks);
+    put64(out + TRAILER_SUM_AT, trailer_sum(out, h));
 }
 
 /* Decodes a snapshot file's trailer. Returns FORMAT_BAD if its size, magic or checksum is wrong. */
@@ -320,9 +346,10 @@ enum format_status snapshot_trailer_decode(const uint8_t *p, size_t len,
                                            struct snapshot_trailer *out)
 {
     if (len != SNAPSHOT_TRAILER_BYTES || memcmp(p, trailer_magic, 8) != 0 ||
-        get64(p + 24) != trailer_sum(p, h)) {
+        get64(p + TRAILER_SUM_AT) != trailer_sum(p, h)) {
         return FORMAT_BAD;
     }
-    *out = (struct snapshot_trailer){ .bytes = get64(p + 8), .blocks = get64(p + 16) };
+    *out = (struct snapshot_trailer){ .bytes = get64(p + TRAILER_BYTES_AT),
+                                      .blocks = get64(p + TRAILER_BLOCKS_AT) };
     return FORMAT_OK;
 }

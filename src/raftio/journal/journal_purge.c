@@ -1,6 +1,6 @@
 /* Deletes the log segments and snapshots that may hold erased personal data.
  *
- * * Ordinary compaction ignores a file that it cannot delete. A purge must guarantee that the files
+ * Ordinary compaction ignores a file that it cannot delete. A purge must guarantee that the files
  * are gone, so it reports every failure. It also lists the directory, to find files that earlier
  * runs left behind. The files may be deleted in any order, because journal_open() ignores the
  * segments before a gap in the numbering. */
@@ -21,7 +21,7 @@ struct obsolete_files {
 static void collect_obsolete(void *arg, const char *name)
 {
     struct obsolete_files *found = arg;
-    uint64_t number, term;
+    uint64_t number, term; /* `number` is a segment's number or a snapshot's log index. */
     if ((segment_parse_name(name, &number) && number < found->j->new_segment) ||
         (snapshot_parse_name(name, &number, &term) && number < found->j->purge_snapshot_index)) {
         buf_put(&found->names, name, strlen(name) + 1);

@@ -33,7 +33,7 @@
 
 char *journal_path(const char *dir, const char *name)
 {
-    size_t len = strlen(dir) + strlen(name) + 2;
+    size_t len = strlen(dir) + strlen(name) + 2; /* Includes the slash and the NUL. */
     char *path = mem_alloc(len);
     if (path != NULL) {
         (void)snprintf(path, len, "%s/%s", dir, name);
@@ -131,7 +131,9 @@ static uint64_t range_end(const struct log_writer *w)
  * bytes of the last, partial block from `segment`, the current segment's content. */
 int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e)
 {
+    /* The number of bytes that the last block already holds. */
     size_t before = (size_t)(w->offset - round_down_to_block(w->offset));
+    /* The two extra blocks leave space for the existing bytes, a segment header and padding. */
     w->direct = mem_alloc_aligned(ENV_BLOCK_BYTES, (size_t)round_up_to_block(LOG_DIRECT_BYTES) +
                                                        2 * ENV_BLOCK_BYTES);
     if (before > 0) {
@@ -188,7 +190,7 @@ int log_flush(struct log_writer *w, struct error *e)
 {
     static const uint8_t zeros[ENV_BLOCK_BYTES];
     if (w->offset == w->range_at) {
-        return 0;
+        return 0; /* Nothing is buffered. */
     }
     size_t used = w->range.len, len = (size_t)(range_end(w) - range_begin(w));
     buf_put(&w->range, zeros, len - used);
@@ -201,7 +203,7 @@ int log_flush(struct log_writer *w, struct error *e)
         rc = ops->file_sync(w->file, e);
     }
     if (rc == 0) {
-        w->range.len = used;
+        w->range.len = used; /* Remove the padding again. */
         log_written(w);
     }
     return rc;
@@ -213,6 +215,7 @@ int log_flush(struct log_writer *w, struct error *e)
 static void buffer_record(struct log_writer *w, const struct log_record *r)
 {
     struct log_record placed = *r;
+    /* Each record stores how far the log had been synced, which is where the buffer starts. */
     placed.durable = position_make(w->number, w->range_at);
     record_encode(&w->range, w->node_id, position_make(w->number, w->offset), &placed);
     w->offset += record_bytes(r->len);
@@ -257,6 +260,7 @@ static int switch_to_spare(struct log_writer *w, struct error *e)
  * buffer. */
 int log_new_segment(struct log_writer *w, struct error *e)
 {
+    /* At offset 0, the current segment is still empty and can be used itself. */
     int rc = w->offset > 0 ? switch_to_spare(w, e) : 0;
     return rc != 0 ? rc : begin_segment(w, e);
 }

@@ -93,7 +93,7 @@ static int write_slot(struct slots *s, struct env_file *f, uint64_t at, enum slo
 /* Writes and syncs the Raft term and vote to both vote files, one after the other. */
 int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error *e)
 {
-    struct file_slot next = { s->current_vote.sequence + 1, term, vote };
+    struct file_slot next = { .sequence = s->current_vote.sequence + 1, .a = term, .b = vote };
     int rc = write_slot(s, s->vote[0], 0, SLOT_VOTE, &next, e);
     if (rc == 0) {
         rc = write_slot(s, s->vote[1], 0, SLOT_VOTE, &next, e);
@@ -108,7 +108,7 @@ int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error
  * are written alternately. */
 int slots_write_mark(struct slots *s, uint64_t position, struct error *e)
 {
-    struct file_slot next = { s->current_mark.sequence + 1, position, 0 };
+    struct file_slot next = { .sequence = s->current_mark.sequence + 1, .a = position };
     uint64_t at = (next.sequence & 1) * MARK_SLOT_STRIDE;
     int rc = write_slot(s, s->mark, at, SLOT_MARK, &next, e);
     if (rc == 0) {
@@ -122,7 +122,7 @@ int slots_create(struct slots *s, const char *dir, struct error *e)
 {
     int rc = open_slot_files(s, dir, ENV_READ | ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, e);
     if (rc == 0) {
-        rc = slots_write_vote(s, 0, 0, e);
+        rc = slots_write_vote(s, /*term=*/0, /*vote=*/0, e);
     }
     if (rc == 0) {
         rc = slots_write_mark(s, 0, e);
@@ -184,12 +184,14 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
         (void)snprintf(path, sizeof path, "%s/vote-0", dir);
         return journal_corrupt(e, path, 0, "this file and its copy vote-1 are both damaged");
     }
-    int best = status[0] != FORMAT_OK;
+    /* Choose the valid file, or the one with the higher sequence number if both are valid. */
+    int best = status[0] == FORMAT_OK ? 0 : 1;
     if (status[0] == FORMAT_OK && status[1] == FORMAT_OK) {
-        best = slot[1].sequence > slot[0].sequence;
+        best = slot[1].sequence > slot[0].sequence ? 1 : 0;
     }
     s->current_vote = slot[best];
     int other = !best;
+    /* The other file is bad if damaged, and stale if damaged or older. -1 means no file. */
     s->vote_bad = status[other] == FORMAT_OK ? -1 : other;
     s->vote_stale =
         status[other] == FORMAT_OK && slot[other].sequence == slot[best].sequence ? -1 : other;
@@ -199,11 +201,12 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
 /* Overwrites a damaged or outdated vote file with the current vote. */
 static int repair_vote(struct slots *s, const char *dir, struct error *e)
 {
-    int stale = s->vote_stale;
+    int stale = s->vote_stale; /* Which of the two vote files to repair: 0, 1, or -1 for none. */
     if (stale < 0) {
         return 0;
     }
     if (s->vote_bad >= 0) {
+        /* vote_names[!stale] is the other file. */
         log_warn("%s/%s was damaged; repaired from %s", dir, vote_names[stale], vote_names[!stale]);
     }
     s->vote_bad = s->vote_stale = -1;
@@ -350,7 +353,7 @@ int identity_read(struct env *env, const char *dir, struct journal_identity *out
     if (rc == 0) {
         switch (len == IDENTITY_BYTES ? identity_decode(data, len, out) : FORMAT_BAD) {
         case FORMAT_OK: break;
-        case FORMAT_VERSION:
+        case FORMAT_VERSION: /* The format version is stored at offset 8. */
             rc = journal_corrupt(e, path, 8,
                                  "its format version is not supported by this version of usher");
             break;

@@ -99,7 +99,8 @@ static bool may_log(struct transport *t, const char *text)
     if (++t->lines_this_second > LINES_PER_SECOND) {
         return false;
     }
-    t->lines[t->line_next++ % REMEMBERED_LINES] = (struct line){ hash, now + REPEAT_MS };
+    t->lines[t->line_next++ % REMEMBERED_LINES] =
+        (struct line){ .hash = hash, .next_ms = now + REPEAT_MS };
     return true;
 }
 
@@ -185,8 +186,8 @@ static struct link *link_find(const struct transport *t, const char *address)
     return l;
 }
 
-/* If the transport is closing and has no links or connections left, starts the timer whose callback
- * frees it. */
+/* If the transport is closing and has no links, connections or connection attempts left, starts the
+ * timer whose callback frees it. */
 static void finish_closing(struct transport *t)
 {
     if (t->closing && t->links == NULL && t->conns == NULL && t->dials == 0) {
@@ -248,7 +249,7 @@ static void link_down(struct link *l, const struct transport_peer *peer, const s
     uint64_t id = peer != NULL ? peer->node_id : 0;
     if (was_up || id != l->reported_node_id ||
         strncmp(l->reported_reason, why->message, sizeof l->reported_reason - 1) != 0) {
-        link_notify(l, false, peer, why);
+        link_notify(l, /*up=*/false, peer, why);
     }
 }
 
@@ -279,7 +280,7 @@ static void on_connected(void *arg, int status, struct env_stream *stream)
         link_free_if_unused(l);
         return;
     }
-    struct peer_conn *c = conn_new(&t->shared, &hooks, t, stream, true);
+    struct peer_conn *c = conn_new(&t->shared, &hooks, t, stream, /*dialer=*/true);
     if (c == NULL) {
         link_retry(l);
         return;
@@ -312,7 +313,7 @@ static void on_up(void *arg, struct peer_conn *c)
     if (l != NULL) {
         l->up = true;
         log_info("link to %s is up", l->address);
-        link_notify(l, true, &c->peer, NULL);
+        link_notify(l, /*up=*/true, &c->peer, NULL);
         link_free_if_unused(l);
         return;
     }
@@ -342,11 +343,11 @@ static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool 
 {
     struct transport *t = arg;
     struct link *l = c->link;
-    bool lost = fault == FAULT_LOST || fault == FAULT_TIMEOUT;
-    if (!lost) {
+    bool network_fault = fault == FAULT_LOST || fault == FAULT_TIMEOUT;
+    if (!network_fault) {
         log_reason(t, LOG_WARN, c, from_peer, why);
     } else if (l != NULL && l->up) {
-        log_reason(t, LOG_INFO, c, false, why);
+        log_reason(t, LOG_INFO, c, /*from_peer=*/false, why);
     } else {
         log_debug("%s: %s", l != NULL ? l->address : c->peer.address, why->message);
     }
@@ -357,7 +358,8 @@ static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool 
         if (l->up && held_ms >= LINK_RETRY_MAX_MS) {
             l->retry_delay_ms = LINK_RETRY_MIN_MS;
         }
-        if (!lost) {
+        if (!network_fault) {
+            /* A rejection or a protocol error is likely to repeat, so retry slowly. */
             l->retry_delay_ms = LINK_RETRY_MAX_MS;
         }
         link_down(l, c->authenticated ? &c->peer : NULL, why);
@@ -444,6 +446,8 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     return 0;
 }
 
+/* Derives keys from the cluster secrets, and updates all connections. If `second` is empty, both
+ * keys come from `first`. */
 int transport_set_secrets(struct transport *t, struct span first, struct span second,
                           struct error *e)
 {
@@ -468,7 +472,7 @@ uint64_t transport_secret_id(struct span secret)
     bool ok = crypto_base_key(secret, key) && crypto_derive(key, "secret's ID", NULL, 0, id);
     crypto_wipe(key, sizeof key);
     reader_init(&r, id, sizeof id);
-    return ok ? reader_u64(&r) | 1 : 0;
+    return ok ? reader_u64(&r) | 1 : 0; /* Setting the lowest bit makes the result nonzero. */
 }
 
 /* Stops reconnecting a link and closes its connection. The link is freed once it is unused. */
@@ -500,6 +504,7 @@ void transport_close(struct transport *t, void (*cb)(void *arg), void *arg)
     finish_closing(t);
 }
 
+/* Creates a link to `address`, which reconnects automatically, unless there already is one. */
 void transport_connect(struct transport *t, const char *address)
 {
     ASSERT(strlen(address) <= ADDRESS_BYTES_MAX);
@@ -540,6 +545,8 @@ size_t transport_queued(const struct transport *t, const char *address)
     return l != NULL && l->conn != NULL ? t->env->ops->stream_queued(l->conn->stream) : 0;
 }
 
+/* Queues a frame for `address` and takes over the memory of `b`. Returns false if the frame is
+ * dropped, because the link is down, the frame is too large or the queue is full. */
 bool transport_send(struct transport *t, const char *address, enum transport_channel ch,
                     struct buf *b)
 {
@@ -574,13 +581,13 @@ void transport_accept(struct transport *t, struct env_stream *stream)
     for (struct peer_conn *c = t->conns; c != NULL; c = c->next) {
         if (!c->dialer && c->state != CONN_UP && c->state != CONN_CLOSED) {
             handshakes++;
-            oldest = c;
+            oldest = c; /* The list is ordered newest first, so the last match is the oldest. */
         }
     }
     if (handshakes >= HANDSHAKES_MAX) {
         conn_close(oldest);
     }
-    struct peer_conn *c = conn_new(&t->shared, &hooks, t, stream, false);
+    struct peer_conn *c = conn_new(&t->shared, &hooks, t, stream, /*dialer=*/false);
     if (c != NULL) {
         LIST_PUSH(&t->conns, c);
         conn_start(c);

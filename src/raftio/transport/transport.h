@@ -7,7 +7,7 @@
  * per-connection key and its sequence number, so a replayed, reordered or modified frame closes the
  * connection. Without a secret, the same protocol runs with an empty one (on loopback only).
  *
- * * While the cluster secret is being changed, a node has two secrets. It authenticates itself with
+ * While the cluster secret is being changed, a node has two secrets. It authenticates itself with
  * the first, and accepts peers that use either. When its first secret changes, it authenticates
  * again on its open connections, so that they stay open after the old secret is dropped.
  *

@@ -23,7 +23,7 @@
  * frame. A bad length, a bad MAC or a timeout closes the connection immediately.
  *
  * Invariants
- *   1 No frame reaches the owner before both sides have proved the secret.
+ *   1 No frame reaches the owner before both sides have proved that they know the secret.
  *   2 Until then, a connection uses at most sizeof(struct peer_conn) bytes of memory.
  *   3 A frame is delivered only if its MAC is valid for its position in the sequence.
  *   4 The memory for a frame grows with the bytes received, not with its length field.
@@ -121,7 +121,7 @@ __attribute__((format(printf, 4, 5))) void conn_fail(struct peer_conn *c, enum c
     error_clear(&e);
     (void)error_vset(&e, code, fmt, args);
     va_end(args);
-    conn_end(c, fault, false, &e);
+    conn_end(c, fault, /*from_peer=*/false, &e);
 }
 
 /* Fails the connection with ERR_NOMEM. */
@@ -168,6 +168,8 @@ void conn_crypto_failed(struct peer_conn *c)
 static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
 {
     struct buf head = BUF_INIT;
+    /* A small payload is copied into `head`, after the header. A large one is sealed in place in
+     * `b`, and is written as a second buffer. */
     bool small = b->len <= SMALL_FRAME_BYTES;
     size_t sealed_len = b->len + MAC_BYTES;
     (void)buf_reserve(&head, FRAME_HEAD_BYTES + (small ? sealed_len : 0));
@@ -175,7 +177,7 @@ static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
     buf_put_u32(&head, (uint32_t)b->len);
     buf_put_u8(&head, channel);
     buf_put_u64(&head, c->shared->cluster_id(c->shared->arg));
-    struct buf *last = small ? &head : b;
+    struct buf *payload_buf = small ? &head : b;
     uint8_t *out = small ? head.data + head.len : b->data;
     if (head.failed || b->failed ||
         !frame_cipher_seal(c->cipher_out, buf_span(&head), b->data, b->len, out)) {
@@ -184,7 +186,7 @@ static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
         conn_out_of_memory(c);
         return;
     }
-    last->len = (small ? FRAME_HEAD_BYTES : 0) + sealed_len;
+    payload_buf->len = (small ? FRAME_HEAD_BYTES : 0) + sealed_len;
     if (small) {
         buf_free(b);
     }
@@ -203,7 +205,7 @@ bool conn_send(struct peer_conn *c, enum transport_channel ch, struct buf *b)
     enum stage before = stage_enter(STAGE_SEND);
     send_frame(c, (uint8_t)ch, b);
     stage_leave(before);
-    return c->state == CONN_UP;
+    return c->state == CONN_UP; /* A failed send closes the connection. */
 }
 
 /* Sends a control frame. If `why` is not NULL, the frame includes that error. */
@@ -228,6 +230,7 @@ void conn_send_proof(struct peer_conn *c, const uint8_t proof[PROOF_BYTES])
     send_frame(c, CHANNEL_CONTROL, &b);
 }
 
+/* Sends the peer the reason for rejecting it, and waits for the peer to close the connection. */
 void conn_reject(struct peer_conn *c, const struct error *why)
 {
     if (!conn_is_closing(c)) {
@@ -252,7 +255,7 @@ static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
 {
     struct reader r;
     reader_init(&r, data, len);
-    uint8_t type = reader_u8(&r);
+    uint8_t type = reader_u8(&r); /* `len` includes this byte. */
     struct error e;
     error_clear(&e);
     if (type == CONTROL_KEEP && c->state == CONN_UP && len == 1) {
@@ -274,7 +277,7 @@ static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
             (void)error_set(&e, code != 0 && code < ERR_COUNT_ ? code : ERR_INTERNAL, "%.*s",
                             SPAN_ARG(message));
             error_hint(&e, "%.*s", SPAN_ARG(hint));
-            conn_end(c, FAULT_REJECTED, true, &e);
+            conn_end(c, FAULT_REJECTED, /*from_peer=*/true, &e);
             return;
         }
     }
@@ -316,9 +319,10 @@ static void handle_frame(struct peer_conn *c, const uint8_t *frame, size_t body_
         return;
     }
     struct reader r;
-    reader_init(&r, frame + 4, FRAME_HEAD_BYTES - 4);
+    reader_init(&r, frame + 4, FRAME_HEAD_BYTES - 4); /* Skips the 4-byte length. */
     uint8_t channel = reader_u8(&r);
     uint64_t cluster_id = reader_u64(&r);
+    /* Handle a rejection before checking the cluster ID, so that the peer's reason is reported. */
     if (channel == CHANNEL_CONTROL && body_len > 0 && body[0] == CONTROL_REFUSE) {
         handle_control(c, body, body_len);
         return;
@@ -329,6 +333,8 @@ static void handle_frame(struct peer_conn *c, const uint8_t *frame, size_t body_
     if (channel == CHANNEL_CONTROL) {
         handle_control(c, body, body_len);
     } else if (channel > CHANNEL_SERVICE || c->dialer || c->state != CONN_UP) {
+        /* Data frames need a known channel and an established connection, and flow only from the
+         * side that dialed. */
         conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "unexpected frame on channel %u in state %s",
                   channel, conn_state_name(c->state));
     } else {
@@ -355,10 +361,12 @@ static bool frame_length(struct peer_conn *c, const uint8_t *head, size_t *len)
 }
 
 /* Consumes input up to the end of one frame and returns the number of bytes used. A complete frame
- * is handled directly, and a partial one is collected in c->in. */
+ * is handled directly, and a partial one is collected in c->in. After an error, which closes the
+ * connection, all input counts as used. */
 static size_t feed_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
 {
     size_t body;
+    /* Fast path: nothing is buffered, and the input may hold a whole frame. */
     if (c->in.len == 0 && len >= FRAME_HEAD_BYTES) {
         if (!frame_length(c, bytes, &body)) {
             return len;
@@ -374,6 +382,7 @@ static size_t feed_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
             return whole;
         }
     }
+    /* Slow path: collect `want` bytes in c->in, first for the header and then for the frame. */
     size_t want = FRAME_HEAD_BYTES;
     if (c->in.len >= FRAME_HEAD_BYTES) {
         if (!frame_length(c, c->in.data, &body)) {
@@ -397,6 +406,7 @@ static size_t feed_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
         buf_init(&c->in);
         handle_frame(c, whole.data, want - FRAME_HEAD_BYTES - MAC_BYTES,
                      whole.data + FRAME_HEAD_BYTES);
+        /* Reuse a small buffer for the next frame. */
         if (whole.cap <= KEEP_BUFFER_BYTES && c->in.data == NULL && !conn_is_closing(c)) {
             c->in = whole;
             buf_clear(&c->in);
@@ -417,6 +427,7 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     enum stage before = stage_enter(STAGE_PARSE);
     c->last_received_ms = conn_now_ms(c);
     while (len > 0 && !conn_is_closing(c)) {
+        /* CONN_VERDICT is not listed, because the verdict already arrives as a frame. */
         bool in_handshake =
             c->state == CONN_ANSWER || c->state == CONN_GREETING || c->state == CONN_PROOF;
         size_t used = in_handshake ? handshake_feed(c, bytes, len) : feed_frame(c, bytes, len);
@@ -454,6 +465,7 @@ static void on_closed(void *arg, int status)
 static bool frame_is_overdue(const struct peer_conn *c, uint64_t now)
 {
     uint64_t ms = now - c->in_since_ms;
+    /* The rate is not checked during the first LINK_PACE_MS. LINK_FRAME_MS is the overall limit. */
     return c->in.len > 0 && ms >= LINK_PACE_MS &&
            (ms >= LINK_FRAME_MS || c->in.len < ms * LINK_PACE_BYTES_PER_S / 1000);
 }
@@ -493,6 +505,8 @@ void conn_tick(struct peer_conn *c, uint64_t now)
 
 static const struct env_stream_events stream_events = { .data = on_data, .closed = on_closed };
 
+/* Creates a connection that owns `stream`. `dialer` is true if this node opened the stream. If
+ * memory runs out, it closes the stream and returns NULL. */
 struct peer_conn *conn_new(const struct conn_shared *shared, const struct conn_hooks *hooks,
                            void *arg, struct env_stream *stream, bool dialer)
 {

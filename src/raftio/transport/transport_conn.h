@@ -9,11 +9,11 @@
 #include "raftio/transport/transport.h"
 #include "raftio/transport/transport_crypto.h"
 
-/* The states of a connection:
+/* The states of a connection. The dialer opened the connection, and the acceptor accepted it.
  *
  *   State     Side      Waits for                Meaning
  *   ANSWER    dialer    the acceptor's greeting  Our greeting is sent; the peer is unknown.
- *   VERDICT   dialer    a welcome or rejection   The acceptor has proved the secret.
+ *   VERDICT   dialer    a welcome or rejection   The acceptor knows the secret.
  *   GREETING  acceptor  the dialer's greeting    Nothing is sent; the peer is unknown.
  *   PROOF     acceptor  the dialer's proof       Our proof is sent; the peer is unverified.
  *   UP        both      frames                   Both sides are authenticated and admitted.
@@ -75,7 +75,8 @@ struct conn_shared {
     void *arg;
 };
 
-/* Maximum size of a greeting: the header and an identity with the longest address. */
+/* Maximum size of a greeting. The terms are the magic bytes with the header, the nonce, the cluster
+ * ID, the node ID, the version, the feature level, the address length and the address. */
 #define GREETING_BYTES_MAX  (12 + NONCE_BYTES + 8 + 8 + 4 + 4 + 1 + 255)
 /* Maximum size of a handshake message. It must fit the two longest types: MESSAGE_ANSWER, and
  * MESSAGE_PROOF with the text of a rejection. */
@@ -157,8 +158,8 @@ void conn_set_up(struct peer_conn *c);
 
 void handshake_greet(struct peer_conn *c);
 /* Updates an established connection after this node's cluster secrets have changed. It closes the
- * connection if the peer uses neither secret. Otherwise it sends the peer a proof that this node
- * knows its own first secret, unless it has already sent one. */
+ * connection if the peer uses neither secret. Otherwise it proves to the peer that this node knows
+ * the secret that it now uses, unless it has already done so. */
 void handshake_renew(struct peer_conn *c);
 /* Handles the proof that a peer sends on an established connection when it switches to a new
  * cluster secret. */

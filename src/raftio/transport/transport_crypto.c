@@ -43,6 +43,7 @@ static bool hmac_update(EVP_MAC_CTX *ctx, struct span s)
     return s.len == 0 || EVP_MAC_update(ctx, (const unsigned char *)s.data, s.len) == 1;
 }
 
+/* Writes the 32-byte HMAC-SHA256 result to `out`. Returns false if libcrypto fails. */
 static bool hmac_final(EVP_MAC_CTX *ctx, uint8_t out[32])
 {
     size_t len = 0;
@@ -121,7 +122,7 @@ struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_c
         s->ctx = EVP_CIPHER_CTX_new();
     }
     bool ok = s != NULL && s->ctx != NULL && aes != NULL &&
-              EVP_CipherInit_ex2(s->ctx, aes, key, NULL, 1, NULL) == 1;
+              EVP_CipherInit_ex2(s->ctx, aes, key, /*iv=*/NULL, /*enc=*/1, NULL) == 1;
     EVP_CIPHER_free(aes); /* The context keeps its own reference. */
     if (!ok) {
         frame_cipher_free(s);
@@ -146,6 +147,7 @@ static bool begin_frame(struct frame_cipher *s, bool encrypting, struct span hea
     uint8_t nonce[GCM_NONCE_BYTES] = { 0 };
     uint64_t number = s->count++;
     int len;
+    /* Store the number in the first 8 bytes, in little-endian order. */
     for (unsigned i = 0; i < 8; i++) {
         nonce[i] = (uint8_t)(number >> (8 * i));
     }
@@ -153,8 +155,8 @@ static bool begin_frame(struct frame_cipher *s, bool encrypting, struct span hea
            EVP_CipherUpdate(s->ctx, NULL, &len, (const uint8_t *)head.data, (int)head.len) == 1;
 }
 
-/* Encrypts or decrypts `text` into `to`. If `to` is NULL, the data is authenticated but not
- * encrypted. */
+/* Encrypts or decrypts `text` into `to`. If `to` is NULL, there is no output, and `text` is only
+ * included in the authentication tag. */
 static bool cipher_update(struct frame_cipher *s, uint8_t *to, const uint8_t *text, size_t len)
 {
     int done;
@@ -167,14 +169,14 @@ static bool cipher_update(struct frame_cipher *s, uint8_t *to, const uint8_t *te
 bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *text, size_t len,
                        uint8_t *out)
 {
-    uint8_t nothing[16];
-    int none;
+    uint8_t unused_out[16];
+    int unused_len;
     if (s->mode == CIPHER_AUTH_ONLY && out != text && len > 0) {
         memcpy(out, text, len);
     }
-    return begin_frame(s, true, head) &&
+    return begin_frame(s, /*encrypting=*/true, head) &&
            cipher_update(s, s->mode == CIPHER_ENCRYPT ? out : NULL, text, len) &&
-           EVP_CipherFinal_ex(s->ctx, nothing, &none) == 1 &&
+           EVP_CipherFinal_ex(s->ctx, unused_out, &unused_len) == 1 &&
            EVP_CIPHER_CTX_ctrl(s->ctx, EVP_CTRL_AEAD_GET_TAG, MAC_BYTES, out + len) == 1;
 }
 
@@ -183,15 +185,16 @@ bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *
 const uint8_t *frame_cipher_open(struct frame_cipher *s, struct span head, const uint8_t *sealed,
                                  size_t len, uint8_t *plaintext)
 {
-    uint8_t nothing[16], tag[MAC_BYTES];
-    int none;
+    uint8_t unused_out[16], tag[MAC_BYTES];
+    int unused_len;
     memcpy(tag, sealed + len, MAC_BYTES);
-    bool genuine = begin_frame(s, false, head) &&
+    bool genuine = begin_frame(s, /*encrypting=*/false, head) &&
                    cipher_update(s, s->mode == CIPHER_ENCRYPT ? plaintext : NULL, sealed, len) &&
                    EVP_CIPHER_CTX_ctrl(s->ctx, EVP_CTRL_AEAD_SET_TAG, MAC_BYTES, tag) == 1 &&
-                   EVP_CipherFinal_ex(s->ctx, nothing, &none) == 1;
+                   EVP_CipherFinal_ex(s->ctx, unused_out, &unused_len) == 1;
     if (!genuine) {
         return NULL;
     }
+    /* If nothing had to be decrypted, the input already is the plaintext. */
     return s->mode == CIPHER_ENCRYPT && len > 0 ? plaintext : sealed;
 }

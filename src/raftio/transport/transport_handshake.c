@@ -30,6 +30,7 @@ static void send_reject(struct peer_conn *c, enum conn_fault fault, const struct
     struct buf b = BUF_INIT;
     size_t len = strlen(why->message);
     len = len > 255 ? 255 : len;
+    /* The body is one byte for the fault, followed by at most 255 bytes of the error message. */
     put_head(&b, MESSAGE_REJECT, 1 + len);
     buf_put_u8(&b, (uint8_t)fault);
     buf_put(&b, why->message, len);
@@ -85,7 +86,7 @@ static int peer_decode(const uint8_t *data, size_t len, struct transport_peer *p
     }
     for (size_t i = 0; i < address_len; i++) {
         if (address[i] <= 0x20 || address[i] >= 0x7f) {
-            return ERR_CORRUPT;
+            return ERR_CORRUPT; /* Only printable ASCII characters other than space are allowed. */
         }
     }
     memcpy(peer->address, address, address_len);
@@ -142,6 +143,7 @@ static struct frame_cipher *create_cipher(const struct peer_conn *c, bool of_dia
                                           const struct span *shared_secret)
 {
     uint8_t key[KEY_BYTES];
+    /* The row depends on whether frames are encrypted, and the column on the direction. */
     static const char *const labels[2][2] = {
         { "frames of the acceptor", "frames of the dialer" },
         { "secret frames of the acceptor", "secret frames of the dialer" },
@@ -161,8 +163,11 @@ static bool create_ciphers(struct peer_conn *c)
 {
     uint8_t shared_secret[KEY_BYTES] = { 0 };
     const struct span secret_span = span_make((const char *)shared_secret, sizeof shared_secret);
+    /* Frames are encrypted if both nodes support that, and otherwise only authenticated. */
     bool encrypted = c->shared->feature_level >= TRANSPORT_SECRET_LEVEL &&
                      c->peer.feature_level >= TRANSPORT_SECRET_LEVEL;
+    /* The peer's greeting starts with its public key. c->hello also holds the magic bytes and the
+     * header. */
     const uint8_t *peer_public_key =
         c->dialer ? c->answer : c->hello + TRANSPORT_MAGIC_BYTES + HEAD_BYTES;
     if (!encrypted || crypto_shared_secret(c->private_key, peer_public_key, shared_secret)) {
@@ -192,7 +197,7 @@ void handshake_greet(struct peer_conn *c)
     buf_put(&b, TRANSPORT_MAGIC, TRANSPORT_MAGIC_BYTES);
     put_head(&b, MESSAGE_HELLO, len);
     buf_put(&b, identity, len);
-    if (len == 0) {
+    if (len == 0) { /* put_identity() has failed. */
         buf_free(&b);
         conn_crypto_failed(c);
         return;
@@ -214,7 +219,7 @@ static void handle_hello(struct peer_conn *c, const uint8_t *body, size_t len)
     memcpy(c->hello, c->handshake_in, TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len);
     c->hello_len = TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len;
     c->answer_len = put_identity(c, c->answer);
-    use_key(c, c->shared->keys[0]);
+    use_key(c, c->shared->keys[0]); /* The accepting side always uses its first secret. */
     uint8_t proof[PROOF_BYTES];
     if (c->answer_len == 0 || !derive(c, LABEL_ANSWER, SPAN_EMPTY, proof)) {
         conn_crypto_failed(c);
@@ -233,6 +238,7 @@ static void handle_hello(struct peer_conn *c, const uint8_t *body, size_t len)
  * or reject the peer. */
 static void handle_answer(struct peer_conn *c, const uint8_t *body, size_t len)
 {
+    /* The body is the peer's greeting, followed by its proof. */
     if (len <= PROOF_BYTES || len - PROOF_BYTES > sizeof c->answer ||
         peer_decode(body, len - PROOF_BYTES, &c->peer) != 0) {
         fail_malformed(c);
@@ -260,6 +266,8 @@ static void handle_answer(struct peer_conn *c, const uint8_t *body, size_t len)
     if (conn_is_closing(c)) {
         return;
     }
+    /* The proof is followed by the verdict, which it also covers: 0 to admit the peer, or an error
+     * code and its message. */
     struct buf extra = BUF_INIT;
     buf_put_u8(&extra, (uint8_t)verdict);
     buf_put(&extra, e.message, verdict != 0 ? strlen(e.message) : 0);
@@ -311,17 +319,20 @@ static void handle_proof(struct peer_conn *c, const uint8_t *body, size_t len)
         return;
     }
     c->authenticated = true;
+    /* The verdict is 0 if the peer admits this node. Otherwise it is an error code, and the error
+     * message follows. */
     uint8_t verdict = body[PROOF_BYTES];
     if (verdict != 0) {
         (void)error_set(&e, verdict < ERR_COUNT_ ? verdict : ERR_INTERNAL, "%.*s",
                         (int)(extra.len - 1), extra.data + 1);
-        conn_end(c, FAULT_REJECTED, true, &e);
+        conn_end(c, FAULT_REJECTED, /*from_peer=*/true, &e);
         return;
     }
     if (c->hooks->admit(c->arg, c, &e) != 0) {
         conn_reject(c, &e);
         return;
     }
+    /* Both the `admit` hook and a failed send can close the connection. */
     if (!conn_is_closing(c)) {
         conn_send_control(c, CONTROL_WELCOME, NULL);
         if (!conn_is_closing(c)) {
@@ -337,6 +348,8 @@ static void handle_reject(struct peer_conn *c, const uint8_t *body, size_t len)
         fail_malformed(c);
         return;
     }
+    /* The body is one byte for the fault, followed by the error message. Only two faults are taken
+     * from the peer, and any other value counts as a protocol error. */
     enum conn_fault fault = FAULT_PROTOCOL;
     if (body[0] == FAULT_VERSION || body[0] == FAULT_SECRET) {
         fault = (enum conn_fault)body[0];
@@ -344,7 +357,7 @@ static void handle_reject(struct peer_conn *c, const uint8_t *body, size_t len)
     struct error e;
     error_clear(&e);
     (void)error_set(&e, ERR_NOAUTH, "%.*s", (int)(len - 1), (const char *)body + 1);
-    conn_end(c, fault, true, &e);
+    conn_end(c, fault, /*from_peer=*/true, &e);
 }
 
 /* Dispatches a handshake message, or fails the connection if its state does not allow that
@@ -371,38 +384,43 @@ static void handle_message(struct peer_conn *c, uint8_t type, const uint8_t *bod
  * Returns the number of bytes consumed. Invalid input ends the connection. */
 size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
 {
-    size_t magic = c->state == CONN_GREETING ? TRANSPORT_MAGIC_BYTES : 0;
-    size_t head = magic + HEAD_BYTES;
+    /* Only the first message to the accepting side starts with the magic bytes. The header after
+     * them has one byte each for the version and the type, and two for the body's length. */
+    size_t magic_len = c->state == CONN_GREETING ? TRANSPORT_MAGIC_BYTES : 0;
+    size_t head_len = magic_len + HEAD_BYTES;
     size_t used = 0;
     for (;;) {
-        size_t want = head;
-        if (c->handshake_in_len >= head) {
-            size_t body = c->handshake_in[magic + 2] | (size_t)c->handshake_in[magic + 3] << 8;
-            if (c->handshake_in[magic + 1] < MESSAGE_HELLO ||
-                c->handshake_in[magic + 1] > MESSAGE_REJECT) {
+        size_t want = head_len;
+        if (c->handshake_in_len >= head_len) {
+            size_t body_len =
+                c->handshake_in[magic_len + 2] | (size_t)c->handshake_in[magic_len + 3] << 8;
+            if (c->handshake_in[magic_len + 1] < MESSAGE_HELLO ||
+                c->handshake_in[magic_len + 1] > MESSAGE_REJECT) {
                 /* The other side is not an Usher node. It may be a web server, for example. */
                 fail_malformed(c);
                 return len;
             }
-            if (c->handshake_in[magic] != PROTOCOL_VERSION) {
+            if (c->handshake_in[magic_len] != PROTOCOL_VERSION) {
                 struct error e;
                 error_clear(&e);
                 (void)error_set(&e, ERR_CONFLICT,
                                 "the nodes use different peer protocol versions (%u and %u)",
-                                PROTOCOL_VERSION, c->handshake_in[magic]);
+                                PROTOCOL_VERSION, c->handshake_in[magic_len]);
                 error_hint(&e, "run the same major version on every node");
                 send_reject(c, FAULT_VERSION, &e);
                 return len;
             }
-            if (head + body > sizeof c->handshake_in ||
-                (magic > 0 && head + body > GREETING_BYTES_MAX)) {
+            /* The message must fit the buffer, and a greeting has a lower limit. */
+            if (head_len + body_len > sizeof c->handshake_in ||
+                (magic_len > 0 && head_len + body_len > GREETING_BYTES_MAX)) {
                 fail_malformed(c);
                 return len;
             }
-            want = head + body;
+            want = head_len + body_len;
             if (c->handshake_in_len == want) {
                 c->handshake_in_len = 0;
-                handle_message(c, c->handshake_in[magic + 1], c->handshake_in + head, body);
+                handle_message(c, c->handshake_in[magic_len + 1], c->handshake_in + head_len,
+                               body_len);
                 return used;
             }
         }
@@ -414,7 +432,8 @@ size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
         memcpy(c->handshake_in + c->handshake_in_len, bytes + used, n);
         c->handshake_in_len += n;
         used += n;
-        size_t seen = c->handshake_in_len < magic ? c->handshake_in_len : magic;
+        /* Check as many of the magic bytes as have arrived. */
+        size_t seen = c->handshake_in_len < magic_len ? c->handshake_in_len : magic_len;
         if (memcmp(c->handshake_in, TRANSPORT_MAGIC, seen) != 0) {
             fail_malformed(c);
             return len;
@@ -447,6 +466,7 @@ void handshake_renew(struct peer_conn *c)
     } else if (!crypto_equal(c->own_key, s->keys[0], KEY_BYTES) &&
                c->peer.feature_level >= TRANSPORT_ROTATION_LEVEL &&
                derive_with(c, s->keys[0], new_proof_label(c->dialer), SPAN_EMPTY, proof)) {
+        /* This node's first secret has changed, and the peer supports switching to it. */
         memcpy(c->own_key, s->keys[0], KEY_BYTES);
         conn_send_proof(c, proof);
     }

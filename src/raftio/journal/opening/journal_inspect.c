@@ -72,6 +72,7 @@ void inspect_add_other(struct opening *o, const char *name)
     buf_put(&o->inspection->others, name, strlen(name) + 1);
 }
 
+/* Orders snapshots by index and then by term, for qsort(). */
 static int compare_snapshots(const void *a, const void *b)
 {
     const struct inspected_snapshot *x = a, *y = b;
@@ -88,7 +89,7 @@ static int read_snapshot(struct journal_inspection *inspection, struct inspected
     uint8_t *piece = mem_alloc(SNAPSHOT_BLOCK_MAX);
     int rc = piece == NULL ? error_set(e, ERR_NOMEM, "out of memory while reading a snapshot")
                            : journal_inspect_snapshot(inspection, s, &r, &meta, e);
-    size_t got = rc == 0;
+    size_t got = 1; /* Size of the last piece read. It is 0 at the end of the file. */
     while (rc == 0 && got > 0) {
         rc = journal_snapshot_read(r, piece, SNAPSHOT_BLOCK_MAX, &got, e);
         s->bytes += rc == 0 ? got : 0;
@@ -114,7 +115,7 @@ int journal_inspect_snapshot(struct journal_inspection *inspection,
 /* Loads the log segments into the inspection, and records any damage there. */
 static int read_log(struct opening *o, struct journal_inspection *inspection)
 {
-    bool restart = false;
+    bool restart = false; /* True if the snapshot supersedes the whole log. */
     int rc = load_segments(o);
     inspection->has_log = rc == 0;
     if (rc == 0) {
@@ -130,7 +131,7 @@ static int read_log(struct opening *o, struct journal_inspection *inspection)
     for (size_t i = 0; i < inspection->found.entries_count; i++) {
         inspection->log_bytes += o->replay.sizes[i];
     }
-    o->replay.entries = NULL;
+    o->replay.entries = NULL; /* The inspection now owns the array. */
     return note_damage(inspection, rc, o->e);
 }
 
@@ -140,7 +141,7 @@ static int inspect_files(struct opening *o, struct journal_inspection *inspectio
 {
     struct journal *j = o->j;
     int rc = opening_lock(o, ENV_READ);
-    if (rc == ERR_NOTFOUND) {
+    if (rc == ERR_NOTFOUND) { /* Without a lock file, no node is running here. */
         error_clear(o->e);
         rc = 0;
     }
@@ -179,8 +180,9 @@ static int inspect_files(struct opening *o, struct journal_inspection *inspectio
         inspection->vote_bad = rc == 0 ? j->slots.vote_bad : -1;
         inspection->found.term = j->slots.current_vote.a;
         inspection->found.vote = j->slots.current_vote.b;
-        inspection->mark_segment = position_segment(j->slots.current_mark.a);
-        inspection->mark_offset = position_offset(j->slots.current_mark.a);
+        uint64_t synced_position = j->slots.current_mark.a;
+        inspection->mark_segment = position_segment(synced_position);
+        inspection->mark_offset = position_offset(synced_position);
         rc = note_damage(inspection, rc, o->e);
         if (rc == 0) {
             rc = read_log(o, inspection);
@@ -220,6 +222,7 @@ int journal_inspect(struct env *env, const char *dir, struct journal_inspection 
 void journal_inspection_free(struct journal_inspection *inspection)
 {
     if (inspection->j != NULL) {
+        /* If `dir` is NULL, the journal was allocated but never set up. */
         if (inspection->j->dir != NULL) {
             journal_destroy(inspection->j);
         } else {

@@ -53,7 +53,8 @@ static int read_segment(struct opening *o, size_t i, struct replay_segment *s, u
 }
 
 /* Replays one log segment and adds it to the log writer's list. `first` is true for the log's first
- * segment, and `last` is true for its last non-empty one. */
+ * segment, and `last` is true for its last non-empty one. A segment with a restart record is listed
+ * with the first index 0, so that all earlier segments can be deleted. */
 static int replay_one(struct opening *o, struct replay_segment *s, bool first, bool last)
 {
     char *path = journal_segment_path(o->j->dir, s->number);
@@ -104,15 +105,18 @@ static int confirm_torn_write(struct opening *o, size_t i, const struct replay_s
  * should exist but is missing. */
 static int find_end(struct opening *o, const struct replay_segment *s, size_t last)
 {
+    /* The durable mark: the position up to which the log is known to have been synced. */
     uint64_t mark = o->j->slots.current_mark.a;
     o->number = s->number;
     o->offset = s->end;
     o->dirty_tail = s->cut_bytes > 0;
     o->rec->cut_bytes = s->cut_bytes;
+    /* The records after the mark may not have been synced, so load_writer() writes them again. */
     o->rewrite_number = s->number;
     o->rewrite_data = s->data;
     o->rewrite_end = s->end;
     o->rewrite_from = position_segment(mark) == s->number ? position_offset(mark) : 0;
+    /* A sealed segment is finished, so the log continues at the start of the next one. */
     if (s->sealed) {
         if (last + 1 == o->count) {
             return fail_missing_segment(o, s->number + 1, "the previous segment is sealed");
@@ -136,6 +140,7 @@ int load_segments(struct opening *o)
     if (o->count == 0) {
         return fail_missing_segment(o, 1, "the directory has no log segments");
     }
+    /* The log starts after the last gap in the segment numbers. */
     o->begin = o->count - 1;
     while (o->begin > 0 && o->numbers[o->begin - 1] + 1 == o->numbers[o->begin]) {
         o->begin--;
@@ -157,9 +162,9 @@ int load_segments(struct opening *o)
         }
     }
     o->replay.node_id = j->identity.node_id;
-    o->replay.mark = j->slots.current_mark.a;
+    o->replay.mark = j->slots.current_mark.a; /* The position up to which the log was synced. */
     for (size_t i = 0; i < used && rc == 0; i++) {
-        rc = replay_one(o, &s[i], i == 0, i + 1 == used);
+        rc = replay_one(o, &s[i], /*first=*/i == 0, /*last=*/i + 1 == used);
     }
     if (rc == 0 && used == 0) {
         /* All segments are empty. That is valid only for a new log, which starts at segment 1. */
@@ -174,7 +179,7 @@ int load_segments(struct opening *o)
             rc = find_end(o, &s[used - 1], o->begin + used - 1);
         }
     }
-    if (rc == 0 && o->replay.next_index == 0) {
+    if (rc == 0 && o->replay.next_index == 0) { /* No segment has a valid header yet. */
         o->replay.first_index = o->replay.next_index = 1;
     }
     mem_free(s);
@@ -192,16 +197,17 @@ static int write_blocks(struct opening *o, struct env_file *f, uint64_t from, ui
 {
     const struct env_ops *ops = o->j->env->ops;
     const uint8_t *segment = o->rewrite_data;
-    uint64_t begin = round_down_to_block(from), last = round_down_to_block(to);
+    /* The whole blocks end at partial_at. The rest is written as one block, padded with zeros. */
+    uint64_t begin = round_down_to_block(from), partial_at = round_down_to_block(to);
     int rc = 0;
-    if (begin < last) {
-        rc = ops->file_write(f, begin, segment + begin, (size_t)(last - begin), o->e);
+    if (begin < partial_at) {
+        rc = ops->file_write(f, begin, segment + begin, (size_t)(partial_at - begin), o->e);
     }
-    if (rc == 0 && last < to) {
+    if (rc == 0 && partial_at < to) {
         uint8_t block[ENV_BLOCK_BYTES] = { 0 };
-        memcpy(block, segment + last, (size_t)(to - last));
-        uint64_t len = size - last < sizeof block ? size - last : sizeof block;
-        rc = ops->file_write(f, last, block, (size_t)len, o->e);
+        memcpy(block, segment + partial_at, (size_t)(to - partial_at));
+        uint64_t len = size - partial_at < sizeof block ? size - partial_at : sizeof block;
+        rc = ops->file_write(f, partial_at, block, (size_t)len, o->e);
     }
     return rc;
 }
@@ -275,6 +281,8 @@ static int rewrite_end(struct opening *o)
 static int clear_tail(struct opening *o)
 {
     struct log_writer *w = &o->j->log;
+    /* With an empty range, this rewrites only the block that contains the offset, with zeros after
+     * the offset. */
     int rc = write_blocks(o, w->file, o->offset, o->offset, w->capacity);
     return rc != 0
                ? rc
@@ -294,6 +302,7 @@ static void remove_leftovers(struct opening *o)
         mem_free(path);
     }
     for (size_t i = 0; i < o->count; i++) {
+        /* The segment precedes the log, or comes after the preallocated next segment. */
         if (i < o->begin || o->numbers[i] > o->number + 1) {
             char *path = journal_segment_path(j->dir, o->numbers[i]);
             if (path != NULL) {
@@ -311,7 +320,7 @@ int load_writer(struct opening *o)
 {
     struct journal *j = o->j;
     struct log_writer *w = &j->log;
-    if (w->file == NULL) {
+    if (w->file == NULL) { /* In a newly created directory, the segment is already open. */
         uint64_t size = 0;
         int rc = open_segment(o, o->number, &w->file, &size);
         if (rc != 0) {

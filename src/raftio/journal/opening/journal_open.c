@@ -32,7 +32,7 @@
 /* Returns true if `name` is "log-" followed by 16 hexadecimal digits, and stores their value. */
 bool segment_parse_name(const char *name, uint64_t *number)
 {
-    int end = 0;
+    int end = 0; /* %n stores the number of characters read: 4 for "log-", and 16 digits. */
     return sscanf(name, "log-%16" SCNx64 "%n", number, &end) == 1 && end == 4 + 16 &&
            name[end] == 0;
 }
@@ -70,8 +70,8 @@ static void add_part_file(struct opening *o, const char *name)
 static void classify_file(void *arg, const char *name)
 {
     struct opening *o = arg;
-    uint64_t number, term;
-    size_t len = strlen(name);
+    uint64_t number, term; /* `number` is a segment's number or a snapshot's log index. */
+    size_t len = strlen(name), suffix_len = sizeof ".part" - 1;
     if (strcmp(name, "identity") == 0) {
         o->has_identity = true;
     } else if (segment_parse_name(name, &number)) {
@@ -84,12 +84,14 @@ static void classify_file(void *arg, const char *name)
         if (r->snapshots_count < JOURNAL_SNAPSHOTS_LISTED) {
             r->snapshots[r->snapshots_count++] = (struct snapshot_id){ number, term };
         }
+        /* Remember the newest snapshot. */
         if (number > r->snapshot_index ||
             (number == r->snapshot_index && term > r->snapshot_term)) {
             r->snapshot_index = number;
             r->snapshot_term = term;
         }
-    } else if (len > 5 && len < JOURNAL_NAME_BYTES && strcmp(name + len - 5, ".part") == 0) {
+    } else if (len > suffix_len && len < JOURNAL_NAME_BYTES &&
+               strcmp(name + len - suffix_len, ".part") == 0) {
         add_part_file(o, name);
     } else if (o->inspection != NULL) {
         inspect_add_other(o, name);
@@ -166,6 +168,7 @@ static int check_no_data(struct opening *o)
             has_data = !bytes_are_zero(data, len);
         } else if (rc == 0) {
             enum format_status status = slot_decode(data, len, SLOT_VOTE, 0, &s);
+            /* A vote file counts as data if its format is unknown or its term (s.a) is above 0. */
             has_data = status == FORMAT_VERSION ||
                        ((status == FORMAT_OK || status == FORMAT_FOREIGN) && s.a > 0);
         }
@@ -191,6 +194,7 @@ static int create_files(struct opening *o)
     while (j->identity.node_id == 0) {
         j->env->ops->random(j->env, &j->identity.node_id, sizeof j->identity.node_id);
     }
+    /* Delete the empty segments that an interrupted first start has left behind. */
     for (size_t i = 0; i < o->count; i++) {
         char *path = journal_segment_path(j->dir, o->numbers[i]);
         if (path != NULL) {
@@ -241,8 +245,9 @@ int opening_check_snapshot(struct opening *o, bool *restart)
         return rc;
     }
     if (rec->snapshot_index >= r->next_index) {
-        *restart = true;
+        *restart = true; /* The log ends before the snapshot's last entry. */
     } else if (rec->snapshot_index >= r->first_index) {
+        /* The log contains the snapshot's last entry, so their terms must match. */
         uint64_t term = r->entries[rec->snapshot_index - r->first_index].term;
         *restart = term != rec->snapshot_term;
     }
@@ -255,6 +260,7 @@ static int restart_log(struct opening *o)
     struct journal *j = o->j;
     struct log_writer *w = &j->log;
     int rc = 0;
+    /* If the restart record does not fit into the current segment, the next one is needed. */
     if (w->spare == NULL && record_bytes(0) > log_space_left(w->capacity, w->offset)) {
         rc = segment_create(j->env, j->dir, w->number + 1, j->options.segment_bytes, &w->spare,
                             o->e);
@@ -321,12 +327,13 @@ static void fill_recovery(struct opening *o)
     struct journal *j = o->j;
     struct journal_recovery *rec = o->rec;
     rec->identity = j->identity;
+    /* In a vote file's record, `a` is the term and `b` is the node voted for. */
     rec->term = j->term = j->slots.current_vote.a;
     rec->vote = j->vote = j->slots.current_vote.b;
     rec->first_index = o->replay.first_index;
     rec->entries = o->replay.entries;
     rec->entries_count = o->replay.entries_count;
-    o->replay.entries = NULL;
+    o->replay.entries = NULL; /* The caller now owns the array. */
     j->next_index = o->replay.next_index;
     for (size_t i = 0; i < rec->entries_count; i++) {
         journal_track_entry_size(j, rec->first_index + i, o->replay.sizes[i]);
@@ -338,6 +345,7 @@ static void fill_recovery(struct opening *o)
     }
 }
 
+/* Opens or creates the data directory `dir`, and returns the stored state in `rec`. */
 int journal_open(struct env *env, const char *dir, const struct journal_options *options,
                  struct journal **out, struct journal_recovery *rec, struct error *e)
 {

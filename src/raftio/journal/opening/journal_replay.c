@@ -71,6 +71,8 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
                                    "truncation at %" PRIu64 " is past the end of the log",
                                    rec->index);
         }
+        /* The truncation can reach into segments that have since been deleted. No entries remain in
+         * that case. */
         if (rec->index < r->first_index) {
             r->first_index = rec->index;
         }
@@ -85,7 +87,7 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
         r->entries_count = 0;
         s->restarted = true;
         return 0;
-    default: s->sealed = true; return 0;
+    default: s->sealed = true; return 0; /* RECORD_SEAL is the only other kind. */
     }
 }
 
@@ -95,6 +97,7 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
 static uint64_t find_durability_proof(const struct replay *r, const struct replay_segment *s,
                                       uint64_t bad)
 {
+    /* Records start at multiples of 8 bytes. An offset of 0 means that the header is invalid. */
     uint64_t at = bad == 0 ? SEGMENT_HEADER_BYTES : bad + 8;
     while (at + RECORD_HEADER_BYTES <= s->size) {
         struct log_record rec;
@@ -125,6 +128,7 @@ static int check_tail(const struct replay *r, struct replay_segment *s, struct e
         return journal_corrupt(e, s->path, bad, "a record is damaged in a finished segment");
     }
     bool zero = bytes_are_zero(rest, left);
+    /* The offset of a later record which shows that the invalid bytes had been synced, or 0. */
     uint64_t proof = zero ? 0 : find_durability_proof(r, s, bad);
     if (proof != 0) {
         return journal_corrupt(e, s->path, bad,
@@ -139,6 +143,7 @@ static int check_tail(const struct replay *r, struct replay_segment *s, struct e
                                position_offset(r->mark), position_segment(r->mark));
     }
     if (!zero) {
+        /* The torn write ends at the last nonzero byte. */
         size_t cut = left;
         while (rest[cut - 1] == 0) {
             cut--;
@@ -149,7 +154,8 @@ static int check_tail(const struct replay *r, struct replay_segment *s, struct e
 }
 
 /* Verifies the records of the log segment `s` and applies them to the log in `r`. Sets s->end to
- * the offset after the last valid record. */
+ * the offset after the last valid record. The numbers passed to journal_corrupt() are the offsets
+ * of the header fields that are wrong. */
 int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
 {
     struct segment_header h;
@@ -171,7 +177,7 @@ int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
                                "the segment's header is invalid or has the wrong number %" PRIx64,
                                h.number);
     }
-    if (r->next_index == 0) {
+    if (r->next_index == 0) { /* This is the first segment. */
         r->first_index = r->next_index = h.first_index;
     } else if (h.first_index != r->next_index) {
         return journal_corrupt(e, s->path, 32,

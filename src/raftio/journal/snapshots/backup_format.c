@@ -41,7 +41,7 @@ void backup_head_encode(uint8_t out[BACKUP_HEADER_BYTES], const struct backup_he
     buf_put_u64(&b, h->digest);
     buf_put_u64(&b, h->taken_ms);
     buf_put_u32(&b, h->version);
-    buf_put_u32(&b, 0);
+    buf_put_u32(&b, 0); /* Unused. */
     memset(out, 0, BACKUP_HEADER_BYTES);
     if (!b.failed) {
         memcpy(out, b.data, b.len);
@@ -49,6 +49,7 @@ void backup_head_encode(uint8_t out[BACKUP_HEADER_BYTES], const struct backup_he
     }
     buf_free(&b);
     uint64_t sum = hash64(out, CHECKSUM_AT);
+    /* Store the checksum in little-endian order. */
     for (size_t i = 0; i < 8; i++) {
         out[CHECKSUM_AT + i] = (uint8_t)(sum >> (8 * i));
     }
@@ -66,7 +67,7 @@ static enum format_status decode_header(const uint8_t *p, size_t len, struct bac
     if (reader_u64(&r) != hash64(p, CHECKSUM_AT)) {
         return FORMAT_BAD;
     }
-    reader_init(&r, p + 8, CHECKSUM_AT - 8);
+    reader_init(&r, p + 8, CHECKSUM_AT - 8); /* The fields follow the 8-byte magic number. */
     if (reader_u32(&r) != BACKUP_VERSION) {
         return FORMAT_VERSION;
     }
@@ -79,7 +80,7 @@ static enum format_status decode_header(const uint8_t *p, size_t len, struct bac
     out->digest = reader_u64(&r);
     out->taken_ms = reader_u64(&r);
     out->version = reader_u32(&r);
-    (void)reader_u32(&r);
+    (void)reader_u32(&r); /* Unused. */
     const uint8_t *address = reader_raw(&r, sizeof out->address);
     memcpy(out->address, address, sizeof out->address - 1);
     return out->index == 0 || out->term == 0 ? FORMAT_BAD : FORMAT_OK;
@@ -91,6 +92,7 @@ static struct snapshot_header snapshot_header_for(const struct backup_head *h)
     return (struct snapshot_header){ .index = h->index, .term = h->term };
 }
 
+/* Appends `data` to `out` as checksummed blocks, and adds them to the totals in `t`. */
 void backup_put_blocks(struct buf *out, const struct backup_head *h, struct snapshot_trailer *t,
                        const void *data, size_t len)
 {
@@ -159,6 +161,7 @@ static int read_at(struct backup_reader *r, uint64_t at, void *out, size_t len, 
     if (r->file != NULL) {
         return r->env->ops->file_read(r->file, at, out, len, got, e);
     }
+    /* The backup is in memory. As with a file, a read past the end returns fewer bytes. */
     at = at < r->memory.len ? at : r->memory.len;
     *got = len < r->memory.len - at ? len : r->memory.len - at;
     memcpy(out, r->memory.data + at, *got);
@@ -184,6 +187,7 @@ static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struc
     if (rc != 0) {
         return rc;
     }
+    /* The file starts with the 8-byte magic number of a backup, but ends inside the header. */
     if (got < sizeof bytes && got >= 8 && memcmp(bytes, BACKUP_MAGIC, 8) == 0) {
         return fail_damaged(r, got, "the file is truncated", e);
     }
@@ -209,6 +213,8 @@ static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struc
     r->at = sizeof bytes;
     r->end = size - sizeof tail;
     rc = read_exact(r, r->end, tail, sizeof tail, e);
+    /* The trailer's totals must add up to the space between the header and the trailer. Comparing
+     * each with `size` first rules out absurd values. */
     if (rc == 0 &&
         (snapshot_trailer_decode(tail, sizeof tail, &r->frame, &r->trailer) != FORMAT_OK ||
          r->trailer.bytes > size || r->trailer.blocks > size ||
@@ -219,7 +225,8 @@ static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struc
     return rc;
 }
 
-/* Opens a backup file for reading, validates its header and trailer, and fills `head`. */
+/* Opens a backup file for reading, validates its header and trailer, and fills `head`. If
+ * `contents` is not NULL, those bytes are read instead of the file. */
 int backup_open(struct env *env, const char *path, const struct span *contents,
                 struct backup_reader **out, struct backup_head *head, struct error *e)
 {
@@ -279,6 +286,7 @@ static int next_block(struct backup_reader *r, struct error *e)
     return rc;
 }
 
+/* Reads up to `len` bytes of the backup's payload. Sets *got to 0 at the end. */
 int backup_read(struct backup_reader *r, void *out, size_t len, size_t *got, struct error *e)
 {
     size_t done = 0;
@@ -299,6 +307,7 @@ int backup_read(struct backup_reader *r, void *out, size_t len, size_t *got, str
         r->block_used += part;
         done += part;
     }
+    /* At the end of the file, the blocks that were read must add up to the trailer's totals. */
     if (done == 0 && (r->seen.blocks != r->trailer.blocks || r->seen.bytes != r->trailer.bytes)) {
         return fail_damaged(r, r->end, "the trailer does not match the file's contents", e);
     }

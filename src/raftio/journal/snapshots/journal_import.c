@@ -53,7 +53,7 @@ static int write_all(struct import *import, struct span meta, journal_import_nex
                      struct error *e)
 {
     const uint8_t *data = NULL;
-    size_t len = 1;
+    size_t len = 1; /* Nonzero, so that the loop below starts. */
     snapshot_header_encode(&import->out, &import->header, meta.data);
     int rc = write_out(import, e);
     while (rc == 0 && len > 0) {

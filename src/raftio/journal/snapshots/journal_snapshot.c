@@ -2,8 +2,9 @@
  *
  * Chunks are queued in the writer. One job at a time writes all queued chunks to
  * snapshot-INDEX-TERM.N.part. The last job adds the trailer, syncs and renames the file, syncs the
- * directory, and deletes all but the two newest snapshots. A writer that fails or is abandoned
- * deletes its .part file. After a crash, the next open deletes it.
+ * directory, and deletes old snapshots. It keeps the two newest ones and those needed for replays.
+ * A writer that fails or is abandoned deletes its .part file. After a crash, the next open deletes
+ * it.
  *
  * A full disk (ERR_NOSPACE) or a lack of file descriptors (ERR_BUSY) fails only the snapshot. Any
  * other write or fsync error indicates a broken disk and is fatal for the journal.
@@ -110,8 +111,10 @@ static int put_chunk(struct journal_snapshot_writer *w, const struct buf *data, 
     return rc;
 }
 
+#define FOUND_MAX 64 /* Further snapshot files are ignored when old ones are deleted. */
+
 struct found_snapshots {
-    uint64_t index[64], term[64];
+    uint64_t index[FOUND_MAX], term[FOUND_MAX];
     size_t n;
 };
 
@@ -120,7 +123,7 @@ static void find_snapshot(void *arg, const char *name)
 {
     struct found_snapshots *f = arg;
     uint64_t index, term;
-    if (f->n < 64 && snapshot_parse_name(name, &index, &term)) {
+    if (f->n < FOUND_MAX && snapshot_parse_name(name, &index, &term)) {
         f->index[f->n] = index;
         f->term[f->n++] = term;
     }
@@ -190,7 +193,7 @@ static void discard_file(struct journal_snapshot_writer *w)
 }
 
 /* Writes the queued chunks on a worker thread, and finishes the file after the last one. After an
- * error, the file is deleted. */
+ * error, or if w->discard is set, the file is deleted instead. */
 static void writer_run(struct env_job *job)
 {
     struct journal_snapshot_writer *w = job->arg;
@@ -252,6 +255,8 @@ static void writer_pump(struct journal_snapshot_writer *w)
     if (w->job.running || !more) {
         return;
     }
+    /* The job takes all queued chunks. `last` tells it to complete the file afterwards, and
+     * `discard` tells it to delete the file instead. */
     w->running = w->waiting.first;
     w->waiting.first = w->waiting.last = NULL;
     w->last = w->finishing && w->failed == 0;
@@ -267,6 +272,8 @@ static void writer_done(struct env_job *job)
 {
     struct journal_snapshot_writer *w = job->arg;
     struct journal *j = w->j;
+    /* The job was the last one if it completed the file, or deleted it after the caller had asked
+     * to finish. */
     bool was_last = w->last || (w->discard && w->finishing), was_discard = w->discard;
     if (w->job.status != 0 && w->failed == 0) {
         w->failed = w->job.status;

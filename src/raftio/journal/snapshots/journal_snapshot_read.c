@@ -13,6 +13,7 @@
 /* Parses a file name of the form snapshot-INDEX-TERM. Returns false for any other name. */
 bool snapshot_parse_name(const char *name, uint64_t *index, uint64_t *term)
 {
+    /* %n stores the number of characters read in `end`: "snapshot-", 16 digits, "-", 16 digits. */
     int end = 0;
     return sscanf(name, "snapshot-%16" SCNx64 "-%16" SCNx64 "%n", index, term, &end) == 2 &&
            end == 9 + 16 + 1 + 16 && name[end] == 0;
@@ -105,6 +106,7 @@ static int read_header_and_trailer(struct journal_snapshot_reader *r, uint64_t i
     if (!snapshot_meta_ok(head, meta->data, meta->len)) {
         return journal_corrupt(e, r->path, sizeof head, "the snapshot's configuration is damaged");
     }
+    /* The body must be exactly the payload and the block headers that the trailer counts. */
     uint64_t body = size - overhead;
     if (snapshot_trailer_decode(tail, sizeof tail, &r->header, &r->trailer) != FORMAT_OK ||
         r->trailer.bytes > body ||
