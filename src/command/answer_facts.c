@@ -34,6 +34,7 @@ struct answer_facts facts_read(struct span encoded)
     reader_init(&r, encoded.data, encoded.len);
     while (reader_left(&r) > 0) {
         unsigned tag = reader_u8(&r);
+        /* An odd tag is followed by a byte string, and an even tag by a varint. */
         struct span text = tag % 2 == 1 ? reader_bytes(&r) : SPAN_EMPTY;
         uint64_t number = tag % 2 == 0 ? reader_varint(&r) : 0;
         if (r.failed) {
@@ -94,6 +95,7 @@ bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span h
     const char *end = hint.data + hint.len;
     json_put_key(fields, offers[kind].field);
     buf_put_u8(fields, '[');
+    /* The seats are separated by spaces. The list ends at a semicolon or with the hint. */
     while (p < end && *p != ';') {
         const char *word = p;
         while (p < end && *p != ';' && *p != ' ') {

@@ -48,9 +48,9 @@ struct answer_facts {
      * start of an error's JSON fields. */
     uint64_t offer_bytes;
 
-    /* Copies of the members of struct answer with the same names. They are stored here when a
-     * response is sent to another node, because the frame format that older versions understand has
-     * no place for them. */
+    /* Copies of the members with the same names in struct answer and its struct error. They are
+     * stored here when a response is sent to another node, because the frame format that older
+     * versions understand has no place for them. */
     struct span fields, message;
     uint64_t index, reason;
 };

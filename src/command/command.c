@@ -40,8 +40,8 @@ const char *arg_type_name(int type)
 {
     return type >= 0 && type <= ARG_ONE_OF ? type_names[type] : "?";
 }
-/* Returns the default help text for an argument type, or NULL. Help, prompts and completion use it
- * if an argument has no help of its own. */
+/* Returns the default help text for an argument type, or NULL. Help, prompts and tab completion use
+ * it if an argument has no help of its own. */
 const char *arg_type_help(int type)
 {
     switch (type) {
@@ -257,7 +257,8 @@ int command_def_check(const struct command_def *def, struct error *e)
 
 static int name_char(char c) { return c == '_' ? '-' : c; }
 
-/* Returns whether shop guests may set the argument `name`. '-' and '_' are equivalent. */
+/* Returns whether shop guests may set the command's argument that is called `name`. '-' and '_' are
+ * equivalent. */
 bool guest_may_pass(const struct guest_def *guest, struct span name)
 {
     for (char **allowed = guest->args; *allowed != NULL; allowed++) {
@@ -273,9 +274,9 @@ bool guest_may_pass(const struct guest_def *guest, struct span name)
     return false;
 }
 
-/* Returns true if version `since` of Usher predates `guest` declarations, which say what shop
- * guests may do with a command. A stored policy may contain a copy of a built-in command from such
- * a version. That copy inherits the current declaration of the built-in command. */
+/* Returns true if Usher version `since` is older than `guest` declarations (struct guest_def). A
+ * stored policy may contain a copy of a built-in command from that version, which declares nothing
+ * about guests. Such a copy gets the `guest` declaration of today's built-in command. */
 bool guest_declaration_is_inherited(const char *since)
 {
     return strcmp(since, "0.1.0") == 0 || strcmp(since, "0.2.0") == 0;
@@ -288,8 +289,9 @@ static bool is_named(const struct arg_def *arg, const char *name)
 }
 
 /* Checks that an anonymous shop visitor (a guest) may make the call `c`. `customer` is the guest's
- * customer ID, or "" to accept any. The check uses the parsed values, because a guest could omit
- * one positional argument and so shift a later value into an argument that guests may not set. */
+ * customer ID, or "" to accept any. The check uses the parsed call and not the raw words. By
+ * omitting one positional argument, a guest could otherwise shift a later value into an argument
+ * that guests may not set. */
 int guest_check_call(const struct call *c, const char *customer, struct error *e)
 {
     const struct guest_def *guest = c->def->guest;
@@ -298,6 +300,8 @@ int guest_check_call(const struct call *c, const char *customer, struct error *e
     }
     for (size_t i = 0; i < c->values_count; i++) {
         const struct call_value *v = &c->values[i];
+        /* The shop supplies the customer and the contact details. Any other given value must be one
+         * that guests may pass. */
         if (is_named(v->def, guest->customer)) {
             if (customer[0] != 0 && !span_is(v->text, customer)) {
                 return error_set(e, ERR_BADARG, "an argument is missing, or '%s' is not the guest",
@@ -346,6 +350,7 @@ static void put_meta(struct buf *out, const struct arg_def *a)
     }
 }
 
+/* Appends a command's usage line, such as "hold EVENT CUSTOMER SEAT... [--ttl D]". */
 void command_usage(const struct command_def *def, struct buf *out)
 {
     buf_put_str(out, def->name);
@@ -361,6 +366,8 @@ void command_usage(const struct command_def *def, struct buf *out)
         if (!a->option || a->type != ARG_BOOL) {
             put_meta(out, a);
         }
+        /* The dots go inside the brackets for a positional argument, as in "[SEAT...]", and after
+         * them for an option, as in "[--code C]...". */
         if (optional && a->many && !a->option) {
             buf_put_str(out, "...]");
         } else {

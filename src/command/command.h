@@ -137,7 +137,8 @@ int registry_add(struct registry *r, struct command_def *def /* owned on success
 void registry_remove_kind(struct registry *r, int kind);
 /* The prefix that selects a built-in command even if another command has taken its name. */
 #define COMMAND_QUALIFIER "usher:"
-/* Returns the command with this name, alias or qualified name, ignoring case, or NULL. */
+/* Returns the command with this name, alias or qualified name ("usher:NAME"), ignoring case, or
+ * NULL. */
 const struct command_def *registry_find(const struct registry *r, struct span name);
 /* Returns the command with this name or alias if it is a user's command or a built-in command from
  * version 0.1.0, and otherwise NULL. Only those commands always keep their name when another
@@ -182,6 +183,7 @@ struct call_value {
 /* Returns a time argument in ms since 1970. A duration such as "2h" counts back from `now_ms`. */
 static inline int64_t call_time_ms(const struct call_value *v, uint64_t now_ms)
 {
+    /* A duration is stored as a negative number, and a point in time as itself. */
     int64_t now = (int64_t)now_ms, ago = -v->number;
     if (ago <= 0) {
         return v->number;
@@ -208,13 +210,13 @@ struct call {
      * command's canonical name, and --request is left out. `values` point into this buffer. */
     struct buf argv;
 };
-/* Parses a request whose first argument is the command. Returns ERR_NOTFOUND for an unknown
- * command, ERR_BADARG with the usage as its hint, or ERR_TOOBIG beyond REQUEST_ARGS_MAX or
- * REQUEST_BYTES_MAX.
+/* Parses a request whose first argument is the command. Returns 0 on success. Returns ERR_NOTFOUND
+ * for an unknown command, ERR_BADARG for an invalid argument (the hint is then the usage), or
+ * ERR_TOOBIG if the request exceeds REQUEST_ARGS_MAX or REQUEST_BYTES_MAX.
  *
  * `out` must be zeroed or come from an earlier call, whose memory is then reused. It is empty after
  * an error. The call holds a reference to its definition, which stays valid even if the registry
- * replaces it; compare with registry_find() to detect that. */
+ * replaces it. To detect a replacement, compare out->def with the result of registry_find(). */
 int call_parse(const struct registry *r, size_t argc, const struct span *argv, struct call *out,
                struct error *e);
 void call_free(struct call *c);
@@ -224,7 +226,8 @@ uint64_t call_digest(const struct call *c);
 /* Returns the first value of the argument or option with this name, or NULL. */
 const struct call_value *call_value(const struct call *c, const char *name);
 
-/* Returns whether a guest may pass the argument `name`. Hyphens and underscores are equivalent. */
+/* Returns whether guests may pass the command's argument that is called `name`. Hyphens and
+ * underscores are equivalent. */
 bool guest_may_pass(const struct guest_def *guest, struct span name);
 /* Returns true if Usher version `since` is older than `guest` declarations (struct guest_def). A
  * stored policy may contain a copy of a built-in command from that version, which declares nothing

@@ -273,7 +273,7 @@ static void read_named_options(lua_State *L, int table, struct command_def *def)
         if (lua_type(L, -1) != LUA_TTABLE) {
             luaL_error(L, "option '%s' must be { \"type\", help = ... }", arg->name);
         }
-        read_arg(L, lua_gettop(L), 1, arg);
+        read_arg(L, lua_gettop(L), 1, arg); /* The first element is the type. */
         lua_pop(L, 1);
     }
     qsort(def->args + first, def->args_count - first, sizeof(*def->args), by_name);
@@ -394,6 +394,7 @@ static void check_form_texts(lua_State *L, int form, const struct guest_def *gue
     }
     int type = lua_getfield(L, form, "labels"), labels = lua_gettop(L);
     if (type == LUA_TTABLE) {
+        /* The keys of `labels` are the names of the arguments that guests may pass. */
         check_keys(L, labels, (const char *const *)guest->args, 0, "guest.form.labels: ");
         for (char **name = guest->args; *name != NULL; name++) {
             lua_getfield(L, labels, *name);
@@ -436,6 +437,7 @@ static void check_guest_form(lua_State *L, int guest, const struct command_def *
 /* Reads `guest.route`. It defaults to the command's name, and `false` means no route. */
 static void read_guest_route(lua_State *L, int t, struct command_def *def)
 {
+    /* The shop's own routes under /shop/. */
     static const char *const reserved[] = { "settings", "key",     "events",
                                             "orders",   "contact", "leave" };
     int type = lua_getfield(L, t, "route");
@@ -445,6 +447,7 @@ static void read_guest_route(lua_State *L, int t, struct command_def *def)
                 luaL_error(L, "guest: the shop uses /shop/%s; choose another 'route'", def->name);
             }
         }
+        /* Replace the nil on the stack with the default. */
         lua_pushstring(L, def->name);
         lua_replace(L, -2);
     } else if (type != LUA_TSTRING && lua_toboolean(L, -1)) {

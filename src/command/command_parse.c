@@ -117,7 +117,7 @@ static int take_positional(struct parse *p, struct span text)
 
 /* ---- Options ------------------------------------------------------------- */
 
-/* Compares two option names, treating '_' and '-' as the same character. */
+/* Returns whether two option names are equal, treating '_' and '-' as the same character. */
 bool option_name_is(struct span given, const char *name)
 {
     size_t i = 0;
@@ -488,6 +488,8 @@ static int reserve_memory(struct parse *p, size_t bytes)
     p->values_cap = p->argc + p->def->args_count;
     /* The arena holds the final values, followed by temporary space for the options. */
     size_t arena_values = p->values_cap + p->argc;
+    /* The canonical name may be longer than the alias in the request. The 32 bytes cover its length
+     * prefix and the count of arguments. */
     size_t argv_bytes = bytes + strlen(p->def->name) + 32;
     if (!buf_reserve(&c->arena, arena_values * sizeof(struct call_value)) ||
         !buf_reserve(&c->argv, argv_bytes)) {

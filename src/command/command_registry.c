@@ -127,6 +127,7 @@ static const struct command_def *find_builtin(const struct registry *r, struct s
     for (size_t i = 0; i < r->count; i++) {
         const struct registered *entry = &r->defs[i];
         const struct command_def *def = entry->replaced != NULL ? entry->replaced : entry->def;
+        /* A built-in command is one that has `since` and no plugin. */
         if (def->plugin == NULL && def->since != NULL && text_ieq(span_of(def->name), name)) {
             return is_later_builtin(def) ? def : entry->def;
         }
@@ -252,6 +253,7 @@ static int check_alias(const struct registry *r, const struct command_def *def, 
 {
     const struct command_def *found = registry_owner(r, span_of(alias));
     bool twice = strcmp(alias, def->name) == 0;
+    /* `alias` is an element of def->aliases. Compare it with the elements before it. */
     for (char **a = def->aliases; *a != alias; a++) {
         twice = twice || strcmp(*a, alias) == 0;
     }
@@ -335,6 +337,8 @@ static bool prepare_replacement(struct registered *entry, const struct registere
             return false;
         }
     }
+    /* If `old` had itself replaced a built-in command, keep that one. A definition with `since`
+     * counts as built-in. */
     entry->replaced = old->replaced;
     if (entry->replaced == NULL && old->def->since != NULL) {
         entry->replaced = old->def;

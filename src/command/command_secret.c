@@ -83,7 +83,10 @@ static int value_after(const struct masker *m, struct span name)
     for (size_t i = 0; m->def != NULL && i < m->def->args_count; i++) {
         const struct arg_def *a = &m->def->args[i];
         if (a->option && option_name_is(name, a->name)) {
-            return a->type == ARG_BOOL ? NEXT_ANY : a->secret ? NEXT_SECRET : NEXT_VALUE;
+            if (a->type == ARG_BOOL) {
+                return NEXT_ANY;
+            }
+            return a->secret ? NEXT_SECRET : NEXT_VALUE;
         }
     }
     /* The command does not define this option, so only its name can decide. */

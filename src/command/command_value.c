@@ -14,6 +14,7 @@
 /* Expands to the printf arguments for "%.*s" that show at most 60 bytes of an invalid value. */
 #define SHOWN(s) (int)((s).len < 60 ? (s).len : 60), (s).data != NULL ? (s).data : ""
 
+/* Reports that `text` is not what `wanted` describes, such as "an integer". Returns ERR_BADARG. */
 static int invalid_value(struct error *e, struct span text, const char *wanted)
 {
     return error_set(e, ERR_BADARG, "'%.*s' is not %s", SHOWN(text), wanted);
