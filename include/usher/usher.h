@@ -45,8 +45,8 @@ struct usher_options {
     const char *profile; /* Profile name, or NULL for "default". */
     const char *data;    /* Data directory, or NULL for the one that `usher node` would use. */
     int id;              /* Zero-based position of this node in the profile's list of nodes. */
-    /* If 1, the node creates a new cluster as soon as a majority of the listed nodes is up, as with
-     * the option --found. */
+    /* If 1, the node creates a new cluster as soon as a majority of the listed nodes is up, like
+     * `usher node --found`. */
     int found;
     enum usher_mode mode;
 };
