@@ -72,7 +72,8 @@ export function randomKey() {
 /** @type {Preloaded} */
 const preloaded = Reflect.get(window, "usherPreloaded") ?? new Map();
 
-/** Returns the response to a request, and its body. A preloaded response is used only once.
+/** Sends a request, and returns the response and its body. If shop/preload.js has already sent the same GET request,
+ * its response is used instead, but only once.
  * @param {string} method @param {string} path @param {RequestInit} init @returns {Promise<Received>} */
 async function receive(method, path, init) {
     const early = method === "GET" ? preloaded.get(path) : undefined;

@@ -19,7 +19,7 @@ import { requestMap } from "./seat_states.js";
 const OPEN_MS = 4000; // The timeout for opening the stream. A node sends the response headers within 3 s.
 // The stream is reopened after this long without a message, which means two missed heartbeats.
 const SILENCE_MS = 13000;
-const POLL_MS = 15000;
+const POLL_MS = 15000; // The timeout for polling the seats.
 // The minimum delay before reconnecting. Random jitter makes it up to three times as long, so that browsers do not all reconnect
 // at once.
 const PAUSE_MS = 1000;

@@ -8,5 +8,6 @@ import { translate } from "./text.js";
  * @param {Parts} parts @param {number} [count] The number of seats that are listed in `parts.number`. */
 export function seatName({ section, row, number, table }, count = 1) {
     const name = translate(table ? "seat-at-table" : "seat-in-row", { row, seat: number, table: table ?? "", count });
+    // Leave out the section if it is "main", the name of an unnamed section, or if it only repeats the table's name.
     return section && section !== "main" && section !== table ? `${section}, ${name}` : name;
 }

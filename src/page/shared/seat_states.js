@@ -40,7 +40,8 @@ function eachSeat({ bits, runs, changed }, count, visit) {
     }
 }
 
-/** Keeps the status of an event's seats, as given by a sequence of compact messages. */
+/** Decodes the messages of an event's compact seat map. It remembers each seat's status, so that it can report what a
+ * message changes. */
 export class SeatDecoder {
     #chart;
     #labels;

@@ -41,5 +41,6 @@ export function dateFormat(locale, options, timeZone) {
  * @param {Moment|number} when @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string} [zone] */
 export function formatTime(when, locale, options, zone) {
     const offset = typeof when === "number" ? undefined : when.offset;
+    // To apply an offset, add it to the time and format the result as UTC.
     return dateFormat(locale, options, offset === undefined ? zone : "UTC").format(Number(when) + (offset ?? 0));
 }

@@ -52,7 +52,7 @@ export const hasPendingCode = () => [...codes.values()].includes("pending");
 /** Returns whether the buyer has a presale or discount code that was applied or has not been evaluated yet. */
 export const hasUsableCode = () => [...codes.values()].some((state) => state !== "ignored");
 
-/** Forgets all codes, for example after a booking has used them. */
+/** Forgets all of the buyer's presale and discount codes, for example after a booking has used them. */
 export function clearCodes() {
     codes.clear();
     changed();

@@ -49,15 +49,14 @@ function connectionBanner(nodes) {
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
     onConnectionChange((unreachable) => {
-        if (banner.hidden === !unreachable) return;
+        if (banner.hidden === !unreachable) return; // The banner already shows this state.
         banner.hidden = !unreachable;
         text.textContent = translate("trouble"); // The waiting room loads its own version of this message later.
         clearTimeout(timer);
         others.replaceChildren();
         if (unreachable && nodes.length > 0) {
             timer = setTimeout(() => {
-                put(others, nodes.map((node) => h("a", { href: privateLink(node) },
-                    translate("other-node"))).slice(0, 1));
+                put(others, h("a", { href: privateLink(nodes[0]) }, translate("other-node")));
             }, 4000);
         }
     });

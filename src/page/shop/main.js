@@ -26,8 +26,8 @@ async function show(main, settings) {
     const { payment, provider, production } = Object.fromEntries(new URLSearchParams(location.search));
     if (section === "events" && id) await showEvent(main, settings, id);
     else if (section === "orders" && id) await showOrder(main, settings, id);
-    else if (section === "t" && id) await showOneTicket(main, id);
-    else if (payment && provider) await showReturn(main, settings, { payment, provider });
+    else if (section === "t" && id) await showOneTicket(main, id); // The link in a ticket's QR code.
+    else if (payment && provider) await showReturn(main, settings, { payment, provider }); // Back from a payment page.
     else if (production) await showProduction(main, settings, production);
     else {
         await showList(main, settings);

@@ -18,7 +18,7 @@ export function createResendForm(address) {
     const submit = async (submitted) => {
         submitted.preventDefault();
         status.textContent = "";
-        if (email.validate()) return email.input.focus();
+        if (email.validate()) return email.input.focus(); // validate() is truthy if the address is invalid.
         try {
             await request("POST", route, { email: email.read(), language: language() }, { retry: false });
             status.textContent = translate("resend-done", { email: email.read() });

@@ -63,9 +63,11 @@ export function saleLabel({ sale, time_zone: zone, free = Infinity, capacity = 0
 export function saleText({ sale: { state, at, presale_at: presaleAt }, time_zone: zone }) {
     if (state === "on_sale" || state === "sold_out") return "";
     if (state === "over") return translate("over-text");
-    const general = at && translate(state === "presale" ? "sale-general-text" : "sale-from-text",
+    // This sentence says when the general sale opens, if that time is known.
+    const generalSaleText = at && translate(state === "presale" ? "sale-general-text" : "sale-from-text",
         { date: formatMoment(at, zone) });
-    if (state === "presale") return [translate("sale-presale-text"), general].filter(Boolean).join(" ");
-    if (state !== "scheduled" || !general) return translate(`sale-${state}-text`);
-    return presaleAt ? `${general} ${translate("sale-presale-from-text", { date: formatMoment(presaleAt, zone) })}` : general;
+    if (state === "presale") return [translate("sale-presale-text"), generalSaleText].filter(Boolean).join(" ");
+    if (state !== "scheduled" || !generalSaleText) return translate(`sale-${state}-text`);
+    if (!presaleAt) return generalSaleText;
+    return `${generalSaleText} ${translate("sale-presale-from-text", { date: formatMoment(presaleAt, zone) })}`;
 }

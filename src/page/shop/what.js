@@ -30,7 +30,7 @@ import { dateFormat, formatTime, startOf } from "../shared/time.js";
  *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[], codes_applied?: string[],
  *   codes_ignored?: string[], balance?: number, contact?: { email?: string } }} Order */
 
-/** @type {string|undefined} */
+/** The venue's time zone. @type {string|undefined} */
 let zone;
 
 /** Sets the venue's time zone, which applies to events that do not have their own.
@@ -65,7 +65,9 @@ export function formatPeriod(from, to, ownZone) {
  * @param {import("../shared/time.js").TimedEvent} event */
 export function timeOf(event, format = FULL_TIME) {
     const start = startOf(event), { time, start: written, zone: eventZone } = event.attributes ?? {};
+    // If the start cannot be parsed, show it as the venue wrote it.
     if (!start) return String(time ?? (typeof written === "string" ? written : ""));
+    // With `starts_at`, the node also sends the event's UTC offset, which takes precedence over any time zone here.
     return formatTime(start, locale(), format, event.starts_at === undefined ? eventZone ?? zone : zone);
 }
 
@@ -127,9 +129,12 @@ export function describeSeat(seat, prices, spoken = true) {
     const price = priceOf(prices, seat.category);
     const formatPrice = spoken ? moneyInWords : money;
     const free = seat.mine || seat.state === "free";
-    return [seatName({ ...seat, row: seat.row.name }), seat.row.section !== "main" && seat.row.section,
+    const availability = free ? "free" : "taken";
+    return [seatName({ ...seat, row: seat.row.name }),
+        seat.row.section !== "main" && seat.row.section, // "main" is the name of an unnamed section.
         free && price !== undefined && formatPrice(price, prices?.currency),
-        seat.accessible && translate("accessible"), seat.companion && translate("companion"),
-            seat.restricted && translate("restricted"),
-        translate(seat.selected ? "yours" : free ? "free" : "taken")].filter(Boolean).join(", ");
+        seat.accessible && translate("accessible"),
+        seat.companion && translate("companion"),
+        seat.restricted && translate("restricted"),
+        translate(seat.selected ? "yours" : availability)].filter(Boolean).join(", ");
 }

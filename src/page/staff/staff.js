@@ -27,7 +27,8 @@ let generation = 0;
 /** The history entry of the current view, which is restored if the user decides to stay in that view. */
 let shown = { address: location.href, state: history.state };
 
-/** Returns the navigation links to the views that the user may open. */
+/** Returns the navigation links to the views that the user may open. Element 2 of a route is the command that the user
+ * must be allowed to run. */
 const permittedLinks = () => NAV_LINKS.filter(([path]) => can(routeOf(path)?.[2] ?? ""));
 
 /** Returns a view that consists of a message and a link to the start page. @param {string} title @param {Node} [content] */
@@ -96,7 +97,8 @@ async function openCurrentView(user, venue) {
     return module[opener]({ params, query: new URLSearchParams(location.search), user, venue });
 }
 
-/** Returns whether the browser's URL and the current view's URL differ in nothing but the fragment. */
+/** Returns whether the browser's URL differs from the current view's URL in the fragment only. It returns false if the
+ * two are identical. */
 const isSameView = () => location.href !== shown.address && location.href.split("#")[0] === shown.address.split("#")[0];
 
 /** Returns whether the current view may be replaced. If it has unsaved changes, the user is asked to confirm. The
@@ -150,8 +152,10 @@ async function show(user, venue, first) {
  * @param {MouseEvent} event */
 function handleLinkClick(event) {
     const link = event.target instanceof Element ? event.target.closest("a") : null;
-    if (!link || event.defaultPrevented || event.button !== 0 || event.ctrlKey || event.metaKey || event.shiftKey
-        || link.target || link.origin !== location.origin || link.hash || !nodePath(link.pathname).startsWith("/staff")) return;
+    if (!link || event.defaultPrevented) return;
+    // Leave the click to the browser if it opens a new tab or window, jumps to a fragment, or leaves the box office.
+    if (event.button !== 0 || event.ctrlKey || event.metaKey || event.shiftKey || link.target) return;
+    if (link.origin !== location.origin || link.hash || !nodePath(link.pathname).startsWith("/staff")) return;
     event.preventDefault();
     navigate(link.pathname + link.search);
 }

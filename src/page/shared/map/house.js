@@ -32,9 +32,11 @@ const CURVATURE = 0.055; // How far the ends of a row curve toward the stage, as
  * @param {string} label @param {string[]} prefixes The names of the section and the row, as labels spell them. */
 function numberOf(label, prefixes) {
     let rest = label;
-    for (const plain of prefixes) {
-        const after = rest.slice(plain.length), splitsNumber = /\d$/.test(plain) && /^\d/.test(after);
-        if (after && rest.startsWith(plain) && !splitsNumber) rest = after.replace(/^[-_ ]+(?=.)/, "");
+    for (const prefix of prefixes) {
+        const after = rest.slice(prefix.length);
+        const splitsNumber = /\d$/.test(prefix) && /^\d/.test(after); // Row "1" is no prefix of the label "12".
+        // Remove the prefix and any separators after it, but never the whole label.
+        if (after && rest.startsWith(prefix) && !splitsNumber) rest = after.replace(/^[-_ ]+(?=.)/, "");
     }
     return rest;
 }
@@ -239,8 +241,9 @@ function tablesOf(seats) {
     return [...tables].map(([name, list]) => {
         const box = boundingBox(list, 0);
         const x = (box.left + box.right) / 2, y = (box.top + box.bottom) / 2;
-        const near = Math.min(...list.map((seat) => Math.hypot(seat.x - x, seat.y - y)));
-        return { name, x, y, radius: Math.max(near - 0.62, 0.3) };
+        const nearestSeatDistance = Math.min(...list.map((seat) => Math.hypot(seat.x - x, seat.y - y)));
+        // The table's edge is a little more than half a seat width from the center of the nearest seat.
+        return { name, x, y, radius: Math.max(nearestSeatDistance - 0.62, 0.3) };
     });
 }
 

@@ -17,8 +17,10 @@ const LEVEL_SEATS_MAX = 80; // The greatest total width, in seats, of sections t
  * lies behind "Balcony 1" and not beside it.
  * @param {string} name */
 function parseName(name) {
+    // Split the name into lowercase words and numbers, without accents.
     const words = name.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().match(/\p{L}+|\d+/gu) ?? [];
     const rest = words.filter((word) => !LEFT.test(word) && !RIGHT.test(word) && !MIDDLE.test(word));
+    // True for a name such as "Balcony 2", whose number therefore stays in the stem.
     const namesLevel = rest.some((word) => LEVEL.test(word));
     return { side: Number(words.some((word) => RIGHT.test(word))) - Number(words.some((word) => LEFT.test(word))),
         stem: rest.filter((word) => namesLevel || !BLOCK_NUMBER.test(word)).join(" ") };

@@ -35,7 +35,7 @@ export function seatByKey(geometry, from, event, column, isFree) {
     const { key } = event;
     if (key in DIRECTIONS) {
         let seat = nextSeat(geometry, from, key, column);
-        // With Shift, the arrow keys skip unavailable seats.
+        // With Shift, the arrow keys skip unavailable seats. At the edge of the map, nextSeat() returns the same seat.
         for (let last = from; event.shiftKey && !isFree(seat) && seat !== last;) {
             last = seat;
             seat = nextSeat(geometry, seat, key, column);

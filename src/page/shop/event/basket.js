@@ -28,7 +28,8 @@ export const isHeld = (order) => order.status === "held" && (order.expires_at ??
 
 let queueListener = () => {};
 
-/** Sets the callback for requests for seats that are rejected because it is not the buyer's turn.
+/** Sets the function that is called when the waiting room rejects a request for seats because it is not the buyer's
+ * turn.
  * @param {() => void} listener */
 export function onQueueRejection(listener) { queueListener = listener; }
 
@@ -39,6 +40,7 @@ export async function requestSeats(route, values) {
         return recordCodes(await request("POST", `/shop/${route}`, { ...values, ...codeArgument() }));
     } catch (error) {
         if (error instanceof Problem) recordRejection(error);
+        // The rule "queue" is the waiting room: it is not the buyer's turn.
         if (error instanceof Problem && error.rule === "queue") queueListener();
         throw error;
     }

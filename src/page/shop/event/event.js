@@ -211,8 +211,8 @@ class EventPage {
         return places.every((place) => this.basket.selection().some((one) => one.seat === place.seat));
     }
 
-    /** Shows the buyer why a selection was rejected. If the sale has closed or needs a code, the page uses its own
-     * message, because the node's message is written for staff.
+    /** Shows the buyer why a selection was rejected. If the sale has closed or needs a presale code, the page uses its
+     * own message, because the node's message is written for staff.
      * @param {import("../../shared/api.js").Problem} problem */
     async #showRejection(problem) {
         const mayConcernSale = ["sale_dates", "window"].includes(problem.rule ?? "")
@@ -402,14 +402,16 @@ function reloadForWaitingRoom(path, basket) {
 export async function showEvent(main, settings, id) {
     const path = `/shop/events/${encodeURIComponent(id)}`;
     let event = await request("GET", path);
-    const title = document.title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
+    const title = [titleOf(event), settings.name].filter(Boolean).join(" · ");
+    document.title = title;
+    // waitForTurn() resolves to a function that shows the visitor's remaining time on the event's page.
     const addPass = event.waiting_room && await (await import("../room/room.js")).waitForTurn(main, settings, event);
     if (addPass) event = await request("GET", path); // The counts have changed during the wait.
     const loadingLayout = fetchLayout(path);
     const [[layout, seats], performance, holds, forms] = await Promise.all([
         Promise.all([loadingLayout, loadSeats(path, event.chart, loadingLayout)]),
         fetchPerformance(id), fetchHolds(id).catch(() => null), fetchForms(id)]);
-    document.title = title;
+    document.title = title; // The waiting room may have changed the title.
     rememberTypeNames(event);
     const page = new EventPage(event, performance, layout, seats,
         [...forms.map((form) => createForm(form, { venue: settings.name, currency: event.currency })),
@@ -417,6 +419,7 @@ export async function showEvent(main, settings, id) {
     follow(path, seats.index, { changed: (changes) => page.applyChanges(changes), replaced: (all) => page.replaceSeats(all),
         removed: () => location.reload() }, seats.decoder);
     const production = performance?.production;
+    // Add a note for each hold that is being paid for, and for each hold at another date of this production.
     const notes = await Promise.all([...holds?.beingPaid.map(pendingNote) ?? [], ...holds?.elsewhere.map((order) =>
         production ? otherDateNote(order, production, (places) => page.addPlaces(places)) : null) ?? []]);
     page.notes.append(...notes.flatMap((note) => note ?? []));

@@ -20,7 +20,7 @@ export function stepper(name, note, value, changed) {
         input.value = String(Math.min(MAX_TICKETS, Math.max(0, (Number(input.value) || 0) + by)));
         changed?.(Number(input.value));
     };
-    input.addEventListener("change", () => step(0));
+    input.addEventListener("change", () => step(0)); // A step of 0 only limits a typed value to the allowed range.
     const element = h("div", { class: "stepper" }, h("span", { class: "stepper-name" }, name, note && h("small", null, note)),
         h("button", { type: "button", tabindex: -1, "aria-label": translate("fewer", { name }), onclick: () => step(-1) }, "−"),
             input,
@@ -43,9 +43,11 @@ function priceLabel(prices, type) {
  *   Promise<void> }} options */
 export function createFinder({ prices, categories, accessible, find }) {
     const types = [...new Set(categories.flatMap((category) => typesOf(prices, category)))]
+        // Full-price tickets (null) and wheelchair spaces have their own fields.
         .filter((type) => type !== null && type !== "wheelchair");
     const fullPrice = stepper(types.length > 0 ? typeName(null) : translate("seats"), priceLabel(prices, null), 2);
-    const others = types.map((type) => ({ type: String(type), field: stepper(typeName(type), priceLabel(prices, type), 0) }));
+    const otherTypes = types.map((type) => ({ type: String(type),
+        field: stepper(typeName(type), priceLabel(prices, type), 0) }));
     const wheelchairs = accessible ? stepper(translate("wheelchair-places"), translate("wheelchair-note"), 0) : null;
     const categorySelect = h("select", null, h("option", { value: "" }, translate("anywhere")), categories.map((category) => {
         const price = priceOf(prices, category);
@@ -56,13 +58,15 @@ export function createFinder({ prices, categories, accessible, find }) {
     let busy = false;
     const form = h("form", { class: "finder stack", "aria-labelledby": "finder" },
         h("h2", { id: "finder" }, translate("finder")),
-        h("div", { class: "steppers" }, fullPrice.element, others.map((one) => one.field.element), wheelchairs?.element),
+        h("div", { class: "steppers" }, fullPrice.element, otherTypes.map((one) => one.field.element),
+            wheelchairs?.element),
         categories.length > 1 && h("label", null, translate("where"), categorySelect), button);
     form.addEventListener("submit", async (event) => {
         event.preventDefault();
         if (busy) return;
         busy = true;
-        const chosen = Object.fromEntries(others.map((one) => [one.type, one.field.value()]).filter(([, count]) => count));
+        const counts = otherTypes.map((one) => [one.type, one.field.value()]);
+        const chosen = Object.fromEntries(counts.filter(([, count]) => count));
         await find({ count: fullPrice.value(), types: chosen, wheelchairs: wheelchairs?.value() ?? 0,
             category: categorySelect.value || null })
             .finally(() => { busy = false; });

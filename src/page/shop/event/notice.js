@@ -10,6 +10,7 @@ const CODES_WITH_USER_MESSAGE = new Set(["DENIED", "LIMIT", "CONFLICT", "TAKEN"]
  * suggested seats with a button instead.
  * @param {import("../../shared/api.js").Problem} problem */
 function withHint({ detail, hint = "", rule }) {
+    // If a rule rejected the request, the hint's last part names that rule.
     const parts = hint.split("; ").slice(0, rule ? -1 : undefined)
         .filter((part) => part && !/^(possible|free nearby): |--\w/.test(part));
     if (parts.length === 0) return detail;

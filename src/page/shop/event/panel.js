@@ -31,7 +31,9 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
     /** Returns a menu of ticket types for a place, or plain text if there is nothing to choose.
      * @param {Place} place */
     function typeChoice(place) {
-        const category = categoryOf(place.seat), types = typesOf(prices, category)
+        const category = categoryOf(place.seat);
+        // Offer the wheelchair ticket only for a wheelchair space, or if the place already has that type.
+        const types = typesOf(prices, category)
             .filter((type) => type !== "wheelchair" || type === place.type || isAccessible(place.seat));
         if (types.length < 2 || place.count) return h("span", { class: "soft small" }, place.type ? typeName(place.type) : "");
         return h("select", { "aria-label": translate("ticket-for", { seat: nameOf(place.seat) }),
@@ -57,12 +59,13 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
         update() {
             const order = basket.order(), wanted = basket.selection();
             element.hidden = wanted.length === 0;
-            const inside = element.contains(document.activeElement);
-            const focused = document.activeElement?.closest("[data-seat]")?.getAttribute("data-seat");
+            const hadFocus = element.contains(document.activeElement);
+            const focusedSeat = document.activeElement?.closest("[data-seat]")?.getAttribute("data-seat");
             fill(list, wanted.map(row));
-            const field = focused ? list.querySelector(`[data-seat="${CSS.escape(focused)}"] select`) : null;
+            // Rebuilding the list loses the focus. Give it to the same seat's menu, or else to the Continue button.
+            const field = focusedSeat ? list.querySelector(`[data-seat="${CSS.escape(focusedSeat)}"] select`) : null;
             if (field instanceof HTMLElement) field.focus();
-            else if (inside && !element.contains(document.activeElement)) next.focus();
+            else if (hadFocus && !element.contains(document.activeElement)) next.focus();
             if (order) fill(cost, receipt(order));
             fill(barText, h("strong", null, order?.price ? money(order.price, order.currency) : ""), h("span", null,
                 translate("tickets-count", { count: wanted.reduce((sum, place) => sum + (place.count ?? 1), 0) })));

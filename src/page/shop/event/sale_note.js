@@ -42,7 +42,7 @@ export class SaleNote {
         this.#show();
     }
 
-    /** Returns whether the buyer needs a code to buy now. */
+    /** Returns whether a presale is running, so that the buyer needs a presale code. */
     isPresale() { return this.#entry.sale.state === "presale"; }
 
     /** Returns whether the general sale is running, even if no seat is left. */

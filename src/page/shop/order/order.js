@@ -167,6 +167,7 @@ function openOrderPage(main, settings, id) {
 export async function showOrder(main, settings, id) {
     if (redirectToDoor(id)) return;
     const page = openOrderPage(main, settings, id);
+    // An embedded shop opens this URL, with the guest key as its fragment, on the way to a payment page.
     page.isOnWayToPay = location.search === PAY_QUERY && location.hash !== "";
     await adoptGuestKey();
     await page.show();

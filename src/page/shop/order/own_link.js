@@ -17,7 +17,8 @@ export async function rememberOrder(id) {
     if (id) await fetchKey();
 }
 
-/** Makes the private link identify the buyer even without an order, because the buyer has a place in a waiting room. */
+/** Makes the buyer's private link carry the guest key even if there is no order. A visitor in a waiting room can then
+ * keep their position in another browser. */
 export async function rememberGuest() {
     isQueued = true;
     await fetchKey();

@@ -104,6 +104,7 @@ function mailNote(order) {
  * @param {{ forms: HTMLElement[], payment: () => import("../../shared/dom.js").Child }} parts The forms of the custom
  * commands that the buyer can run on this order, and a function that creates the card for its unpaid balance. */
 export async function showTicket(main, settings, order, event, { forms, payment }) {
+    // Anyone with the order's URL can open this page. The parts that depend on `order.mine` are for the buyer only.
     const holder = order.metadata?.name;
     const codes = await codesOf(settings, order);
     fill(main, h("div", { class: "ticket-view stack" },

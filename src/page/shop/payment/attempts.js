@@ -71,6 +71,7 @@ export const amountDue = (orders) => orders.reduce((sum, order) => sum + (order.
 export async function pay(provider, orders, reload) {
     const attempt = await callProvider("POST", provider, "pay",
         { orders: orders.map((order) => order.order), amount: amountDue(orders) }).catch((error) => {
+        // NOTREADY means that the provider is unavailable. The rule name "provider" selects the message for that.
         throw error instanceof Problem && error.code === "NOTREADY" ? new Problem({ ...error.json, rule: "provider" }) : error;
     });
     if (attempt.url) await goToPayment(attempt.url, orders[0].order); else await reload();

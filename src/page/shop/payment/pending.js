@@ -29,6 +29,7 @@ function transferDetails(attempt, { holder, iban, bic, reference, until }) {
  * @param {Attempt} attempt @param {HTMLElement} element @param {(attempt: Attempt) => void} ended */
 function follow(attempt, element, ended, delayMs = FIRST_POLL_MS) {
     setTimeout(async () => {
+        // A failed request counts as no change, so the polling continues.
         const latest = element.isConnected && await fetchAttempt(attempt).catch(() => attempt);
         if (!latest || !element.isConnected) return;
         if (latest.status === "open") follow(attempt, element, ended, Math.min(delayMs * 1.3, SLOWEST_POLL_MS));

@@ -4,8 +4,8 @@ import { request } from "../../shared/api.js";
 
 /** The published draw. `list` is the hash of the list of entries. `seed` is absent until the list is fixed.
  * @typedef {{ size: number, groups: { group: number, size: number }[], list: string, seed?: string }} Draw */
-/** A visitor's entry in the list. `slot` is the entry's number within its group, and `head` is the hash of the list
- * up to this entry.
+/** A visitor's entry in the list of a draw. `number` is its position in the list, `slot` is its position within its
+ * priority group, and `head` is the hash of the list up to this entry.
  * @typedef {{ number: number, group: number, slot: number, head: string }} Entry */
 /** The name of a failed check of the draw. The translation key of its message is `room-fault-NAME`.
  * @typedef {"commitment"|"seed"|"list"|"entry"|"position"} Fault */
@@ -56,7 +56,7 @@ export function isSameList(a, b) {
     return keyOf(a) === keyOf(b);
 }
 
-/** Downloads the whole list, in the form that `usher verify-draw` reads from a file.
+/** Downloads the whole list of a draw's entries, in the form that `usher verify-draw` reads from a file.
  * @param {string} event @param {number} size The number of entries to expect.
  * @param {(done: number) => void} progress Called with the number of entries that have arrived.
  * @returns {Promise<{ entries: string[] }>} */
@@ -64,6 +64,7 @@ export async function downloadList(event, size, progress) {
     const fetchPage = (/** @type {number} */ after) =>
         request("GET", `/shop/usher:draw?${new URLSearchParams({ event, after: String(after) })}`);
     const list = await fetchPage(0);
+    // Stop at an empty page or beyond the expected size, so that a faulty node cannot keep the loop running.
     while (list.more && list.entries.length <= size) {
         progress(list.entries.length);
         const page = await fetchPage(list.entries.length);

@@ -4,7 +4,8 @@ import { formatCount, formatMinutes } from "./format.js";
 
 /** @typedef {import("./visit.js").Room} Room */
 
-// The estimated wait is shown as a range: these factors times the wait at the queue's measured speed.
+// The page estimates the wait from the queue's measured speed. It shows a range from SHORTEST to LONGEST times that
+// estimate.
 const SHORTEST = 0.75, LONGEST = 1.5;
 const EXPLAIN_MS = 120000; // When the estimated wait grows, the page shows the reason for this long.
 

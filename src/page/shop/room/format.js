@@ -7,7 +7,8 @@ export const formatCount = (count) => count.toLocaleString(locale());
 /** Returns an amount of a unit, such as "2 minutes". @param {number} count @param {string} unit */
 const formatUnit = (count, unit) => count.toLocaleString(locale(), { style: "unit", unit, unitDisplay: "long" });
 
-/** Returns a range such as "5–10 minutes". Long waits are in hours. @param {number} from @param {number} to */
+/** Formats a range of minutes, such as "5–10 minutes". A range that starts at 60 minutes or more is shown in hours.
+ * @param {number} from @param {number} to */
 export function formatMinutes(from, to) {
     return from < 60 ? `${from}–${formatUnit(to, "minute")}`
         : `${Math.floor(from / 60)}–${formatUnit(Math.ceil(to / 60), "hour")}`;

@@ -21,7 +21,7 @@ import { Visit } from "./visit.js";
 
 /** @typedef {import("./visit.js").Room} Room */
 
-const POLL_MIN_MS = 2000; // HTTP caches keep the waiting room's status for this long.
+const POLL_MIN_MS = 2000; // Polling faster is useless, because HTTP caches keep the room's status this long.
 const POLL_TIMEOUT_MS = 10000;
 const POLLS_PER_MS = 5; // After the opening, the polls of all visitors are spread out to about this rate.
 
@@ -40,8 +40,8 @@ function loadAssets() {
     })]);
 }
 
-/** Returns whether the room is admitting visitors. It continues when the event is sold out, so that they can join the
- * waiting list.
+/** Returns whether the waiting room is admitting visitors. Admission continues when the event is sold out, so that
+ * visitors can join the waiting list.
  * @param {Room} room */
 const isCalling = (room) => (room.status === "open" || room.status === "sold_out") && !room.paused;
 
@@ -57,7 +57,7 @@ function pollDelay(room, visit) {
         return Math.min(usualMs, Math.max(0, room.opens - serverTime()) + spreadMs);
     }
     if (!position || room.status === "closed") return usualMs;
-    // `rate` is the number of positions that are called per minute.
+    // `rate` is the most positions that are called per minute.
     const untilTurnMs = isCalling(room) ? (position - room.called) / Math.max(room.rate, 1) * 60000 : Infinity;
     // Poll at least twice before the earliest possible turn, and several times while the turn can be claimed.
     const soonMs = Math.max(POLL_MIN_MS, Math.min(untilTurnMs / 2, room.claim_ms / 4));
@@ -152,7 +152,8 @@ class Wait {
         return this.view.render(this.#room);
     }
 
-    /** Polls the room's status if `fetches` is true, and then calls #advance(). It counts consecutive failures.
+    /** Polls the waiting room's status if `fetches` is true, and then sends the requests that the status calls for. It
+     * also counts how many attempts have failed in a row.
      * @param {boolean} fetches */
     async #attempt(fetches) {
         try {

@@ -14,8 +14,8 @@ import { formatClock, formatCount, formatPeriod } from "./format.js";
 import { createProof } from "./proof.js";
 
 /** @typedef {import("./visit.js").Room} Room */
-/** What the page knows about the event before the room opens. `orders` are the visitor's holds and bookings at it,
- * and `forms` are the venue's forms, one of which a rule may require before the visitor can join.
+/** The data that the waiting room shows besides its status. `orders` are the visitor's holds and bookings at the event.
+ * `forms` are the venue's custom forms. A rule may require the visitor to submit one of them before joining.
  * @typedef {{ event: import("../what.js").ShopEvent, performance: import("../sale.js").Performance|undefined,
  *   orders: import("../what.js").Order[], forms: HTMLElement[] }} Context */
 

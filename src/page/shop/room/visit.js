@@ -7,7 +7,8 @@ import { canHash, drawnPosition, hexHash, isSameList } from "./draw.js";
 
 /** @typedef {import("./draw.js").Draw} Draw */
 /** @typedef {import("./draw.js").Fault} Fault */
-/** The response of `waiting-room`, which is the same for all visitors.
+/** The response of the command `waiting-room`, which is the same for all visitors. docs/reference/responses.md
+ * describes its fields.
  * @typedef {{ status: "before"|"drawing"|"open"|"paused"|"all_held"|"sold_out"|"closed", now: number, opens: number,
  *   commitment?: string, joined: number, draw?: Draw, called: number, per_minute?: number, rate: number, active: number,
  *   active_max?: number, paused?: boolean, claim_ms: number, window_ms: number, party: number,
@@ -17,7 +18,7 @@ import { canHash, drawnPosition, hexHash, isSameList } from "./draw.js";
  *   position?: number, until_ms?: number, missed?: boolean }} Receipt */
 /** The record that the browser stores about a visit. `commitment` and `draw` are the first values that the room
  * published to this browser, and `computed` is the position calculated from them. `inDraw` is true if the visitor
- * joined before the opening.
+ * joined before the sale opened.
  * @typedef {{ receipt: Receipt, inDraw: boolean, commitment?: string, draw?: Draw, computed?: number,
  *   faults: Fault[] }} VisitRecord */
 
@@ -26,7 +27,7 @@ import { canHash, drawnPosition, hexHash, isSameList } from "./draw.js";
 const MARGIN_MS = 5000;
 
 export class Visit {
-    /** True if the node no longer knows a visitor whose record this browser had. */
+    /** True if this browser's record said that the visitor was waiting, but the node no longer knows the visitor. */
     wasForgotten = false;
     #key;
 
@@ -48,7 +49,9 @@ export class Visit {
         browserStore.setItem(this.#key, JSON.stringify(record));
     }
 
-    /** Returns the receipt's status. A pass that has expired counts as "over". @returns {Receipt["status"]} */
+    /** Returns the visitor's status as the node last reported it, or "absent" if the visitor has not joined. "admitted"
+     * becomes "over" once the time for buying has run out.
+     * @returns {Receipt["status"]} */
     status() {
         const receipt = this.record()?.receipt;
         return receipt?.status === "admitted" && (receipt.until_ms ?? 0) <= serverTime() ? "over" : receipt?.status ?? "absent";
@@ -77,14 +80,15 @@ export class Visit {
         return this.#comparePositions();
     }
 
-    /** Records a failed check if the node reported a different position than the browser computed. */
+    /** Compares the position that the node reported with the one that the browser computed from the draw. If they
+     * differ, it records that the check "position" has failed. */
     #comparePositions() {
         this.#update(({ receipt: { position }, computed, faults }) => {
             if (position && computed && position !== computed) faults.push("position");
         });
     }
 
-    /** Joins the waiting room with the visitor's codes. Throws a Problem if the node rejects the request.
+    /** Joins the waiting room with the visitor's presale codes. Throws a Problem if the node rejects the request.
      * @param {Room} room */
     async join(room) { this.#store(await request("POST", "/shop/usher:join", { event: this.event, ...codeArgument() }), room); }
 

@@ -18,10 +18,14 @@ export function detailsPanel(desk, { order }) {
     async function save() {
         const changes = Object.entries(details).filter(([key, value]) => value !== before[/** @type {"name"} */ (key)]);
         const id = order.order;
-        let now = order;
-        if (changes.length > 0) now = await runCommand("usher:set-contact", { order: id, ...Object.fromEntries(changes) });
-        if (deadline.input.value !== expiry) now = await runCommand("usher:extend", { order: id, until: deadline.read() });
-        await desk.showOrder(now, t("saved"));
+        let updated = order;
+        if (changes.length > 0) {
+            updated = await runCommand("usher:set-contact", { order: id, ...Object.fromEntries(changes) });
+        }
+        if (deadline.input.value !== expiry) {
+            updated = await runCommand("usher:extend", { order: id, until: deadline.read() });
+        }
+        await desk.showOrder(updated, t("saved"));
     }
     const form = panelForm(() => {
         contact.validate();

@@ -87,6 +87,7 @@ export function methodChoice(legend, choices, chosen, changed) {
     return h("fieldset", { class: "methods" }, h("legend", { class: "unseen" }, legend), choices.map(([value, label]) =>
         h("label", null, h("input", { type: "radio", name: "method", id: `method-${value}`, value, checked: value === chosen,
             onchange() {
+                // Only these two methods become the default for the next sale.
                 if (value === "cash" || value === "card") tabStore.setItem(METHOD_KEY, value);
                 changed(value);
             } }), h("span", null, label))));

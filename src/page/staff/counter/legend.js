@@ -28,6 +28,7 @@ export function categoriesByPrice({ rows, areas }, prices) {
  * @param {string[]} categories @param {Prices} prices */
 export function legend(categories, prices) {
     if (categories.every((category) => category === "default")) return null;
+    // The style sheet defines eight category colors, c0 to c7.
     return h("ul", { class: "legend" }, categories.map((category, i) => h("li", null, h("i", { class: `swatch c${i % 8}` }),
         categoryName(category), fullPrice(prices, category) > 0
             && h("strong", null, money(fullPrice(prices, category), prices?.currency)))));

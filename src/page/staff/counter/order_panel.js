@@ -156,18 +156,21 @@ export function chosenPlaces(order, event, seats) {
 /** Returns the side panel that shows staff an order's customer, its seats and the available actions.
  * @param {Desk} desk @param {OrderTask} task */
 export function orderPanel(desk, task) {
-    const { order, seats } = task, { event } = desk.event, here = placesOf(order, event);
-    const chosen = chosenPlaces(order, event, seats), live = isLive(order) && here.length > 0;
+    const { order, seats } = task, { event } = desk.event, placesHere = placesOf(order, event);
+    const chosen = chosenPlaces(order, event, seats);
+    // Staff can change an order that is held or booked and has places at this event.
+    const canChange = isLive(order) && placesHere.length > 0;
     const otherEvents = [...new Set(order.seats.map((place) => place.event))].filter((one) => one && one !== event);
     return h("div", { class: "stack" }, h("div", { class: "apart" }, orderHeader(order),
         h("button", { class: "quiet", id: "clear", onclick: () => desk.set({ kind: "start" }) }, t("done"))),
     task.todo && h("p", { class: "note" }, h("strong", null, task.todo)),
-    h("p", { class: "places" }, here.map((place) => h("span", { class: live && chosen.includes(place) ? "place on" : "place" },
+    h("p", { class: "places" }, placesHere.map((place) => h("span",
+        { class: canChange && chosen.includes(place) ? "place on" : "place" },
         placeName({ ...place, seat: desk.nameOf(place.seat) })))),
-    here.length > 1 && live && h("p", { class: "small soft" }, t("some-seats")),
+    placesHere.length > 1 && canChange && h("p", { class: "small soft" }, t("some-seats")),
     otherEvents.length > 0 && otherEventsNote(order, otherEvents),
-    order.price > 0 && live && h("div", null, priceLines(order, desk.prices),
+    order.price > 0 && canChange && h("div", null, priceLines(order, desk.prices),
         h("p", { class: "sum" }, money(order.price, order.currency))),
-    paymentPanel(desk, order), live && orderActions(desk, task, chosen),
-    live && order.status === "booked" && admission(order, event), answerList(order, event));
+    paymentPanel(desk, order), canChange && orderActions(desk, task, chosen),
+    canChange && order.status === "booked" && admission(order, event), answerList(order, event));
 }

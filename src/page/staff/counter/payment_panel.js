@@ -37,7 +37,8 @@ function ledgerList(order) {
  * @param {Desk} desk @param {Order} order */
 export function paymentPanel(desk, order) {
     const { paid = 0, balance = 0, refund_owed: owed = 0, currency } = order, errorSlot = h("div");
-    if (!desk.hasLedger || paid + balance + owed === 0 && !order.refunds) return null;
+    const involvesMoney = paid + balance + owed !== 0 || order.refunds;
+    if (!desk.hasLedger || !involvesMoney) return null;
     const due = balance > 0 && (order.status === "held" || order.status === "booked");
     /** Returns a button that records that the balance was paid by `method`, such as "cash". @param {string} method */
     const collect = (method) => actionButton({ id: `pay-${method}` }, t(`paid-${method}`), errorSlot, async () => desk.showOrder(

@@ -47,7 +47,8 @@ export function questionFields(questions, tickets, saved, currency, changed) {
                 h("legend", null, t("ticket-of-seat", { number: i + 1, seat: tickets[i].name })),
                 fields.map((field) => field.element)))),
         validate: () => [...ofOrder, ...ofTickets.flat()].forEach((field) => field.validate(true)),
-        /** Returns the answers as the value of the command option `answers`. */
+        /** Returns the value for the command option `answers`. It has `tickets` only if some questions are per
+         * ticket. */
         read: () => ({ ...answersOf(ofOrder), ...ofTickets[0]?.length > 0 && { tickets: ofTickets.map(answersOf) } }),
     };
 }

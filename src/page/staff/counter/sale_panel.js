@@ -15,7 +15,7 @@ import { overrideButton, overrideNote, priceLines } from "./quote.js";
 
 /** @typedef {import("./counter.js").Desk} Desk */
 /** The state of the side panel during a sale. @typedef {Extract<import("./counter.js").Task, { kind: "sale" }>} Sale */
-/** @typedef {ReturnType<typeof newDraft>} Draft */
+/** What staff have entered into the sale form so far. @typedef {ReturnType<typeof newDraft>} Draft */
 
 const t = useWords("counter");
 
@@ -48,12 +48,12 @@ function ticketsOf(desk, task) {
 /** Returns a menu of ticket types for a seat or an area, or null if its category has only one ticket type.
  * @param {Desk} desk @param {string} label @param {string} category @param {() => void} changed */
 function typeChoice(desk, label, category, changed) {
-    const kinds = (desk.prices?.prices ?? []).filter((/** @type {any} */ one) => one.category === category);
-    if (kinds.length < 2) return null;
+    const typePrices = (desk.prices?.prices ?? []).filter((/** @type {any} */ one) => one.category === category);
+    if (typePrices.length < 2) return null;
     const select = h("select", { id: `type-${label}`, "aria-label": t("type-of", { seat: label }), onchange() {
         desk.draft.types.set(label, select.value);
         changed();
-    } }, kinds.map((/** @type {any} */ one) => h("option", { value: one.type ?? "",
+    } }, typePrices.map((/** @type {any} */ one) => h("option", { value: one.type ?? "",
         selected: (desk.draft.types.get(label) ?? "") === (one.type ?? "") },
         `${one.type_name ?? one.type ?? t("full-price")} ${money(one.all_in ?? one.price, desk.prices.currency)}`)));
     return select;
@@ -156,8 +156,9 @@ function rejection(desk, task, error) {
 /** Returns the buttons that take the selected seats off sale without selling them.
  * @param {Desk} desk @param {Sale} task @param {(id: string, work: () => Promise<void>) => HTMLElement} button */
 function blockButtons(desk, task, button) {
-    if (task.places.size > 0) return [];
+    if (task.places.size > 0) return []; // These buttons are only for seats, not for standing places.
     return [can("block") && button("block", async () => {
+        // Whatever staff have typed into the name field becomes the reason for the block.
         await runCommand("block", { event: desk.event.event, seats: task.seats, reason: desk.draft.contact.name || undefined });
         desk.draft = newDraft();
         desk.set({ kind: "start" });

@@ -16,8 +16,11 @@ const t = useWords("counter");
  * @param {Desk} desk */
 function salesSwitch(desk) {
     const { status, attributes } = desk.event, errorSlot = h("div");
-    const state = attributes.cancelled ? "cancelled" : attributes.production_draft ? "draft" : status !== "open" ? "closed"
-        : attributes.online_sale === "closed" ? "counter" : "open";
+    let state = "open";
+    if (attributes.cancelled) state = "cancelled";
+    else if (attributes.production_draft) state = "draft";
+    else if (status !== "open") state = "closed";
+    else if (attributes.online_sale === "closed") state = "counter"; // Tickets are sold only at the box office.
     /** Returns a button that runs a command on the event, or false if the user may not run that command.
      * @param {string} id @param {string} command @param {Record<string, any>} [options] */
     const button = (id, command, options) => can(command) && actionButton({ id }, t(id), errorSlot, async () => {

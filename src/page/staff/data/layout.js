@@ -23,6 +23,7 @@ function seatWidth(rows) {
 export function layoutOf(chart) {
     const rows = chart.sections.flatMap((section) => section.rows.map((row) => ({ section: section.name, ...row })));
     const seats = rows.flatMap((row) => row.seats);
+    // Use the chart's coordinates only if every seat has them and they are not all the same point.
     const coordinates = seats.length > 0 && seats.every((seat) => seat.x !== undefined && seat.y !== undefined)
         && seats.some((seat) => seat.x !== seats[0].x || seat.y !== seats[0].y);
     const width = coordinates ? seatWidth(rows.map((row) => row.seats)) : 1;

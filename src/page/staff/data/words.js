@@ -63,7 +63,8 @@ function isSameDay(when, other) {
 export function dateAndTime(when) {
     if (when === null) return "";
     const year = format(when, { year: "numeric" });
-    return `${day(when)}${year === format(Date.now(), { year: "numeric" }) ? "" : ` ${year}`}, ${timeOfDay(when)}`;
+    const isThisYear = year === format(Date.now(), { year: "numeric" });
+    return `${day(when)}${isThisYear ? "" : ` ${year}`}, ${timeOfDay(when)}`;
 }
 
 /** Formats a date and time, but omits the date if it is today. @param {Moment|number} when */
@@ -120,8 +121,9 @@ export const countOf = (places) => places.reduce((sum, place) => sum + (place.co
 /** Returns the translated name of an order's status. @param {string} status */
 export const statusName = (status) => t(`status-${status}`);
 
-// Matches /t/CODE or /orders/ID in a QR code. Any separator is accepted, because a scanner that is set to another keyboard
-// layout may type "-" for "/". The last match counts, because the host name or the sub-path may also contain "orders".
+// Matches /t/CODE or /orders/ID in a scanned URL, and captures the code or ID. Any separator is accepted in place of
+// the slash, because a scanner that is set to another keyboard layout may type "-" for "/". The last match counts,
+// because the host name or the sub-path may also contain "orders".
 const TICKET = /^.*\b(?:orders|t(?=.[0-9a-z]{20}$))[^\p{L}\p{N}]([0-9a-z]+)/iu;
 
 /** Returns whether scanned or typed text has the form of a ticket's URL. @param {string} text */

@@ -26,8 +26,8 @@ async function loadArea(area) {
 }
 
 /** Starts loading the messages in words/AREA/, and returns a function that translates their keys like translate(). A
- * key that is missing there is looked up in words/common/, and an unknown key is returned unchanged. The function must
- * not be called at the top level of a module, because the messages arrive later.
+ * key that is missing there is looked up in words/common/, and an unknown key is returned unchanged. Do not call the
+ * returned function at the top level of a module, because the messages arrive later.
  * @param {string} area @returns {(key: string, values?: Record<string, string|number>) => string} */
 export function useWords(area) {
     for (const name of ["common", area]) if (!loading.has(name)) loading.set(name, loadArea(name));

@@ -164,11 +164,13 @@ function visitKey() {
 
 /** Checks in the ticket with this code and returns the result panel. @param {string} code @param {CheckInSession} session */
 export async function checkInTicket(code, session) {
-    const party = await runCommand("usher:scan", { code, event: session.event, door: session.door || undefined },
+    const partyOrError = await runCommand("usher:scan", { code, event: session.event, door: session.door || undefined },
         { key: visitKey() }).catch((error) => error);
-    const ticket = party instanceof Error ? await runCommand("usher:ticket", { code }).catch(() => null) : party;
+    const failed = partyOrError instanceof Error;
+    // After a failed scan, look up the ticket and its order, so that the panel can explain the failure.
+    const ticket = failed ? await runCommand("usher:ticket", { code }).catch(() => null) : partyOrError;
     const order = ticket && await runCommand("order", { order: ticket.order }).catch(() => null);
-    return party instanceof Error ? rejectionPanel(party, order, ticket?.event) : scannedPanel(code, party, order);
+    return failed ? rejectionPanel(partyOrError, order, ticket?.event) : scannedPanel(code, partyOrError, order);
 }
 
 /** Returns a button that admits the remaining guests of a partly checked-in order. Returns null if none or all of its

@@ -24,6 +24,7 @@ export function draftNote({ event, attributes }) {
     if (attributes.production_draft !== true) return null;
     const errorSlot = h("span"), button = h("button", null, t("publish"));
     button.onclick = () => runAction(button, errorSlot, () => publish(event));
+    // A performance of a production is published on the production's page. A single event is published here.
     const action = typeof attributes.production === "string"
         ? h("a", { href: staffUrl("productions", attributes.production) }, t("to-production")) : button;
     const note = h("div", { class: "note line" }, t("is-draft"), can("open-event") && action, errorSlot);

@@ -14,6 +14,7 @@ export function createEditor({ name, changed }) {
         },
         onscroll() { numbers.scrollTop = field.scrollTop; },
         onkeydown(/** @type {KeyboardEvent} */ event) {
+            // Enter starts the new line with the indentation of the current one.
             if (event.key !== "Enter" || event.isComposing) return;
             const line = field.value.slice(0, field.selectionStart).split("\n").at(-1) ?? "";
             const indent = /^\s*/.exec(line)?.[0] ?? "";
@@ -28,6 +29,7 @@ export function createEditor({ name, changed }) {
         if (drawn === `${count} ${errorLine}`) return; // Most keystrokes do not change the line numbers.
         drawn = `${count} ${errorLine}`;
         fill(numbers, Array.from({ length: count }, (_, i) => h("span", { class: i + 1 === errorLine ? "wrong" : null }, i + 1)));
+        // The field grows with its text, from 12 to 32 rows.
         field.rows = Math.min(Math.max(count + 1, 12), 32);
     }
     drawLineNumbers();
@@ -46,9 +48,10 @@ export function createEditor({ name, changed }) {
         },
         /** Focuses the editor and selects a line. @param {number} line */
         jump(line) {
-            const before = field.value.split("\n").slice(0, line - 1).join("\n").length + (line > 1 ? 1 : 0);
+            // The line starts after the preceding lines and the line break that ends them.
+            const start = field.value.split("\n").slice(0, line - 1).join("\n").length + (line > 1 ? 1 : 0);
             field.focus();
-            field.setSelectionRange(before, before + (field.value.split("\n")[line - 1]?.length ?? 0));
+            field.setSelectionRange(start, start + (field.value.split("\n")[line - 1]?.length ?? 0));
         },
     };
 }

@@ -13,8 +13,8 @@ const t = useWords("common");
 export function totals(event) {
     const { counts, area_counts: areas } = event;
     const sum = (/** @type {"free"|"held"|"booked"} */ key) => counts[key] + (areas?.[key] ?? 0);
-    const now = { sold: sum("booked"), held: sum("held"), free: sum("free"), blocked: counts.blocked ?? 0 };
-    return { ...now, all: now.sold + now.held + now.free + now.blocked };
+    const sums = { sold: sum("booked"), held: sum("held"), free: sum("free"), blocked: counts.blocked ?? 0 };
+    return { ...sums, all: sums.sold + sums.held + sums.free + sums.blocked };
 }
 
 /** Creates a bar that shows what fractions of an event's places are sold, held and blocked. Call update() to refresh

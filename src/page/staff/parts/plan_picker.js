@@ -22,9 +22,9 @@ const EXAMPLE = "Stalls\nA 1-12\nB 1-14\nBalcony C: 1-8";
  * @param {File} file */
 async function readText(file) {
     const bytes = new Uint8Array(await file.arrayBuffer());
-    const utf16 = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : bytes[0] === 0xfe && bytes[1] === 0xff
-        ? "utf-16be" : null;
-    if (utf16) return new TextDecoder(utf16).decode(bytes);
+    // UTF-16 is recognized by its byte order mark.
+    if (bytes[0] === 0xff && bytes[1] === 0xfe) return new TextDecoder("utf-16le").decode(bytes);
+    if (bytes[0] === 0xfe && bytes[1] === 0xff) return new TextDecoder("utf-16be").decode(bytes);
     try {
         return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
     } catch {
@@ -35,6 +35,7 @@ async function readText(file) {
 /** Returns whether a file is a ZIP archive (.xlsx, .ods) or an old .xls workbook. @param {File} file */
 async function isWorkbook(file) {
     const start = new Uint8Array(await file.slice(0, 4).arrayBuffer()).join();
+    // These are the first four bytes of each format, in decimal.
     return start === "80,75,3,4" || start === "208,207,17,224";
 }
 

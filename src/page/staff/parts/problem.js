@@ -9,13 +9,13 @@ const t = useWords("common");
 /** The error codes that have a message of their own in words/common/. */
 const TRANSLATED = ["OFFLINE", "NOQUORUM", "NOTREADY", "BUSY", "UNKNOWN", "NOSPACE", "NOAUTH", "NOPERM", "EXPIRED"];
 
-/** Splits an error's hint at its semicolons, and returns the parts that make sense in a browser. It drops each part
- * that mentions a command-line option. If the error has the field `rules`, it also drops the last part, which
- * summarizes a dry run.
+/** Splits an error's hint at its semicolons, and returns the parts that make sense in a browser.
  * @param {Problem} error */
 function hintParts(error) {
     const parts = error.hint?.split("; ") ?? [];
+    // An error from a dry run lists `rules`, and its hint ends with a summary of the dry run. Drop that summary.
     if (error.json.rules?.length > 0) parts.pop();
+    // Drop the parts that mention a command-line option.
     return parts.filter((part) => !/--\w/.test(part));
 }
 

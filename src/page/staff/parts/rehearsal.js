@@ -4,7 +4,7 @@ import { money } from "../../shared/money.js";
 import { shortTime } from "../data/words.js";
 import { useWords } from "./assets.js";
 
-/** @typedef {{ count: number, seats: number, money: number }} Sum */
+/** The totals for one kind of changed outcome. @typedef {{ count: number, seats: number, money: number }} Sum */
 
 const t = useWords("admin");
 
@@ -15,9 +15,11 @@ const KINDS = ["refused_now", "granted_now", "other_seats", "other_price", "othe
  * them. It shows the number of requests and seats and the amount of money affected.
  * @param {string} kind @param {Sum} sum @param {string|null} currency */
 function difference(kind, sum, currency) {
-    const key = kind.endsWith("_now") ? "worth" : kind === "other_price" && (sum.money > 0 ? "more-in-total" : "less-in-total");
+    let moneyKey = ""; // The message for the amount of money. Other kinds of difference show no amount.
+    if (kind.endsWith("_now")) moneyKey = "worth"; // The request would now be rejected, or now be accepted.
+    else if (kind === "other_price") moneyKey = sum.money > 0 ? "more-in-total" : "less-in-total";
     return h("li", null, h("strong", null, sum.count), ` ${t(kind, { count: sum.count })}: ${t("seats", { count: sum.seats })}`,
-        key && sum.money !== 0 && `, ${t(key, { amount: money(Math.abs(sum.money), currency) })}`);
+        moneyKey !== "" && sum.money !== 0 && `, ${t(moneyKey, { amount: money(Math.abs(sum.money), currency) })}`);
 }
 
 /** Removes the --metadata option from a command line, to keep it short. The option's value is a JSON object, a quoted
@@ -27,6 +29,7 @@ const withoutMetadata = (command) => command.replace(/--metadata (\{([^{}]|\{[^{
 
 /** Returns the table row for one past request that the new policy would have handled differently. @param {any} one */
 function example(one) {
+    // `was` is the request's real outcome, and `now` is its outcome under the new policy.
     return h("tr", null, h("td", { class: "request" }, withoutMetadata(one.command)),
         h("td", null, t(one.was === "granted" ? "accepted" : "rejected")),
         h("td", null, t(one.now === "granted" ? "accepted" : "rejected"),

@@ -307,6 +307,7 @@ export async function createPriceForm({ id, categories = [], currency, borrowed 
         if (problem.code !== "NOTFOUND") throw problem;
     });
     const list = stored || await newList(lists, currency);
-    if (id && currency && !stored) list.definition.currency = currency; // An existing production keeps its currency.
+    // If the production names a list that is not stored, the new list gets the production's currency.
+    if (id && currency && !stored) list.definition.currency = currency;
     return new PriceForm(lists, list, categories, borrowed ? undefined : id);
 }

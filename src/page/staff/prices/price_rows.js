@@ -84,13 +84,18 @@ function amountOrPercent(entry, path, kind) {
 /** Returns a price field for each category. A ticket type that has one price for all categories gets a single field.
  * @param {Record<string, string>} prices @param {string} path @param {string[]} categories @param {string} typeName */
 export function priceFields(prices, path, categories, typeName) {
-    const fallback = Object.hasOwn(prices, "default");
-    const single = fallback && Object.keys(prices).length === 1 && path !== "prices" && !categories.includes("default");
-    const shown = single ? ["default"] : [...new Set([...categories, ...Object.keys(prices)])];
+    // The price for "default" applies to every category that has no price of its own.
+    const hasDefault = Object.hasOwn(prices, "default");
+    const isFullPrice = path === "prices"; // The full price always gets a field for each category.
+    const hasSingleField = hasDefault && Object.keys(prices).length === 1 && !isFullPrice
+        && !categories.includes("default");
+    const shown = hasSingleField ? ["default"] : [...new Set([...categories, ...Object.keys(prices)])];
     return shown.map((category) => {
-        const label = category !== "default" ? categoryName(category) : t(shown.length === 1 ? "all-seats" : "category-default");
-        const input = textField(prices, category, `${path}.${category}`, { inputmode: "decimal", "data-category": category,
-            "aria-label": `${typeName}, ${label}`, placeholder: fallback && category !== "default" ? prices.default : null });
+        const label = category !== "default" ? categoryName(category)
+            : t(shown.length === 1 ? "all-seats" : "category-default");
+        const placeholder = hasDefault && category !== "default" ? prices.default : null;
+        const input = textField(prices, category, `${path}.${category}`,
+            { inputmode: "decimal", "data-category": category, "aria-label": `${typeName}, ${label}`, placeholder });
         const cell = labelled(label, input, "narrow");
         cell.append(h("span", { class: "help all-in" }));
         return cell;

@@ -40,9 +40,14 @@ function moved(before, name, direction) {
     if (direction === "left" || direction === "right") {
         if (before[at][position + step] === undefined) return null;
         level.splice(position + step, 0, name);
-    } else if (level.length > 0) levels.splice(at + Math.max(step, 0), 0, [name]);
-    else if (levels[at + step]) levels[at + step].push(name);
-    else return null;
+    } else if (level.length > 0) {
+        // The section shared its level, so insert a new level in front of that one or behind it.
+        levels.splice(at + Math.max(step, 0), 0, [name]);
+    } else if (levels[at + step]) {
+        levels[at + step].push(name);
+    } else {
+        return null;
+    }
     return levels.filter((one) => one.length > 0);
 }
 

@@ -50,8 +50,9 @@ export async function open() {
     /** Returns the table row for one node, with its address, role, replication lag and write latency. @param {any} node */
     function rowOf(node) {
         const unreachable = !node.reachable, behind = node.behind ?? 0;
-        const role = unreachable ? h("span", { class: "badge cancelled" }, t("unreachable"))
-            : node.leader ? h("span", { class: "badge leads" }, t("leader")) : t("follower");
+        const roleIfReachable = node.leader ? h("span", { class: "badge leads" }, t("leader")) : t("follower");
+        const role = unreachable ? h("span", { class: "badge cancelled" }, t("unreachable")) : roleIfReachable;
+        // Allow a line break before each dot and colon of the address.
         const address = h("span", null,
             node.address.split(/(?=[.:])/).flatMap((/** @type {string} */ part) => [h("wbr"), part]));
         const lag = behind === 0 ? t("no-lag") : t("entries", { count: behind });

@@ -38,11 +38,14 @@ function orderCells(order, events) {
     const event = events.get(order.seats[0]?.event), due = isLive(order) ? order.balance ?? 0 : 0;
     const amount = (/** @type {string} */ key, /** @type {number} */ value) =>
         value > 0 && h("small", { class: "below" }, t(key, { amount: money(value, order.currency) }));
-    return [[event ? h("a", { href: staffUrl("orders", order.order) }, h("bdi", null, titleOf(event))) : t("event-removed"),
-        event && h("small", { class: "below" }, dateAndTime(startOf(event)))],
-    [placeNames(order.seats.filter((place) => place.seat)), h("small", { class: "below id" }, order.order)],
-    [h("span", { class: `badge ${order.status}` }, statusName(order.status)), amount("due", due),
-        amount("owed", order.refund_owed ?? 0)], order.price > 0 ? money(order.price, order.currency) : ""];
+    const eventCell = [
+        event ? h("a", { href: staffUrl("orders", order.order) }, h("bdi", null, titleOf(event))) : t("event-removed"),
+        event && h("small", { class: "below" }, dateAndTime(startOf(event)))];
+    const seatsCell = [placeNames(order.seats.filter((place) => place.seat)),
+        h("small", { class: "below id" }, order.order)];
+    const statusCell = [h("span", { class: `badge ${order.status}` }, statusName(order.status)), amount("due", due),
+        amount("owed", order.refund_owed ?? 0)];
+    return [eventCell, seatsCell, statusCell, order.price > 0 ? money(order.price, order.currency) : ""];
 }
 
 /** Returns the events that a list of orders refers to. @param {Row[]} orders */

@@ -116,6 +116,7 @@ export async function open({ params: [id], query }) {
     if (!session || !event) return { title: t("nav-door"), element: h("div", { class: "stack" },
         id && h("p", { class: "note" }, t("not-started")), await startForm()) };
 
+    // The URL may name a scanned ticket code or an order. Opening it checks that ticket or order in.
     const result = id && await (isTicketCode(id) ? checkInTicket(id, session) : checkInOrder(id, session, query.has("override")));
     const count = checkInCounter(session.event);
     const head = h("header", { class: "door-head" }, h("div", null, h("h1", null, h("bdi", null, titleOf(event))),

@@ -24,7 +24,8 @@ useStyles("counter");
 const ORDERS_PER_PAGE = 100, ORDERS_PER_REQUEST_MAX = 1000, SEARCH_DELAY_MS = 250;
 
 const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" });
-/** @type {Record<string, (a: Entry, b: Entry) => number>} */
+/** The sort orders of the guest list. "sale" keeps the order in which the node lists the entries.
+ * @type {Record<string, (a: Entry, b: Entry) => number>} */
 const COMPARATORS = { sale: () => 0, name: (a, b) => collator.compare(nameOf(a), nameOf(b)),
     seat: (a, b) => collator.compare(a.seats[0].seat, b.seats[0].seat) };
 
@@ -72,9 +73,11 @@ const columns = () => [["", "tick"], [t("name")], [t("seats")], [t("tickets"), "
  * @param {Entry} entry @param {string} event */
 function rowOf(entry, event) {
     const { order, places, admitted, balance, currency } = entry, time = timeOfDay(entry.admitted_at ?? 0);
-    const status = [admitted > 0 && h("span", { class: "below" }, t(admitted === places ? "in-all" : "in-some",
-        { admitted, places, time })), balance > 0 ? h("span", { class: "badge warn" }, t("collect",
-        { amount: money(balance, currency) })) : entry.status === "held" && statusName("held")];
+    const checkIn = admitted > 0
+        && h("span", { class: "below" }, t(admitted === places ? "in-all" : "in-some", { admitted, places, time }));
+    const payment = balance > 0 ? h("span", { class: "badge warn" }, t("collect", { amount: money(balance, currency) }))
+        : entry.status === "held" && statusName("held");
+    const status = [checkIn, payment];
     return tableRow(columns(), ["", h("a", { href: `${staffUrl("events", event)}?order=${encodeURIComponent(order)}` },
         h("bdi", null, nameOf(entry))), placeNames(entry.seats), places, status,
     entry.price > 0 ? money(entry.price, currency) : "", order], entry.status);
@@ -108,14 +111,15 @@ export async function open({ params: [id] }) {
     /** Fills the table with the orders that match the filter, in the chosen sort order. */
     async function draw() {
         const text = filter.value.trim(), started = ++generation;
+        // The pages arrive in the order of sale. Any other sort order needs the whole list.
         if (!text && sort.value !== "sale") await list.loadAll();
         const { entries, complete } = text ? await list.find(text) : list;
         if (started !== generation) return;
         fill(body, [...entries].sort(COMPARATORS[sort.value]).map((entry) => rowOf(entry, id)));
         table.hidden = entries.length === 0;
         more.hidden = complete || text !== "";
-        partial.textContent = !complete ? t("list-partial", { count: entries.length })
-            : entries.length === 0 ? t("list-empty") : "";
+        if (!complete) partial.textContent = t("list-partial", { count: entries.length });
+        else partial.textContent = entries.length === 0 ? t("list-empty") : "";
     }
     filter.oninput = () => {
         clearTimeout(timer);

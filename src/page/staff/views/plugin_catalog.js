@@ -34,6 +34,7 @@ async function install({ name, profile }, set) {
         h("p", null, t("may")), h("ul", { class: "catalog-permissions small", lang: "en", tabindex: 0, "aria-label": t("may") },
             permissions.map((one) => h("li", null, one))));
     if (!await confirmDialog(t("install-question", { title: t(`title-${name}`) }), t("install"), { text })) return;
+    // `expect: 0` makes the command fail if the plugin has been installed in the meantime.
     await runCommand("usher:install-plugin", { source, set, yes: true, expect: 0 });
     location.reload();
 }

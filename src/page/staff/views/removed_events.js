@@ -58,6 +58,7 @@ export function removedEvents() {
                 await restore(removed.event, outcome);
                 fill(result, report(name, outcome));
             } catch (error) {
+                // Report the part that was done before the error, if any.
                 if (outcome.orders + outcome.failed.length > 0) fill(result, report(name, outcome));
                 throw error;
             }

@@ -33,9 +33,10 @@ function showLimit(input, limit) {
     input.defaultValue = text;
 }
 
-/** Creates the controls. Call update() with each new state of the room.
+/** Creates the form that pauses a waiting room and changes its limits. Call update() with each new state of the room.
  * @param {(options: Record<string, any>) => Promise<void>} change Runs `set-waiting-room` with these options. */
 function createControls(change) {
+    // A limit is a whole number from 1 to 1,000,000, or empty.
     const field = (/** @type {string} */ id, /** @type {string} */ label) => textField(id, label, { type: "number", min: 1 },
         (text) => /^([1-9]\d{0,5}|1000000)?$/.test(text) ? "" : t("limit-fault"));
     const fields = { rate: field("rate", t("rate")), active: field("active", t("active-max")) };
@@ -52,6 +53,8 @@ function createControls(change) {
             const edited = Object.entries(fields).filter(([, { input }]) => input.value !== input.defaultValue);
             const limits = Object.fromEntries(edited.map(([name, { input }]) => [name, Number(input.value)]));
             if (edited.length > 0) await change(limits);
+            // change() has stored the node's limits in `defaultValue`. Show them, which also marks the fields as
+            // unedited.
             for (const [, { input }] of edited) input.value = input.defaultValue;
             saved.textContent = t("limits-saved");
         });
@@ -73,7 +76,7 @@ function createControls(change) {
 /** Opens the waiting room of an event. @param {import("../staff.js").Context} context */
 export async function open({ params: [id] }) {
     const fetchRoom = () => runCommand("usher:waiting-room", { event: id });
-    const [event, first] = await Promise.all([fetchEvent(id), fetchRoom()]);
+    const [event, initialRoom] = await Promise.all([fetchEvent(id), fetchRoom()]);
     const status = h("p", { role: "status" }), list = h("dl", { class: "figures" }), counts = countsLine(event);
     const controls = createControls(async (options) => {
         show(await runCommand("usher:set-waiting-room", { event: id, ...options }));
@@ -84,6 +87,7 @@ export async function open({ params: [id] }) {
     function show(room) {
         if (room.now < shownAt) return;
         shownAt = room.now;
+        // A room can be paused in any status. Add the sentence for "paused", unless that is already the status.
         const text = [...new Set([room.status, ...room.paused ? ["paused"] : []])]
             .map((one) => t(`status-${one}`, { date: dateAndTime(room.opens) })).join(" ");
         if (status.textContent !== text) status.textContent = text;
@@ -92,11 +96,11 @@ export async function open({ params: [id] }) {
         controls.update(room);
     }
     async function refresh() {
-        const [now, room] = await Promise.all([fetchEvent(id), fetchRoom()]);
-        counts.update(now);
+        const [latestEvent, room] = await Promise.all([fetchEvent(id), fetchRoom()]);
+        counts.update(latestEvent);
         show(room);
     }
-    show(first);
+    show(initialRoom);
     return { wide: true, title: `${titleOf(event)}: ${t("tab-room")}`, close: poll(POLL_MS, refresh),
         element: h("div", { class: "stack" }, h("div", { class: "desk-top" }, eventHeader(event, "room"), counts.element),
             status, list, can("set-waiting-room") && controls.element) };

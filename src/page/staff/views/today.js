@@ -118,6 +118,7 @@ export async function open() {
             todaySection.hidden = today.element.hidden;
             upcomingSection.hidden = upcoming.element.hidden;
             empty.hidden = events.length > 0;
+            // On the first call, and when the search text changes, update the "no events" message and the past events.
             if (title !== searched || !empty.hasChildNodes()) {
                 searched = title;
                 fill(empty, h("p", null, t(title ? "none-found" : "none-upcoming")), !title && can("add-event")

@@ -70,6 +70,7 @@ export async function changeDate(date) {
         button.onclick = () => perform(button, run);
         return button;
     });
+    // A draft has no buyers, so it needs no note on how a new date affects them.
     const help = date.sale.state === "draft" ? undefined : `${t("move-help")} ${await mailNote()}`;
     const form = h("form", { class: "stack" }, h("h2", { id: "date-heading" }, formatLocal(localStartOf(date))),
         date.sale.state !== "cancelled" && [field(t("new-start"), start, { help }), move], buttons, errorSlot,

@@ -20,6 +20,7 @@ const WEEKDAYS = [1, 2, 3, 4, 5, 6, 0];
 
 /** Returns the weekdays and times that were last used in this browser. @returns {{ days: number[], times: string[] }} */
 function lastPattern() {
+    // The stored text has one digit for each weekday, and then the times, such as "560 15:00,19:30".
     const [days, times] = (browserStore.getItem(LAST_PATTERN) ?? `${WEEKDAYS.join("")} 19:30`).split(" ");
     return { days: [...days].map(Number), times: (times ?? "").split(",") };
 }

@@ -33,7 +33,7 @@ async function openList(past) {
         const page = await runCommand("usher:productions", { past: past || undefined, after });
         const entries = page.productions.map(entry);
         list.append(...entries);
-        if (after) entries[0]?.querySelector("a")?.focus();
+        if (after) entries[0]?.querySelector("a")?.focus(); // After "Show more", focus the first new entry.
         after = page.after;
         more.hidden = !after;
     }

@@ -38,6 +38,7 @@ function figures(production) {
 /** Returns the URL of the report on a production's sales in the past year, per performance.
  * @param {string} production */
 function salesUrl(production) {
+    // Start on the first day of the month: keep "YYYY-MM-" and append "01".
     const from = new Date(Date.now() - YEAR_MS).toISOString().slice(0, 8) + "01";
     return `${staffUrl("reports", "sales")}?${new URLSearchParams({ from, by: "event", production })}`;
 }

@@ -41,7 +41,8 @@ export function takenOf({ free, capacity }) {
  * @param {Production} production @param {number} when @param {Intl.DateTimeFormatOptions} options */
 export const formatIn = (production, when, options) => formatTime(when, staffLocale(), options, production.time_zone);
 
-/** Returns the first and last date of a production as text. @param {Production} production */
+/** Returns the first and last date of a production as text, or a single date if they are the same day.
+ * @param {Production} production */
 export function runOf(production) {
     const days = [production.first_at, production.last_at].flatMap((when) => when === undefined ? []
         : formatIn(production, when, { dateStyle: "medium" }).replaceAll(" ", "\u00a0"));

@@ -63,7 +63,10 @@ export function pictureField(current) {
         });
     };
     remove.onclick = () => {
-        show(chosen = input.value = "");
+        input.value = "";
+        chosen = "";
+        show(chosen);
+        // Tell the form that it has an unsaved change.
         input.dispatchEvent(new Event("input", { bubbles: true }));
         input.focus();
     };

@@ -40,6 +40,7 @@ function valueText(value, name, entry) {
     if (typeof value === "boolean") return t(value ? "yes" : "no");
     if (name === "staff_role") return wordFor("role", value);
     if (name === "status" && entry.kind === "production") return wordFor("value", value);
+    // These fields hold the start time of a performance as text.
     const start = ["start", "first", "last"].includes(name) && startOf({ attributes: { start: value } });
     if (start) return dateAndTime(start);
     if (typeof value !== "number") return typeof value === "object" ? JSON.stringify(value) : value;

@@ -80,7 +80,10 @@ export async function filteredReport(fields, load, exportCsv) {
  * @returns {Promise<{ rows: any[], after?: string }>} */
 export async function readPage(command, values, after) {
     const rows = await runCommand(command, { ...values, after, limit: PAGE_ROWS });
-    return rows.at(-1)?.more ? { rows: rows.slice(0, -1), after: /--after (\d+)$/.exec(rows.at(-1).next)?.[1] } : { rows };
+    const last = rows.at(-1);
+    if (!last?.more) return { rows };
+    // The last row is only a marker. Its `next` is the command line for the next page, which ends with the cursor.
+    return { rows: rows.slice(0, -1), after: /--after (\d+)$/.exec(last.next)?.[1] };
 }
 
 /** Returns a button that appends the next page of a list to a table's body, or null if there is no next page.

@@ -140,7 +140,8 @@ async function exportCsv(filters) {
 
 /** Returns the sales report with its filters, which default to the current month. @param {URLSearchParams} query */
 export async function openSales(query) {
-    const fields = [dayField("from", t("from"), query.get("from") ?? `${today().slice(0, 8)}01`),
+    const firstOfMonth = `${today().slice(0, "YYYY-MM-".length)}01`;
+    const fields = [dayField("from", t("from"), query.get("from") ?? firstOfMonth),
         dayField("to", t("to"), query.get("to") ?? today()),
         choiceField("by", t("group-by"), GROUPS.map((name) => [name, t(`by-${name}`)]), query.get("by"))];
     const production = query.get("production");
