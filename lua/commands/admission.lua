@@ -360,8 +360,8 @@ return {
         since = "0.3.0", response = "Admission",
         summary = "Check in the ticket that a code identifies",
         example = "scan HF9F9-ZR5BX-Z3PSX-4VPZA --event 1 --door north",
-        description = [[Admits the holder of one ticket, once. Case, hyphens and spaces in the code do not matter. If
-            the order is not fully paid, the response has its `balance`.
+        description = [[Checks in the holder of one ticket. Each ticket is admitted only once. Case, hyphens and spaces
+            in the code do not matter. If the order is not fully paid, the response has its `balance`.
 
             An order's ID is accepted in place of a code only if the order was booked before the upgrade to 0.3.0 and
             has not been given away or reissued since. Scanning such an order ID admits all tickets of the order.]],
@@ -384,9 +384,9 @@ return {
         summary = "Check in the tickets of a booked order",
         example = "admit 7H2K A1 A2 --door north",
         description = [[Checks in an order's tickets without scanning their codes. Staff use this command for a customer
-            who has no ticket at hand. Each ticket is admitted only once, even across different doors and nodes. A
-            second attempt fails and reports when and where the ticket was first used. If the order is not fully paid,
-            the response has its `balance`.]],
+            who cannot show a ticket. Each ticket is admitted only once, even across different doors and nodes. A second
+            attempt fails and reports when and where the ticket was first used. If the order is not fully paid, the
+            response has its `balance`.]],
         args = {
             { "order", "order", help = "the order's ID" },
             { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" },
@@ -426,7 +426,8 @@ return {
         since = "0.3.0", response = "GuestList",
         summary = "List the orders of an event with names, balances and check-ins",
         example = "guest-list 1",
-        description = [[Lists the held and booked orders of an event, oldest first, with what staff need at the door.]],
+        description = [[Lists the held and booked orders of an event, oldest first, with the details that staff need at
+            the door.]],
         args = {
             { "event", "event", help = "the event's ID" },
             { "orders", "order", many = true, optional = true, meta = "ORDER", help = "only these orders" },

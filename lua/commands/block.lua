@@ -36,8 +36,8 @@ return {
         since = "0.1.0", response = "Blocked",
         summary = "Put blocked seats back on sale",
         example = "unblock 1 A1 A2",
-        description = [[Makes blocked seats free again. If the event has a waiting list, they are offered to it
-            first.]],
+        description = [[Makes blocked seats free again. If the event has a waiting list, the seats are first offered to
+            the customers on that list.]],
         args = ARGS,
         options = {
             { "reason", "string", meta = "T", help = "why the seats are unblocked; only recorded in the log" },

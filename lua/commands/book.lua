@@ -374,8 +374,8 @@ return {
         summary = "Hold seats for a customer for a limited time",
         example = "hold 1 ann A1 A2 --ttl 10m",
         description = [[Reserves seats while the customer pays. Either all seats are held or none is. The hold expires
-            automatically unless `confirm` turns it into a booking. A hold that spans several events lasts for the
-            shortest `hold_ttl` among them.
+            automatically unless `confirm` turns it into a booking. A hold with seats at several events lasts for the
+            shortest of those events' `hold_ttl` settings.
 
             If the customer already holds exactly these seats with these ticket types, the command returns that order
             with `"already": true`.]],
@@ -453,8 +453,8 @@ return {
         summary = "Extend a hold",
         example = "extend 7H2K --ttl 5m",
         description = [[Extends a hold. The new expiry is counted from now. The new expiry is never earlier than the
-            current expiry, and never later than `hold_max` after the hold was created. Returns the order, with
-            `"already": true` if it already lasts longer.]],
+            current expiry, and never later than `hold_max` after the hold was created. Returns the order. The response
+            has `"already": true` if the hold already lasts longer than requested.]],
         args = { ORDER },
         options = { TTL,
             { "until", "time", meta = "T", help = "for an operator: the new deadline, regardless of `hold_max`" } },
@@ -473,10 +473,11 @@ return {
         since = "0.1.0", response = "Confirmed",
         summary = "Turn one or more holds into bookings",
         example = "confirm 7H2K",
-        description = [[Books the seats of a hold, usually after the customer has paid. With several orders, either all
-            are booked or none is, and `--price` is their total. Confirming an order that is already booked returns it
-            with `"already": true`. With `--method`, the amount due is recorded as paid by that method. With `--unpaid`,
-            the amount remains due. With neither option, the order is recorded as paid outside Usher.
+        description = [[Books the seats of a hold, usually after the customer has paid. If you pass several orders,
+            either all are booked or none is, and `--price` refers to their combined price. Confirming an order that is
+            already booked returns it with `"already": true`. With `--method`, the amount due is recorded as paid by
+            that method. With `--unpaid`, the amount remains due. With neither option, the order is recorded as paid
+            outside Usher.
 
             An expired hold can be confirmed only if the policy sets `late_confirm`. A late confirmation counts as a new
             sale: the seats must still be free, the rules are checked again, and any codes must be given again.]],

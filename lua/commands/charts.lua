@@ -192,8 +192,9 @@ return {
         since = "0.3.0", response = "Arrangement",
         summary = "Choose where the seat map draws a chart's sections",
         example = [=[arrange-chart hall '[["main"]]']=],
-        description = [[Stores which sections of a chart are side by side, and which are behind others. This arrangement
-            affects only how seat maps are drawn in the shop and the staff page, for all events that use the chart.]],
+        description = [[Stores how the sections of a chart are arranged: which are side by side, and which are behind
+            others. This arrangement affects only how seat maps are drawn in the shop and the staff page, for all events
+            that use the chart.]],
         args = {
             { "chart", "chart", help = "the chart's ID" },
             { "levels", "json", optional = true,

@@ -77,9 +77,9 @@ return {
         summary = "Create or change a voucher, pass, gift card or access code",
         example = "set-code SPRING voucher --amount 1000",
         description = [[Stores a code that customers can give with `--code`. The code is valid for events that belong to
-            a production. For other events, it is valid only if the policy has a `codes` field. If the code exists, its
-            definition is replaced. Orders that already use it keep their discount, and still count toward its usage
-            limits. To add money to a gift card, set it again with a higher amount.]],
+            a production. For events outside productions, the code is valid only if the policy has a `codes` field. If
+            the code exists, its definition is replaced. Orders that already use it keep their discount, and still count
+            toward its usage limits. To add money to a gift card, set it again with a higher amount.]],
         args = {
             CODE,
             { "kind", "one_of", choices = { "voucher", "pass", "gift-card", "access" }, help = "the kind of code" },

@@ -97,7 +97,8 @@ return {
         example = "sell 1 ann A1 A2 --method cash --name Ann",
         description = [[Books seats like `book`, and records the payment and the customer's contact details in the same
             transaction. If the plugin `mail` is installed, a customer with an email address gets the tickets by mail.
-            If an email address is given, the rules see the sale as a hold that is confirmed at once.]],
+            If an email address is given, the command holds the seats and then confirms the hold at once, so the
+            policy's rules see a hold and a confirmation.]],
         args = {
             { "event", "event", help = "the event's ID" },
             { "customer", "customer", help = "the customer's ID, which you choose" },
@@ -130,7 +131,8 @@ return {
         summary = "Record that a customer has paid what is due",
         example = "collect 7H2K 2500 --method cash",
         description = [[Records the payment of an order's whole balance. If the order is still held, it is booked in the
-            same transaction. The amount must equal the balance, so two clerks cannot both record the payment.]],
+            same transaction. The amount must equal the balance that is still due, which prevents two clerks from
+            recording the same payment twice.]],
         args = { ORDER, { "amount", "money", help = "the amount that was received, in minor units" } },
         options = { METHOD, REFERENCE },
         errors = {
@@ -149,8 +151,8 @@ return {
         summary = "Correct the name, email address or phone number of an order",
         example = "set-contact 7H2K --name Anne",
         description = [[Changes the given contact details of a held or booked order, and keeps the others. An empty
-            value removes a detail. If the order's metadata has a field with the same name as a changed detail, that
-            field is updated too. The tickets stay valid.]],
+            value removes a detail. If the order's metadata has a copy of a changed detail, such as a field `email`,
+            that copy is updated too. The tickets stay valid.]],
         args = { ORDER },
         options = { NAME, EMAIL, PHONE, LANGUAGE },
         errors = {

@@ -73,9 +73,9 @@ return {
         since = "0.3.0", response = "ErasureStep",
         summary = "Run one step of an erasure",
         example = "erase-step []",
-        description = [[`forget --email`, `apply-erasures` and `purge` send this command, so you will see it in `log`.
-            Each call searches one part of the stored data for anything that the given list says to erase. If the
-            response has the field `after`, repeat the command with that value as `--after`.]],
+        description = [[`forget --email`, `apply-erasures` and `purge` use this command internally, so you will see it
+            in the output of `log`. Each call searches one part of the stored data for anything that the given list says
+            to erase. If the response has the field `after`, repeat the command with that value as `--after`.]],
         args = { { "erasures", "json", help = "a list of erasures, as `erasures` returns them" } },
         options = {
             { "after", "string", meta = "CURSOR", help = "continue the search after this position" },

@@ -439,9 +439,9 @@ return {
         since = "0.1.0", response = "Event|ChartChange",
         summary = "Change the attributes, ruleset or chart of an event",
         example = [[set-event 1 --merge '{"title":"Arrival"}']],
-        description = [[Changes an event, even while it is on sale. When the chart changes, every order keeps its seats,
-            matched by alias, position or label. With `--chart` and `--dry-run`, the response lists the seats that would
-            be moved, renamed or lost.
+        description = [[Changes an event, even while it is on sale. If you change the chart, every order keeps its
+            seats: Usher finds each seat in the new chart by its alias, position or label. With `--chart` and
+            `--dry-run`, the response lists the seats that would be moved, renamed or lost.
 
             If the start time changes, the [mail plugin](../guides/mail.md) notifies the ticket holders.]],
         args = { EVENT },
@@ -478,13 +478,13 @@ return {
         since = "0.1.0", response = "Event",
         summary = "Stop selling an event",
         example = "close-event 1",
-        description = [[Closes an event, so that it accepts no new holds or bookings, and no orders that move from other
-            events. Existing holds can still be confirmed, and existing orders can still move to other seats of the
-            event.
+        description = [[Closes an event. A closed event accepts no new holds or bookings, and orders cannot be moved to
+            it from other events. Existing holds can still be confirmed, and existing orders can still move to other
+            seats of the event.
 
             With `--online`, the event stays open and gets the attribute `"online_sale": "closed"`. Guests of the shop
-            then cannot reserve more seats. If the event belongs to a production, no user below the operator
-            level can.]],
+            then cannot reserve more seats. If the event belongs to a production, this restriction applies to all users
+            below the operator level.]],
         args = { EVENT },
         options = { { "online", "bool", help = "stop only the online sale, so that the box office can still sell" } },
         errors = {
@@ -500,9 +500,9 @@ return {
         summary = "Remove an event that has no active orders",
         example = "remove-event 1",
         description = [[Deletes an event with its waiting list and its queue. With `--cancel-orders`, an order that
-            spans several events keeps its seats at the other events. `restore-event` can undo a removal with that
-            option for 7 days, so online payments are refunded only after that time. To call an event off, use
-            `cancel-event`.
+            spans several events keeps its seats at the other events. If you use `--cancel-orders`, `restore-event` can
+            undo the removal for 7 days, so online payments are refunded only after those 7 days. If the event will not
+            take place, use `cancel-event` instead.
 
             A very long waiting list or queue takes several calls to delete. Until the last call, the event is closed
             and the response has `"removed": false`. Repeat the command until `removed` is true.]],
@@ -543,8 +543,8 @@ return {
         summary = "Show which seats of an event are taken",
         example = "seats 1 --full",
         description = [[Returns the status of every seat that is not free. With `--full`, the command also returns every
-            seat row by row, which the console draws as a map. To follow later changes, subscribe with the `index` of
-            the response.]],
+            seat row by row, which the console draws as a map. To follow later changes, subscribe to the event, starting
+            from the log index in the response's field `index`.]],
         args = { EVENT },
         options = {
             { "full", "bool", help = "include every seat, row by row" },

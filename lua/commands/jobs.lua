@@ -227,8 +227,8 @@ return {
         summary = "Add a durable job",
         example = [[enqueue remind '{"event":"1"}' --delay 2h]],
         description = [[Adds a job, as `tx:enqueue` does in a transaction. If a plugin calls this command, the job goes
-            into the plugin's own queue. Any other caller needs `admin` access, and the job then goes into the policy's
-            queue unless its name has the form `PLUGIN/NAME`.]],
+            into the plugin's own queue. Any other caller needs `admin` access. Such a caller's job goes into the
+            policy's queue, or into a plugin's queue if the job's name has the form `PLUGIN/NAME`.]],
         args = {
             { "name", "string", help = "the job's name, which selects its handler" },
             { "data", "json", optional = true, secret = true, help = "the data that the handler receives" },
@@ -258,9 +258,10 @@ return {
             themselves, without their data. `jobs show ID` includes the data.
 
             `retry` runs failing and dead jobs now, and `drop` deletes jobs. One `retry` or `drop` changes at most
-            20,000 jobs, and returns `next` if more are left. `pause` keeps jobs from starting until `resume`.
+            20,000 jobs, and the response has the field `next` if more jobs are left. `pause` keeps jobs from starting
+            until `resume`.
 
-            `show` and `drop` need access `admin`.]],
+            `show` and `drop` need the access level `admin`.]],
         args = {
             { "action", "one_of", choices = { "list", "show", "retry", "drop", "pause", "resume" }, default = "list",
                 help = "what to do" },
@@ -285,9 +286,9 @@ return {
         since = "0.3.0", response = "JobsFinished",
         summary = "Record the outcomes of attempts to run jobs",
         example = "finish-jobs []",
-        description = [[The leader sends this command after it has run jobs, so you will see it in `log`. Each outcome
-            has the job's `queue` and `id`, the number of the `attempt`, and an `error` if the attempt failed. An
-            outcome that is already recorded is ignored.]],
+        description = [[The leader uses this command internally to record the outcomes of the jobs that it has run, so
+            you will see it in the output of `log`. Each outcome has the job's `queue` and `id`, the number of the
+            `attempt`, and an `error` if the attempt failed. An outcome that is already recorded is ignored.]],
         args = { { "outcomes", "json", help = "a list of outcomes" } },
         errors = { BADARG = "An outcome is malformed." },
         run = finish,

@@ -124,7 +124,7 @@ return {
         example = "key create shop",
         description = [[Manages the keys that HTTP clients send as `Authorization: Bearer KEY`. A key is shown only
             once, when it is created. Usher stores only its hash. Revoking a key takes effect on every node. If the
-            revoked key was used to create other keys, those keep working, and the response lists them in
+            revoked key was used to create other keys, those other keys keep working, and the response lists them in
             `created_keys`. A key with `--access metrics` can read `/metrics` and nothing else.
 
             A manager can list, create and revoke only keys that have a staff role.]],

@@ -17,8 +17,8 @@ return command {
     since = "0.3.0", response = "Order[]",
     summary = "Show several orders",
     example = "lookup-orders 7H2K",
-    description = [[Returns the orders with the given IDs, in the same sequence. Orders that do not exist are left
-        out.]],
+    description = [[Returns the orders with the given IDs, in the same sequence as the IDs. Orders that do not exist are
+        left out.]],
     args = { { "orders", "string", many = true, optional = true, meta = "ORDER", help = "the IDs of the orders" } },
     errors = { BADARG = "More than 1,000 IDs are given." },
     run = lookup_orders,

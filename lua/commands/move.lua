@@ -193,7 +193,8 @@ return {
             check-ins move with the seats. The order is priced again.
 
             To exchange tickets for another date, name the new seats with their event, as in `move 7H2K A1 2:A1`. With
-            `--method`, the price difference is recorded as paid or refunded. Otherwise it stays open.]],
+            `--method`, the price difference is recorded as paid or refunded. Without `--method`, the difference remains
+            to be paid or refunded.]],
         args = {
             ORDER,
             { "seats", "seat", many = true, pairs = true, meta = "FROM TO",
@@ -241,8 +242,8 @@ return {
         since = "0.1.0", response = "OrderPair",
         summary = "Exchange a seat between two orders",
         example = "swap 7H2K A1 9X3M B1",
-        description = [[Exchanges two seats between two orders in one step, and returns both orders. A hold cannot
-            receive a seat from an older hold, because that would restart the seat's hold time.]],
+        description = [[Exchanges two seats between two orders in one step, and returns both orders. A seat cannot move
+            from an older hold to a newer one, because the seat could then stay held beyond its time limit.]],
         args = {
             ORDER,
             { "seat", "seat", help = "a seat of the first order" },

@@ -199,10 +199,11 @@ return {
         example = "forget ann",
         description = [[Replaces the customer's ID with a random one in all orders, deletes the metadata of those
             orders, and removes the customer from all waiting lists and queues. The orders keep their seats. The
-            policy's `forget` hook anonymizes the customer in the policy's own data. This cannot be undone.
+            policy's `forget` hook anonymizes the customer in the policy's own data. The command cannot be undone.
 
-            With `--email` instead of a customer, it runs `forget-email`, which finds all customer IDs of the person
-            and also erases their jobs and plugin data. The nodes' files keep the data until the next `purge`.]],
+            If you pass `--email` instead of a customer ID, the command runs `forget-email`, which finds all customer
+            IDs of the person and also erases their jobs and plugin data. The erased data remains in the nodes' files
+            until the next `purge`.]],
         args = { { "customer", "customer", optional = true, help = "the customer's ID" } },
         options = { helpers.FORGET_EMAIL },
         errors = { BADARG = "Neither a customer nor `--email` is given, or both are.",

@@ -255,9 +255,9 @@ return {
         since = "0.3.0", response = "PaymentAttempt",
         summary = "Store the provider's details with a payment attempt",
         example = "set-payment P3F9 --reference cs_123",
-        description = [[Stores the ID that the payment provider gave the checkout, so that `payment --provider` finds
-            the attempt when a webhook arrives. If the provider sets its own time limit for the payment, pass that limit
-            as `--ttl`.]],
+        description = [[Stores the payment provider's own ID for a payment attempt. When a webhook arrives with that ID,
+            you can look up the attempt with `payment --provider`. If the provider sets its own time limit for the
+            payment, pass that limit as `--ttl`.]],
         args = { PAYMENT },
         options = {
             { "reference", "string", meta = "R", help = "the provider's ID of the checkout; it can be set once" },
@@ -286,7 +286,7 @@ return {
             - `paid` means that the orders are booked and paid.
 
             - `returned` means that the orders could not be booked or were already paid, or that the amount was wrong.
-              The ledger records the payment, and records its full amount as a refund that is owed.
+              The ledger records the payment, and records that the full amount must be refunded.
 
             - `unmatched` means that the ledger cannot record the payment, because the currency is wrong or an order was
               deleted. Refund such a payment at the provider.
@@ -315,9 +315,9 @@ return {
         summary = "End a payment attempt that was not paid",
         example = "expire-payment P3F9",
         description = [[Ends an open payment attempt, so that its orders can be changed again. The command never cancels
-            an order. Each hold returns to the expiry time that it had before the attempt. If that time is near or has
-            passed, the buyer gets up to five minutes to try again. An attempt that is no longer open is returned with
-            `"already": true`.]],
+            an order. Each held order gets back the expiry time that it had before the payment attempt. If that time is
+            near or has passed, the buyer gets up to five minutes to try again. An attempt that is no longer open is
+            returned with `"already": true`.]],
         args = { PAYMENT },
         options = {
             { "failed", "bool", help = "record that the payment was declined or abandoned" },

@@ -110,13 +110,14 @@ return {
         since = "0.3.0", response = "Refunded",
         summary = "Record a refund for an order",
         example = "refund 7H2K --method cash",
-        description = [[Records that money was paid back to the customer. Usher does not move any money. Without an
-            amount, the command records that the whole refund that was owed, for example after `cancel`, has been paid.
-            The command also works after a cancelled order has been deleted.
+        description = [[Records that money was paid back to the customer. Usher does not move any money. If you omit the
+            amount, it defaults to the whole refund that the customer is owed, for example after `cancel`. The command
+            also works after a cancelled order has been deleted.
 
-            A refund does not cancel seats or lower the price, so if you refund more than is owed, the customer owes the
-            difference again. Refunds can never exceed the order's payments. If the order already has a refund with this
-            reference, the command records nothing and responds with `"already": true`.]],
+            A refund does not cancel seats or lower the price, so if you refund more than the customer is owed, the
+            excess becomes a balance that the customer must pay. Refunds can never exceed the order's payments. If the
+            order already has a refund with this reference, the command records nothing and responds with
+            `"already": true`.]],
         args = {
             { "order", "string", meta = "ORDER", help = "the order's ID" },
             { "amount", "money", optional = true, help = "the amount in minor units; defaults to the amount owed" },

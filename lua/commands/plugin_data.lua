@@ -55,7 +55,7 @@ return {
         name = "plugin-get", group = "policy", kind = "transaction", access = "admin", read = "linearizable",
         since = "0.3.0", response = "PluginValue",
         summary = "Show a value that a plugin has stored",
-        description = "Returns the value of one of a plugin's own keys. A plugin calls it through `ctx:get`.",
+        description = "Returns the value of one of a plugin's own keys. A plugin calls this command through `ctx:get`.",
         example = "plugin-get crm cursor",
         args = { PLUGIN, KEY },
         run = get,
@@ -64,8 +64,8 @@ return {
         name = "plugin-set", group = "policy", kind = "transaction", access = "admin",
         since = "0.3.0", response = "PluginValue",
         summary = "Change or delete a value that a plugin has stored",
-        description = [[Stores a value under one of a plugin's own keys. Without a value, it deletes the key. A plugin
-            calls it through `ctx:set`.]],
+        description = [[Stores a value under one of a plugin's own keys. Without a value, the command deletes the key. A
+            plugin calls this command through `ctx:set`.]],
         example = "plugin-set crm cursor",
         args = { PLUGIN, KEY, { "value", "json", optional = true, secret = true, help = "the new value" } },
         errors = { NOTFOUND = "The plugin is not installed." },
@@ -75,7 +75,8 @@ return {
         name = "plugin-keys", group = "policy", kind = "transaction", access = "admin", read = "linearizable",
         since = "0.3.0", response = "PluginKeys",
         summary = "List the keys that a plugin has stored",
-        description = "Returns up to 1,000 of a plugin's own keys in order. A plugin calls it through `ctx:keys`.",
+        description = "Returns up to 1,000 of a plugin's own keys in order. A plugin calls this command through "
+            .. "`ctx:keys`.",
         example = "plugin-keys crm",
         args = { PLUGIN, { "prefix", "string", optional = true, help = "list only keys that start with this text" } },
         options = { { "after", "string", help = "continue after this key" } },

@@ -465,7 +465,8 @@ return {
         example = [[install-plugin '{"plugin.lua":"return plugin{name=\"hello\"}"}' --yes]],
         description = [[Stores a plugin as a new revision and activates it on every node, for all requests after the
             log entry that installs it. An upgrade keeps the plugin's settings and data, and a disabled plugin stays
-            disabled. If the files equal the active revision, only `--set` has an effect.
+            disabled. If the files are identical to those of the active revision, the command only applies the settings
+            given with `--set`.
 
             This command is meant for programs. From a shell, prefer `usher plugin install FOLDER`.]],
         args = {

@@ -355,7 +355,7 @@ return {
         example = "set-production hamlet --title 'Hamlet, Prince of Denmark' --on-sale '2027-01-15 10:00'",
         description = [[Changes the given settings of a production and of all its dates. A production can be published
             only if every seat category of its chart has a price. A published production can be turned back into a draft
-            only if it has no orders. Even released, expired and cancelled orders prevent this, until they are deleted
+            only if it has no orders. Even released, expired and cancelled orders count, until they are deleted
             (see `keep_ended`). The chart, currency and time zone can be changed only in a draft.]],
         args = { ID },
         options = options_and { "status", "one_of", choices = { "draft", "published" },
@@ -374,8 +374,9 @@ return {
         since = "0.3.0", response = "ProductionRemoved",
         summary = "Remove a production that has no orders",
         example = "remove-production hamlet",
-        description = [[Deletes a production with its dates and its picture. Its price list is kept. Released, expired
-            and cancelled orders also prevent the removal, until they are deleted (see `keep_ended`).]],
+        description = [[Deletes a production with its dates and its picture. Its price list is kept. A production that
+            has orders cannot be removed. Even released, expired and cancelled orders count, until they are deleted (see
+            `keep_ended`).]],
         args = { ID },
         errors = { NOTFOUND = "The production does not exist.", CONFLICT = "One of its dates has an order." },
         run = remove_production,

@@ -105,7 +105,8 @@ return {
         summary = "Free a seat without knowing its order",
         example = "cancel-seat 1 A1 --customer ann",
         description = [[Finds the order that contains a seat, removes the seat from it, and returns that order. A held
-            seat is released and a booked seat is cancelled. Users below the operator level must name the customer.]],
+            seat is released and a booked seat is cancelled. Users below the operator level must identify the order's
+            customer with `--customer`.]],
         args = { { "event", "event", help = "the event's ID" }, { "seat", "seat", help = "the seat, such as A1" } },
         options = { { "customer", "customer", meta = "C", help = "fail unless the seat belongs to this customer" } },
         errors = {

@@ -169,8 +169,8 @@ return {
         summary = "Undo the removal of an event and its orders",
         example = "restore-event 1",
         description = [[Brings back an event that `remove-event --cancel-orders` removed in the last 7 days, with its
-            settings, its blocked seats and its bookings. The bookings keep their IDs and ticket codes, and refunds
-            that are still owed are withdrawn. Holds and the waiting list do not come back.
+            settings, its blocked seats and its bookings. The bookings keep their IDs and ticket codes. Refunds for them
+            that have not been paid out yet are no longer owed. Holds and the waiting list do not come back.
 
             A large event takes several calls to restore, and stays closed until the last call. Repeat the command until
             `restored` is true.]],

@@ -51,8 +51,8 @@ return {
         summary = "Show the ticket codes of an order",
         example = "tickets 7H2K",
         description = [[Lists one ticket for each seat and each standing place of a booked order. A ticket's code admits
-            one person, so show it only to the order's customer. The list is empty if the order is not booked, or while
-            a node runs a version before 0.3.0.]],
+            one person, so show it only to the order's customer. The list is empty if the order is not booked, or if any
+            node of the cluster still runs a version before 0.3.0.]],
         args = { ORDER },
         options = { CUSTOMER },
         guest = { args = { "order" }, order = "order" },
@@ -79,8 +79,8 @@ return {
         since = "0.3.0", response = "Tickets",
         summary = "Replace the ticket codes of an order",
         example = "reissue 7H2K",
-        description = [[Gives every ticket of a booked order a new code, for example after the customer has lost them.
-            The old codes become void. A ticket that has already been admitted stays used.]],
+        description = [[Gives every ticket of a booked order a new code, for example after the customer has lost the
+            tickets. The old codes become void. A ticket that has already been admitted stays used.]],
         args = { ORDER },
         options = { CUSTOMER },
         errors = {

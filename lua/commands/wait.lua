@@ -134,9 +134,9 @@ return {
         since = "0.1.0", response = "Wait|Order",
         summary = "Join the waiting list of an event",
         example = "wait 1 ann 2 --category stalls",
-        description = [[Puts a customer on the waiting list. When seats become free, the first customer in line whose
-            party fits gets a hold that lasts for the policy's `wait_ttl`. If seats are available immediately, the
-            response is that hold instead of a position in line.
+        description = [[Puts a customer on the waiting list. When seats become free, the first customer in line for whom
+            there are enough seats gets a hold. That hold lasts for the policy's `wait_ttl`. If seats are available
+            immediately, the response is that hold instead of a position in line.
 
             To poll, repeat the request with the same `--request` ID. While the customer waits, the response has the
             position in line. Once the customer has been offered seats, the response is the held order with

@@ -56,8 +56,8 @@ return {
         example = "join 1 ann",
         description = [[Adds a customer to the event's waiting room. Customers who join before the opening get their
             positions in a draw, and later ones queue behind them. If nobody is waiting, the customer may be admitted
-            at once. For a customer who is already waiting or admitted, this does the same as `place`. A customer whose
-            turn is over joins again at the back.]],
+            at once. If the customer is already waiting or admitted, `join` works like the command `place`. A customer
+            whose time to buy has run out joins again at the back of the queue.]],
         args = { EVENT, CUSTOMER },
         options = {
             { "code", "string", many = true, meta = "C", help = "a presale or invitation code that the policy checks" },
@@ -73,9 +73,10 @@ return {
         since = "0.3.0", response = "QueuePlace",
         summary = "Show a customer's position in the waiting room, and claim the turn",
         example = "place 1 ann",
-        description = [[Returns a customer's status. If the customer's position has been called, this claims the turn,
-            and the customer may buy until `until_ms`. The request goes to the leader. With many visitors, poll
-            `waiting-room` instead, and send `place` once its `called` has reached the position.]],
+        description = [[Returns a customer's status in the waiting room. If the customer's turn has come, the command
+            also admits the customer, who may then buy until the time `until_ms` in the response. Every `place` request
+            goes to the leader. If there are many visitors, poll `waiting-room` instead, and send `place` only once the
+            field `called` in that response has reached the customer's position.]],
         args = { EVENT, CUSTOMER },
         guest = { args = { "event" }, customer = "customer" },
         errors = { NOTFOUND = NO_ROOM, CONFLICT = OLD_NODE },
@@ -87,8 +88,9 @@ return {
         since = "0.3.0", response = "WaitingRoom",
         summary = "Show the state of an event's waiting room",
         example = "waiting-room 1",
-        description = [[Shows how far the queue has moved, what is left, and the prices. The response is the same for
-            every visitor. Under `/shop/`, a node reuses it for a second, and caches may keep it for two more.]],
+        description = [[Shows how far the waiting room's queue has moved, how many tickets are left, and the prices. The
+            response is the same for every visitor. For requests under `/shop/`, a node reuses the response for one
+            second, and HTTP caches may keep it for two more seconds.]],
         args = { EVENT },
         guest = { args = { "event" }, access = "public", shared = true },
         errors = { NOTFOUND = NO_ROOM, CONFLICT = OLD_NODE },
@@ -100,8 +102,8 @@ return {
         since = "0.3.0", response = "WaitingRoom",
         summary = "Pause a waiting room, or change how fast it admits buyers",
         example = "set-waiting-room 1 --rate 500",
-        description = [[Changes an event's waiting room without a deployment. While it is paused, visitors can still
-            join, and those who have been called can still buy.]],
+        description = [[Changes the settings of an event's waiting room without deploying a new policy. While the
+            waiting room is paused, visitors can still join, and visitors whose turn has already come can still buy.]],
         args = { EVENT },
         options = {
             { "rate", "int", meta = "N", help = "the visitors to call per minute; 0 restores the policy's value" },
@@ -119,8 +121,9 @@ return {
         since = "0.3.0", response = "DrawList",
         summary = "List the entries of a waiting room's draw",
         example = "draw 1",
-        description = [[Returns up to 1,000 entries of the list that `verify-draw` checks. Before the opening, the list
-            is still growing, and the response has no seed.]],
+        description = [[Returns up to 1,000 entries from the list of visitors in a waiting room's draw. `verify-draw`
+            checks this list. Before the waiting room opens, the list is still growing, and the response does not
+            include the draw's seed.]],
         args = { EVENT },
         options = {
             { "after", "int", meta = "N", help = "continue the list after this many entries" },

@@ -52,8 +52,8 @@ return {
             that is owed. List the owed refunds with `ledger --owed`. The event and its orders stay readable, and an
             order that spans several events keeps its other seats.
 
-            The `cancel` hooks run, but cannot prevent a cancellation. The work is done in short transactions, so other
-            events keep selling. If the command is interrupted, run it again.]],
+            The `cancel` hooks run, but cannot prevent a cancellation. The work is done in short transactions, so sales
+            for other events continue meanwhile. If the command is interrupted, run it again.]],
         args = { { "event", "string", meta = "EVENT", help = "the event's ID" } },
         errors = { NOTFOUND = "The event does not exist." },
         run = cancel_event,

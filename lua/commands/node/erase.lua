@@ -125,9 +125,10 @@ return {
         since = "0.3.0", response = "Erased",
         summary = "Erase the person who has an email address",
         example = "forget-email --email ann@example.org",
-        description = [[Implements `forget --email`. It erases the person with this address from all orders, waiting
-            lists and jobs, and from the data that the policy and the plugins store. It works in short transactions, so
-            sales continue. If it is interrupted, run it again. The log receives only a hash of the address.]],
+        description = [[Implements `forget --email`. The command erases the person with this email address from all
+            orders, waiting lists and jobs, and from the data that the policy and the plugins store. The work is done in
+            short transactions, so ticket sales continue meanwhile. If the command is interrupted, run it again. Only a
+            hash of the email address is written to the log.]],
         options = { { "email", "string", meta = "ADDRESS", help = "the person's email address, in any case" } },
         errors = { BADARG = "The address is missing or invalid.", CONFLICT = OLDER_VERSION },
         run = forget_email,
@@ -137,8 +138,9 @@ return {
         since = "0.3.0", response = "Erased",
         summary = "Erase people and revoke keys again after a restore",
         example = "apply-erasures []",
-        description = [[Applies a list that `erasures` has returned, usually given as `@FILE`. Erasures that the data
-            already reflects are skipped. If the command is interrupted, run it again.]],
+        description = [[Repeats the erasures in a list that the command `erasures` has returned, for example after you
+            restore an older backup. The list is usually given as `@FILE`. Anything that is already erased is skipped.
+            If the command is interrupted, run it again.]],
         args = { { "erasures", "json", meta = "LIST|@FILE", help = "the response of `erasures`, as JSON" } },
         errors = { BADARG = "The list is malformed.", CONFLICT = OLDER_VERSION },
         run = apply_erasures,
@@ -153,8 +155,8 @@ return {
             debugged. A purge also runs automatically 12 hours after an erasure.
 
             The response shows which nodes have finished. A node that is unreachable purges its files when it returns.
-            Backups, archives and the files of scripts are listed, but never deleted. On the command line, the exit
-            status is 1 unless all nodes have finished.]],
+            The response also lists backups, archives and files that scripts wrote, because a purge never deletes those.
+            On the command line, the exit status is 1 unless all nodes have finished.]],
         options = { { "timeout", "duration", help = "how long to wait for the nodes; defaults to 60s" } },
         errors = { CONFLICT = OLDER_VERSION },
         run = purge,

@@ -265,8 +265,8 @@ local replace = command {
     since = "0.1.0", response = "MemberChange|QuorumForecast[]",
     summary = "Replace a member with a new node",
     example = "replace-node localhost:6002 localhost:6003",
-    description = [[Adds a new node and removes an old one. If a node has lost its data directory, start it with an
-        empty one, and pass its address as both OLD and NEW.]],
+    description = [[Adds a new node and removes an old one. If a node has lost its data directory, start the node with
+        an empty directory, and pass the node's address as both OLD and NEW.]],
     args = {
         { "old", "node", meta = "OLD", complete = complete_member,
             help = "the old member's address, as listed by `nodes`" },

@@ -114,8 +114,9 @@ return command {
         `disable` turns a plugin off and `enable` turns it on again. `rollback` activates an earlier revision, and
         `remove` uninstalls a plugin.
 
-        On the command line and in the console, a bundle is the path of a folder. Over HTTP or RESP and from scripts,
-        it is a JSON object that maps paths to their text. A plugin that is shipped with Usher is installed by name.]],
+        On the command line and in the console, a bundle is the path of a folder. Over HTTP or RESP and from scripts, a
+        bundle is a JSON object that maps each file's path to its contents. A plugin that is shipped with Usher is
+        installed by name.]],
     args = {
         { "verb", { "list", "show", "check", "install", "set", "enable", "disable", "rollback", "remove" },
             meta = "VERB", help = "what to do" },

@@ -386,12 +386,12 @@ return command {
         `diff` compares two. `check` compiles a policy, and `test` runs its tests. `rehearse` replays recent requests
         against a policy and reports what would change, and `profile` replays them to find its most expensive lines.
         `deploy` activates a policy, and `rollback` restores an earlier one. `requests` lists recent requests, and
-        `debug` steps through one of them. `requests` and `debug` run in the client, which first copies the recorded
-        requests from a node with `download`.
+        `debug` steps through one of them. `requests` and `debug` run on your machine, and first use the verb `download`
+        to copy the recorded requests from a node.
 
         On the command line and in the console, a bundle is the path of a Lua file or a folder. Over HTTP or RESP and
-        from scripts, it is a JSON object that maps file names to their text, and `test`, `requests` and `debug` are
-        not available.]],
+        from scripts, a bundle is a JSON object that maps each file's name to its contents. The verbs `test`, `requests`
+        and `debug` are not available over HTTP or RESP, or from scripts.]],
     args = {
         { "verb", { "list", "show", "check", "test", "diff", "deploy", "rollback", "rehearse", "profile", "requests",
             "debug", "download" },

@@ -40,9 +40,9 @@ return {
         since = "0.3.0", response = "PaymentDifference[]",
         summary = "Compare the ledger with the payment providers' records",
         example = "reconcile",
-        description = [[Lists every payment whose amount, currency or refunds differ between the ledger and a provider,
-            or that only one of them has. An empty list means that the ledger and the provider agree. A payment or
-            refund that is in progress can appear as a difference until the plugin next polls it.]],
+        description = [[Compares the ledger with a payment provider's records. Lists every payment that is missing on
+            one side, or whose amount, currency or refunds differ. An empty list means that the ledger and the provider
+            agree. A payment or refund that is in progress can appear as a difference until the plugin next polls it.]],
         args = { { "provider", "string", optional = true, help = "the provider's plugin; defaults to all of them" } },
         options = {
             { "from", "time", meta = "T", help = "the start of the period; defaults to 30 days before its end" },

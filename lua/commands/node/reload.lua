@@ -20,10 +20,11 @@ return {
         example = "reload",
         description = [[Reads the node's configuration file again, and applies `users`, `secret`, `web.guests`,
             `web.guest_limits` and the limits for scripts. The response lists other changed keys, which need a restart.
-            After an error, nothing has changed. Run the command on each node, with `--at`.
+            If the command fails, the node keeps its previous configuration. Run the command once for each node, and
+            select the node with `--at`.
 
-            The node closes a connection if its user or its password was removed, or if the user's rights have changed.
-            SIGHUP also runs this command.]],
+            The node closes a client's connection if the user or the password with which the client logged in was
+            removed, or if that user's rights have changed. SIGHUP also runs this command.]],
         errors = {
             BADARG = "The file is invalid, or it adds or removes the key `secret` or `users`.",
             NOTFOUND = "The file cannot be read.",

@@ -302,9 +302,9 @@ return {
         summary = "Report the tickets sold, by event, category and ticket type",
         example = "sales --from 2026-01-01 --by event,category",
         description = [[Adds up the tickets that were booked in a period, whether or not they are paid, separately for
-            each currency. Cancelled tickets are subtracted in the period in which they were cancelled. Fees, taxes and
-            discounts are in a row without a category or type. The report includes orders and events that have since
-            been deleted.]],
+            each currency. Cancelled tickets are subtracted in the period in which they were cancelled. The report shows
+            fees, taxes and discounts in a separate row, which has no seat category or ticket type. The report includes
+            orders and events that have since been deleted.]],
         options = options_of(SALES),
         errors = ERRORS,
         run = report(SALES),

@@ -40,7 +40,7 @@ return {
         example = "scripts reload",
         description = [[`list` shows the node scripts with their state and errors. `hooks` shows their hooks and timers.
             `reload` reads the profile's list of scripts and the scripts themselves again, and then lists them. If any
-            script fails to load, all scripts keep running unchanged.]],
+            script fails to load, the reload is abandoned and the previous versions of all scripts keep running.]],
         args = {
             { "action", "one_of", choices = { "list", "hooks", "reload" }, default = "list", help = "what to do" },
         },

@@ -18,11 +18,13 @@ return {
         since = "0.3.0", response = "VerifiedDraw",
         summary = "Check the draw of a waiting room, and recompute a position",
         example = "verify-draw 1",
-        description = [[Checks that the seed matches the commitment and that the list is complete and unchanged. With a
-            visitor's token, it also checks that the list contains the visitor's entry, and computes the position.
+        description = [[Verifies a waiting room's draw. The command checks that the draw's seed matches the hash that
+            was published in advance (the commitment), and that the list of entries is complete and unchanged. With a
+            visitor's token, the command also checks that the list contains the visitor's entry, and computes the
+            position.
 
-            On the command line, you can give a file whose name ends in `.json` instead of an event. It is the list that
-            the shop's waiting page saves, and checking it needs no cluster.]],
+            On the command line, you can give a file whose name ends in `.json` instead of an event. Visitors can save
+            such a file from the shop's waiting page, and checking the file needs no cluster.]],
         args = { { "event", "string", help = "the event's ID" } },
         options = {
             { "token", "string", help = "the token that a visitor received on joining" },
