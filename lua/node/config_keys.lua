@@ -126,7 +126,8 @@ local guest_limits = types.record {
         help = "The most write requests per minute that the guests at one IP address may send." },
     { "codes", types.integer(1, 1000), default = 40,
         help = "The number of different codes, such as vouchers, that guests may try in ten minutes." },
-    { "streams", types.integer(1, 1000000), default = 200, help = "The number of open streams." },
+    { "streams", types.integer(1, 1000000), default = 200,
+        help = "The most streams that the guests at one IP address may have open." },
 }
 
 local capacity = types.record {
@@ -134,7 +135,7 @@ local capacity = types.record {
         help = "The most HTTP connections. When 90% are in use, newcomers get the waiting page. Idle connections do "
             .. "not count, because the node closes them when it needs room." },
     { "requests", types.integer(1, 8000), default = 4000,
-        help = "The number of pending requests from which the node rejects newcomers." },
+        help = "The node rejects newcomers once this many requests are pending." },
     { "lag_ms", types.integer(1, 60000), default = 250,
         help = "The node rejects newcomers if its event loop has been this many milliseconds late for two seconds." },
 }
@@ -151,10 +152,10 @@ local fraction = {
 
 local guests = types.record {
     { "share", fraction, required = "0.25",
-        help = "The part of an event's places that one IP address may have in holds, unpaid bookings and the waiting "
-            .. "list." },
+        help = "The fraction of an event's places that one IP address may have in holds, unpaid bookings and the "
+            .. "waiting list." },
     { "seats", types.integer(1, 1000000), default = 12, show_default = true,
-        help = "The number of places that one IP address may have even if that is more than `share`." },
+        help = "One IP address may always have this many places, even if `share` would allow fewer." },
 }
 
 local web = types.record {
@@ -225,8 +226,8 @@ local user = types.with_short_form("table", types.record {
         help = "The user's role in the box office. It is used instead of `access`." },
     { "roles", types.list(types.string), help = "Role names that a policy's rules can check." },
     { "resends", resend_window, shown_as = "resends_ms",
-        help = "For Redis libraries that resend a command after reconnecting: an identical command on a new "
-            .. "connection within this time, such as `\"10s\"`, counts as the same request." },
+        help = "Set this for Redis libraries that resend a command after reconnecting. An identical command on a "
+            .. "new connection within this time, such as `\"10s\"`, counts as the same request." },
 }, expand_staff_role)
 
 local CA = { "ca", types.string, show = false, default_text = "the system's certificate authorities",
@@ -334,10 +335,10 @@ return {
         reload = "`scripts reload` or SIGHUP reloads the list and the files." },
     { "election_timeout_ms", types.integer(50, 60000), shared = true, default = 500, show_default = true,
         help = "How long a follower waits for the leader before it starts an election. The heartbeat interval is a "
-            .. "tenth of it." },
+            .. "tenth of this timeout." },
     { "snapshot_bytes", types.integer(1 << 16, 1 << 40), shared = true,
         default_text = "64 MiB or the size of the last snapshot, whichever is larger",
-        help = "The number of log bytes after which a node writes a snapshot." },
+        help = "A node writes a snapshot each time its log has grown by this many bytes." },
     { "replay_window", retention, shown_as = "replay_window_ms", default = 2 * 86400000, default_text = '`"2d"`',
         help = "How long a node keeps past requests for the debugger and for rehearsals. "
             .. "A node also writes a snapshot at this interval." },
@@ -348,8 +349,8 @@ return {
     { "backup_key", types.with_short_form("string or list", types.list(backup_key, { nonempty = true }),
         function(path, value) return type(value) == "table" and value or { backup_key.check(path, value) } end),
         show = function(list) return #list > 0 or nil end,
-        help = "A random key of at least 32 characters that encrypts backups and the archive. With a list, the first "
-            .. "key encrypts and any of them decrypts." },
+        help = "A random key of at least 32 characters that encrypts backups and the archive. If you give a list of "
+            .. "keys, Usher encrypts with the first, and can decrypt with any of them." },
     { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
         reloaded = true, default_text = "128 MiB", help = "The memory limit of one script." },
     { "script_instructions", types.integer(1000000, 1 << 50), shared = true, default = 2000000000,

@@ -13,9 +13,9 @@ usher, log = {}, {}
 ---     usher.hold("1", "ann", "A1")
 ---     usher.add_event { "2", "main-hall", currency = "EUR" }
 ---
---- The table may also contain the common options `request`, `dry_run`, `min_index`, `local` and `linearizable`. A
---- command that returns a list is called repeatedly until the list is complete, unless you pass a `limit`. An unknown
---- command name raises an error.
+--- The table may also contain the common options `request`, `dry_run`, `min_index`, `local` and `linearizable`. If a
+--- command returns its list in pages, the function fetches all pages, unless you pass a `limit`. An unknown command
+--- name raises an error.
 ---@param ... any The command's arguments.
 ---@return any response The decoded response, or nil if the command failed.
 ---@return string? message The error message.
@@ -44,8 +44,8 @@ function usher.each(name, arguments) end
 -- ---- Hooks, timers and checks ----
 
 --- Registers a handler for a hook. The handler receives one event at a time. Each handler's queue holds 1,000 events or
---- 8 MiB, and further events are dropped. The next payload that is delivered then has the number of dropped events in
---- the field `missed`.
+--- 8 MiB, and further events are dropped. The next event that the handler receives then has a field `missed` with the
+--- number of dropped events.
 ---
 --- | Hook | Runs when | Payload |
 --- |---|---|---|
@@ -78,8 +78,8 @@ function on_job(name, f) end
 ---@field attempt integer The number of recorded failures plus 1.
 local RunningJob = {}
 
---- Marks the job as dead when the handler returns, so that it is not retried. Call this method when another attempt
---- would fail too.
+--- Marks the job as dead when the handler returns, so that it is not retried. Call this method if you know that
+--- retrying the job cannot succeed.
 ---@param reason? string The error that `jobs` shows.
 function RunningJob:give_up(reason) end
 
@@ -277,8 +277,8 @@ function mail(message) end
 ---@field user? string|Secret Replaces the profile's user name for the relay.
 ---@field password? string|Secret Replaces the profile's password for the relay.
 
---- An e-mail address with a person's name. Use this table for a name that a buyer typed, because its `name` may be any
---- text.
+--- An e-mail address with a person's name. Use this table instead of a string if the name comes from a buyer, because
+--- the field `name` accepts any text.
 ---@class MailAddress
 ---@field address string The e-mail address.
 ---@field name? string The person's name.
@@ -325,8 +325,8 @@ arg = {}
 ---@type Json
 json = nil
 
---- Loads a built-in module. A client script can also load `usher.script`, which is a `ScriptModule`, and the files in
---- its own folder. A node script is a single file, so it cannot load modules of its own.
+--- Loads a built-in module. A client script can also load the files in its own folder, and the module `usher.script`
+--- (see `ScriptModule`). A node script is a single file, so it cannot load modules of its own.
 ---@param name string `cjson` or `cjson.safe`, which have the interface of lua-cjson 2.1.0, or one of the
 --- [libraries](libraries.md): `usher.crypto`, `usher.csv`, `usher.html`, `usher.money`, `usher.qr` or `usher.url`.
 ---@return table module The module.

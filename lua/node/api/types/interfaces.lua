@@ -196,7 +196,7 @@ object("WebhookOrder", "The `data` of a webhook message about an order.", {
     extends = "Order", { "freed?", "Seat[]", "The seats that the order gave up, if it kept others." },
 })
 
-object("WebhookMissed", "The `data` of a message which reports that messages were dropped.", {
+object("WebhookMissed", "The `data` of a webhook message that warns that earlier messages were dropped.", {
     { "after", "integer", "The log index after which messages are missing." },
     { "index", "integer", "The log index up to which messages are missing." },
     { "events", "string[]|null", "The events that changed and must be read again. Null means all events." },
