@@ -44,8 +44,9 @@ party (`party`, `adjacent`, `accessible` and `whole_tables`) are also checked wh
 of the user who confirms it.
 
 Rules never evaluate a release or a cancellation. A hold that was partly released or split is checked when it is
-confirmed. However, `cancel`, `cancel-seat` and `split` can leave a booking that the rules would have rejected. To
-prevent that, reject the change in the hook `cancel` or `split`, or replace the command with your own.]]
+confirmed. A booking gets no such later check, so `cancel`, `cancel-seat` and `split` can leave it with seats that the
+rules would have rejected. To prevent that, reject the change in the hook `cancel` or `split`, or replace the command
+with your own.]]
 
 local TESTS_INTRODUCTION = [[
 The module `usher.test` runs policies, plugins and node scripts in the real engine without a cluster. Run a folder's

@@ -29,7 +29,7 @@ local M = {}
 ---@field alternative? (Seat|string)[] Seats to suggest instead. They are suggested only if all rules allow them.
 ---@field rule? string The name of the rule that rejected the request. Usher sets it.
 
---- A validated rule, as `rule` and the functions of `usher.rules` return it.
+--- A validated rule. The function `rule` and the functions of `usher.rules` return values of this type.
 ---@class Rule
 ---@field name string The rule's name.
 ---@field code string The error code of its rejections.

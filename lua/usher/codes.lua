@@ -28,7 +28,7 @@ local M = {}
 ---@field currency? string The currency of `amount`. A gift card without one takes that of its first payment.
 ---@field text? string The name of the discount on the bill, up to 50 bytes.
 
---- A code's definition, with all fields of `CodeSpec`, together with its current use.
+--- A code's definition (all fields of `CodeSpec`), together with how much the code has been used so far.
 ---@class Code: CodeSpec
 ---@field code string The code in its normal form.
 ---@field declared boolean True if the policy declares the code, and false if it is stored as data.
@@ -53,8 +53,8 @@ function M.has(ask, code) return code_data.has(ask, code) end
 function M.get(tx, code) return code_data.describe(tx, code_data.normalize(code)) end
 
 --- Stores a code, or replaces its definition. Orders that already use the code keep their terms, and still count toward
---- the code's usage limits. Rejects the request if the definition is invalid, if the policy declares the code, or if
---- there is neither a price list nor a key `codes` in the policy.
+--- the code's usage limits. The function rejects the request if the definition is invalid, or if the policy itself
+--- declares the code. It also rejects the request if no price list exists and the policy has no key `codes`.
 ---@param tx Tx The transaction.
 ---@param code string The code, up to 40 bytes.
 ---@param spec CodeSpec Its definition.

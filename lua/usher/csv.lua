@@ -10,8 +10,8 @@ local M = {}
 
 local BYTE_ORDER_MARK = "\u{FEFF}"
 
---- Formats one value as a cell. Text that a spreadsheet would run as a formula gets a leading apostrophe, which
---- `decode` removes again.
+--- Formats one value as a cell. If a spreadsheet would run the text as a formula, the function puts an apostrophe
+--- before it. `csv.decode` removes that apostrophe again.
 ---@param value string|number|boolean|nil The value.
 ---@return string cell The cell, in quotes if it needs them.
 function M.cell(value)

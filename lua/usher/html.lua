@@ -10,9 +10,9 @@
 --- - `{{^name}}...{{/name}}` renders only if `name` is `nil`, `false`, `""` or an empty list.
 --- - `{{! text }}` is a comment.
 ---
---- Escaping protects a value only in text and in quoted attributes. A template is therefore rejected if it has a value
---- anywhere else, such as in a script, a style or an `onclick` attribute. In an attribute that holds a URL, the URL is
---- replaced by `#` if it has a scheme other than `http`, `https`, `mailto`, `tel` or `cid`.
+--- Escaping protects a value only in text and in quoted attributes. A template is therefore rejected if it inserts a
+--- value anywhere else, such as in a script, a style or an `onclick` attribute. In an attribute that holds a URL, the
+--- URL is replaced by `#` if it has a scheme other than `http`, `https`, `mailto`, `tel` or `cid`.
 local M = {}
 
 local ENTITIES = { ["&"] = "&amp;", ["<"] = "&lt;", [">"] = "&gt;", ['"'] = "&quot;", ["'"] = "&#39;" }

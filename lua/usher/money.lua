@@ -57,8 +57,8 @@ function M.parse(text, currency)
     return math.tointeger(tonumber(sign .. whole .. fraction .. ("0"):rep(places - #fraction)))
 end
 
---- Divides an amount in proportion to weights. The parts add up to the amount exactly, because the minor units that
---- rounding leaves over go to the parts with the largest remainders.
+--- Divides an amount in proportion to weights. The parts add up to the amount exactly: each part is rounded down, and
+--- the leftover minor units go to the parts that lost the most by rounding.
 ---@param amount integer The amount in minor units.
 ---@param weights integer[] The weights, which must not be negative or all 0.
 ---@return integer[] parts One part for each weight.

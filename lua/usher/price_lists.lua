@@ -10,7 +10,8 @@ local lists = require "engine.price_lists"
 local M = {}
 
 --- Returns the price of one seat or standing place from its production's price list. The function rejects the request
---- if the list has no such ticket, or if a guest asks for a type that is for staff only.
+--- if the price list has no price for that category and ticket type, or if a guest asks for a type that is for staff
+--- only.
 ---@param tx Tx The transaction.
 ---@param ask Ask The request.
 ---@param place Place One of the request's places.

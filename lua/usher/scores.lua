@@ -4,8 +4,8 @@
 ---     return policy { best = { score = require("usher.scores").focal { y = 6 } } }
 ---
 --- You can also use your own function. It receives the seats of a block and returns a number, and the highest number
---- wins. Your function is called for the first 1,000 blocks, starting from the front row and from the middle of each
---- row.
+--- wins. Usher calls your function only for the first 1,000 blocks that it finds. It searches from the front row to the
+--- back, and from the middle of each row outward.
 local M = {}
 
 --- Prefers front rows, and the middle of each row. This is the default.

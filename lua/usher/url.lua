@@ -43,8 +43,8 @@ local function add_pairs(pairs_out, name, value, depth)
     end
 end
 
---- Encodes fields as a query or a form body, sorted by name. Nested tables use brackets, and lists count from 0, so
---- `{ items = { { price = 5 } } }` has the name `items[0][price]`.
+--- Encodes fields as a query or a form body, sorted by name. The keys of nested tables are written in brackets, and
+--- list indexes start at 0. For example, `{ items = { { price = 5 } } }` produces a field named `items[0][price]`.
 ---@param fields table<string, string|number|boolean|table> The values by name.
 ---@return string query The encoded fields, without a leading `?`.
 function M.query(fields)

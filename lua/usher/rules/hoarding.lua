@@ -56,8 +56,8 @@ end
 --- Stops a customer from holding the same seat repeatedly. After a hold expires or is released, the customer must wait
 --- for `cooldown` before holding that seat again. Booking the seat is always allowed.
 ---
---- The rule looks at holds that expired or were released, completely or in part. A hold that was moved or cancelled
---- leaves no such record, so clients that may use `move` or `cancel` can evade the rule.
+--- The rule looks at holds that expired or were released, completely or in part. The rule does not notice seats that
+--- were given up with `move` or `cancel`, so clients that may use those commands can evade it.
 ---@param spec { cooldown: integer|string, lifetime?: integer|string, exempt?: string[] } Both values are durations.
 --- With `lifetime`, the customer may hold the seat again at once, but only until that long after the first hold began,
 --- including extensions. After that, the cooldown applies.

@@ -224,8 +224,8 @@ end
 --- Opens sections for sale one after another. A section opens when each earlier section is either full enough or has no
 --- block of free seats that is large enough for the request.
 ---
---- The rule is not checked when seats are released. A customer can therefore hold seats for a party that is too large
---- for the earlier sections, and then release some of them.
+--- The rule is not checked when seats are released. A customer can therefore get into a later section by holding more
+--- seats than fit together in the earlier sections, and then releasing the extra seats.
 ---@param spec { at: number, sections?: string[], exempt?: string[] } `at` is the percentage of a section's seats that
 --- must be held or booked, ignoring blocked seats. `sections` gives the order, and defaults to chart order. Sections
 --- that are not listed are always open.

@@ -68,8 +68,8 @@ end
 --- `{ GOLD = time, FAN = time }` gives each code its own start time.
 ---@field exempt? string[] Roles that the rule does not apply to.
 
---- Limits when seats are sold. Without `codes`, seats are on sale from `from` until `to`. With `codes`, that period is
---- a presale that requires one of the codes, and everyone can buy after it.
+--- Limits when seats are sold. Without `codes`, seats are on sale from `from` until `to`. With `codes`, the period from
+--- `from` to `to` is a presale that requires one of the codes. After the presale, everyone can buy.
 ---@param spec WindowSpec The rule's parameters.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.window(spec)
@@ -104,7 +104,8 @@ function M.window(spec)
     return window
 end
 
---- Makes a rule apply only to online sales, so that it does not bind users with access `operator`, such as cashiers.
+--- Makes a rule apply only to online sales. Users with the access level `operator` or higher, such as cashiers, are
+--- exempt from the rule.
 ---@param inner Rule|function The rule, such as `rules.window { to = "-30m" }`.
 ---@return Rule rule The rule with the same name.
 function M.online(inner)

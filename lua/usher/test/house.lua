@@ -490,8 +490,8 @@ function House:grants(line, want)
     return response
 end
 
---- Asserts that a command is rejected. The command runs as a dry run, so the state never changes. An `INTERNAL` error,
---- which is a bug in the policy, fails the test unless `want` has that code.
+--- Asserts that a command is rejected. The command runs as a dry run, so the state never changes. An `INTERNAL` error
+--- indicates a bug in the policy, so it fails the test unless the argument `want` expects that error code.
 ---@param line string The command line.
 ---@param want? table|string The name of the rejecting rule, or a table with the expected `code`, `rule`, `seat`,
 --- `alternative`, and substrings of `message` and `hint`. The field `user` selects the user who sends the command.

@@ -115,7 +115,7 @@ end
 
 -- ---- Timers ----
 
---- Runs the timers that are due, one time each, and fails the test if a timer raises an error.
+--- Runs the timers that are due. Each runs only once. The method fails the test if a timer raises an error.
 ---@return integer count The number of timers that ran.
 function House:run_timers()
     local count = 0

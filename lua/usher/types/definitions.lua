@@ -2,7 +2,8 @@
 --- LuaCATS annotations for the tables that define policies, plugins, rules and commands.
 --- Editors read them, and docs/reference/lua-api.md is generated from them.
 
---- The argument of `policy`. A ruleset accepts the same fields except `name`, `commands` and `rulesets`.
+--- The table that you pass to the function `policy`. A ruleset accepts the same fields except `name`, `commands` and
+--- `rulesets`.
 ---@class PolicySpec: Closed
 ---@field name? string The policy's name.
 ---@field hold_ttl? string|integer How long a new hold lasts, as a duration or in seconds. The default is `"10m"`.
@@ -60,7 +61,7 @@
 ---@field mail? boolean Whether it sends mail.
 
 --- A function that runs after an order has changed, in the same transaction. `order` is the order after the change,
---- and `gone` lists the places that it lost. If the function fails, the command is rejected.
+--- and `gone` lists the places that the change removed from the order. If the function fails, the command is rejected.
 ---@alias OrderHook fun(tx: Tx, order: Order, gone: Place[], other: Order|string|nil)
 
 --- The hooks of a policy or a ruleset. A ruleset cannot have `tick` or `forget`.
@@ -84,7 +85,7 @@
 ---@field reschedule? fun(tx: Tx, event: Event, previous: integer|nil) Only in a plugin. Runs when `set-event` changes
 --- an event's start. `previous` is the former `event.starts_at`.
 
---- A fee, discount or tax that appears as a line of each order. A charge has either `price` or `percent`.
+--- A fee, discount or tax that appears as a line on each order's bill. A charge has either `price` or `percent`.
 ---@class Charge: Closed
 ---@field text string The name on the bill, up to 60 bytes. It must be unique among the charges.
 ---@field price? integer A fixed amount. A negative amount is a discount.

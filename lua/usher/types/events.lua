@@ -58,7 +58,7 @@ function Event:areas() end
 ---@return string[] names The category names.
 function Event:categories() end
 
---- Finds a seat label that differs from `label` by one edit, for a "did you mean" hint.
+--- Finds a seat label that differs from `label` by a single typo, for a "did you mean" hint.
 ---@param label string A label that was not found.
 ---@return string|nil label The similar label, or nil if there is none.
 function Event:nearest(label) end

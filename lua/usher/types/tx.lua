@@ -70,8 +70,8 @@ function Tx:events(after, limit) end
 ---@field backwards? boolean List the latest event first.
 ---@field limit? integer The maximum number of results. The default and the upper limit are 1,000.
 
---- Lists events by their start time. Events without a start time come last. The list is indexed, so past events do not
---- slow it down.
+--- Lists events by their start time. Events without a start time come last. The method uses an index, so a large number
+--- of past events does not slow it down.
 ---@param filter StartFilter Selects the events.
 ---@return Event[] events The events.
 function Tx:events_by_start(filter) end
@@ -82,7 +82,7 @@ function Tx:events_by_start(filter) end
 ---@return string[] ids The chart IDs.
 function Tx:charts(after, limit) end
 
---- Counts the places that a customer has at an event, over all live orders.
+--- Counts the places that a customer has at an event, in all of the customer's held and booked orders.
 ---@param event Event The event.
 ---@param customer string The customer's ID.
 ---@param category? string Count only places of this category.
@@ -167,14 +167,15 @@ function Tx:codes(order) end
 function Tx:code_applied(code) end
 
 --- Makes the rules see the given voucher or access codes instead of the current request's codes. The method also hides
---- the current user from the rules. Use this method to carry out a customer's earlier request during another client's
---- command, as the waiting list does.
+--- the current user from the rules. Use this method when one client's command carries out another customer's earlier
+--- request. For example, the waiting list uses it to offer freed seats to a waiting customer.
 ---@param codes string[]|nil The codes. Nil restores the request's real codes and user.
 ---@param since? integer The time of the earlier request. Rules see it as `ask.waiting`.
 function Tx:with_codes(codes, since) end
 
---- Calls a function whose failure must not fail the command. If the function raises an error, or would need more than
---- three quarters of the command's budget, its effects are undone and the command continues.
+--- Calls a function, and protects the command from that function's failure. If the function raises an
+--- error, or would need more than three quarters of the command's budget, its effects are undone and the command
+--- continues.
 ---@param f function The function to call.
 ---@param ... any Its arguments.
 ---@return boolean done Whether the function completed.
@@ -204,8 +205,7 @@ function Tx:confirm(order, options) end
 ---@return Order order The extended order.
 function Tx:extend(order, until_ms, options) end
 
---- Ends an order, or removes some of its places. The price of the remaining places is calculated again for the smaller
---- order.
+--- Ends an order, or removes some of its places. If places remain in the order, their price is calculated again.
 ---@param order Order The order.
 ---@param how "released"|"cancelled"|"expired" How the order or the places end.
 ---@param seats? SeatLike[] The places to remove. By default the whole order ends.
@@ -215,7 +215,8 @@ function Tx:extend(order, until_ms, options) end
 ---@return Order order The order after the change.
 function Tx:finish(order, how, seats, options) end
 
---- Records a payment. Any amount beyond the balance is owed back as a refund. It needs feature level 3.
+--- Records a payment. If the amount exceeds the order's balance, the excess is recorded as a refund that is owed to the
+--- customer. The method needs feature level 3.
 ---@param order Order The order, which may have any status.
 ---@param payment { method: string, amount?: integer, reference?: string } The amount defaults to the balance. If a
 --- payment with the same method and reference already exists, nothing is recorded.
@@ -223,8 +224,8 @@ function Tx:finish(order, how, seats, options) end
 ---@return LedgerEntry entry The payment.
 function Tx:pay(order, payment) end
 
---- Records a refund, with one entry for each payment that it refunds. It fails with `CONFLICT` if the payments do not
---- cover the amount. It needs feature level 3.
+--- Records a refund. The ledger gets one entry for each payment from which money is returned. The method fails with
+--- `CONFLICT` if the order's payments do not cover the amount. The method needs feature level 3.
 ---@param order Order|string The order, or the ID of an order that has been deleted.
 ---@param options? RefundOptions The amount and further details.
 ---@return Order|nil order The order after the refund, or nil if it has been deleted.
@@ -260,8 +261,8 @@ function Tx:ledger_page(filter) end
 function Tx:reseat(order, seats, options) end
 
 --- Exchanges seats between two orders. The policy's rules are checked for both orders. Each order keeps its ticket
---- types and is priced again for its new seats. A seat cannot move from an older hold to a newer hold, because that
---- would restart the seat's time limit.
+--- types and is priced again for its new seats. A seat cannot move from an older hold to a newer hold, because the seat
+--- could then stay held beyond its time limit.
 ---@param one Order The first order.
 ---@param seats SeatLike[] The seats that the first order gives up.
 ---@param other Order The second order.
@@ -296,15 +297,16 @@ function Tx:split(order, seats, options) end
 ---@return Order order The order after the change.
 function Tx:amend(order, changes) end
 
---- Replaces an order's contact details. `give` and `forget` erase the contact details. The call fails with `CONFLICT`
---- while a node runs a version before 0.3.0.
+--- Replaces an order's contact details. The commands `give` and `forget` erase the contact details. The call fails with
+--- `CONFLICT` as long as any node runs a version before 0.3.0.
 ---@param order Order The order.
 ---@param contact Contact|nil The details, or nil to erase them.
 ---@return Order order The order after the change.
 function Tx:set_contact(order, contact) end
 
---- Replaces the answers that are stored with an order. A ticket keeps its answers when it is moved or split off. `give`
---- and `forget` erase all answers. The call fails with `CONFLICT` while a node runs a version before 0.3.0.
+--- Replaces the answers that are stored with an order. A ticket keeps its answers when it is moved or split off. The
+--- commands `give` and `forget` erase all answers. The call fails with `CONFLICT` as long as any node runs a version
+--- before 0.3.0.
 ---@param order Order The order.
 ---@param answers table|nil The answers for the whole order, at most 64 KB as JSON. Nil keeps them, and `{}` erases
 --- them.
@@ -449,8 +451,9 @@ function Tx:event_set(event, changes) end
 ---@param event Event The event.
 function Tx:event_remove(event) end
 
---- Restores a booking that was cancelled when its event was removed, and withdraws the refunds that are still owed for
---- that booking. The `take` and `booked` hooks run, but cannot reject the change. The method needs feature level 3.
+--- Restores a booking that was cancelled when its event was removed, and cancels any refunds for that booking that have
+--- not been paid out yet. The `take` and `booked` hooks run, but cannot reject the change. The method needs feature
+--- level 3.
 ---@param order Order The order. If it is still booked, only its payments change.
 ---@param event Event The event, which has been added again with the same ID.
 ---@param kept integer The non-refundable fees that the cancellation kept.
@@ -488,7 +491,8 @@ function Tx:policy_record(version) end
 ---@return table<string, string>|nil files The text of each file by name, or nil if the version is not stored.
 function Tx:policy_files(version) end
 
---- Returns the default policy as source files: its `policy.lua` and one module for each file of built-in commands.
+--- Returns the source files of the default policy: its `policy.lua`, and each file that defines built-in commands, as a
+--- module.
 ---@return table<string, string> files The text of each file by name.
 function Tx:policy_default() end
 
