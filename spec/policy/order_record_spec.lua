@@ -65,6 +65,28 @@ describe("the data of a place", function()
         h:grants("reseat-b $ann", { price = 1400 })
     end)
 
+    it("reaches the rules intact, whenever the garbage collector runs", function()
+        local h = test.house { rows = { "A: " .. ("."):rep(101) }, policy = [[return policy {
+            rules = { rule { name = "data", on = "reseat", check = function(_, ask)
+                for _, place in ipairs(ask.gains) do assert(place.data.pay == 7) end
+                return true
+            end } },
+            commands = { command { name = "try", args = { { "order", "order" } }, run = function(tx, req)
+                local seats = {}
+                -- The list and the texts are too large for the sandbox's pools, so freed memory is soon reused.
+                local data = { pay = 7, pad = ("x"):rep(600) }
+                for i = 2, 101 do seats[i - 1] = { seat = "A" .. i, data = data } end
+                for _ = 1, 10 do
+                    local granted, denial = tx:judge { verb = "reseat", event = tx:event "1", customer = "ann",
+                        order = req.order, seats = seats }
+                    if not granted then deny(denial) end
+                end
+            end } },
+        }]] }
+        h:grants "book 1 ann A1"
+        for _ = 1, 50 do h:grants "try $ann" end
+    end)
+
     it("stays with its ticket when the seats of a move overlap", function()
         local h = house()
         h:grants { "book", "1", "ann", "A1", paying("A2", 700) }

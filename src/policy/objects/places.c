@@ -602,7 +602,7 @@ struct places *places_minus(lua_State *L, const struct places *all, const struct
     if (all->data != NULL) {
         out->data = lua_newuserdatauv(L, all->count * sizeof(*out->data), 0);
         memcpy(out->data, all->data, all->count * sizeof(*out->data));
-        lua_setiuservalue(L, -2, 1);
+        lua_setiuservalue(L, -3, 1); /* `out`, which is below `unmatched`, keeps the array alive. */
     }
     /* unmatched[k] is the number of tickets of other->place[k] that are still to be subtracted. */
     for (uint32_t k = 0; k < other->count; k++) {
