@@ -44,6 +44,12 @@ describe("a folder of Lua overrides", function()
         passes(COUNT)
     end)
 
+    it("reports a file with a syntax error instead of ignoring it", function()
+        override("usher/test.lua", "usher/test.lua", "\nreturn {", "\nreturn return {")
+        assert.error_matches(function() passes 'require "usher.test" it("runs", function() end)' end,
+            "usher/test%.lua:%d+: unexpected symbol")
+    end)
+
     it("replaces modules by their former file name, in policies and in specs", function()
         override("engine/policy.lua", "usher/policy.lua", "m = 60000,", "m = 60000, week = 604800000,")
         passes [[

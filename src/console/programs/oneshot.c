@@ -502,6 +502,14 @@ int run_script_in_console(struct client *client, const struct client_hooks *hook
     return status;
 }
 
+/* Installs the handler for Ctrl-C. Returns 0 or an error code. */
+static int catch_ctrl_c(struct error *e)
+{
+    return interrupt_catch(false)
+               ? 0
+               : error_set(e, ERR_INTERNAL, "cannot create a pipe: %s", strerror(errno));
+}
+
 /* Runs `usher run SCRIPT ARG...`: sends the script to a node, prints its output, and returns its
  * exit status. */
 int run_main(const struct console_options *o, bool dry_run, int argc, char **argv)
@@ -517,7 +525,7 @@ int run_main(const struct console_options *o, bool dry_run, int argc, char **arg
     if (read_script(argv[0], &script, &e) == 0 &&
         script_arguments(&args, argc - 1, argv + 1, &e) == 0 &&
         render_new(o->format, stdout, &render, &e) == 0 && client_open(&co, &client, &e) == 0 &&
-        interrupt_catch(false)) {
+        catch_ctrl_c(&e) == 0) {
         const struct client_hooks hooks = { .output = print_output,
                                             .still_waiting = print_still_waiting,
                                             .arg = render,

@@ -135,7 +135,9 @@ static int choose_ports(struct demo *d, struct error *e)
         d->config = shifted;
         d->profile = d->config.profile;
     }
-    error_set(e, ERR_CONFLICT, "%s is in use by another program", first_in_use);
+    /* No address was tested if other demos have reserved all the ports. */
+    error_set(e, ERR_CONFLICT, "%s is in use by another program",
+              first_in_use[0] != 0 ? first_in_use : d->config.nodes[0]);
     error_hint(
         e, "stop that program, or choose a profile with free ports: usher demo --config PROFILE");
     return ERR_CONFLICT;

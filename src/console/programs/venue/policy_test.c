@@ -20,16 +20,20 @@
 /* ---- Loading built-in modules ---- */
 
 /* If the folder $USHER_LUA has a file that overrides the built-in file `name`, pushes that file
- * compiled as a function. Otherwise pushes nothing and returns false. [-0, +1] */
+ * compiled as a function. Otherwise pushes nothing and returns false. [-0, +1] MAY_RAISE */
 static bool push_override(lua_State *L, const char *name)
 {
     /* The override may also have the name that the file had in an earlier release. */
     const char *names[] = { name, embed_former_name(name), NULL }, *dir = getenv("USHER_LUA");
     for (const char *const *n = names; dir != NULL && *n != NULL; n++) {
         const char *path = lua_pushfstring(L, "%s/%s.lua", dir, *n);
-        if (luaL_loadfilex(L, path, "t") == LUA_OK) {
+        int status = luaL_loadfilex(L, path, "t");
+        if (status == LUA_OK) {
             lua_remove(L, -2);
             return true;
+        }
+        if (status != LUA_ERRFILE) { /* The file exists, but does not compile. */
+            lua_error(L);
         }
         lua_pop(L, 2);
     }
