@@ -212,7 +212,7 @@ static void migrate_orders(struct housekeeping *h, struct store *store)
             break;
         }
         if (store_migrate_order(store, o, &e) != 0) {
-            log_error("cannot migrate order %.*s: %s", SPAN_ARG(order_id(o)), e.message);
+            log_error("cannot migrate an order: %s", e.message);
             h->failed = true;
             break;
         }
