@@ -275,9 +275,8 @@ void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct sp
 {
     struct error e;
     if (!name_ok(name)) {
-        /* The modulo keeps the printed length of a very long name small. */
-        (void)error_set(&e, ERR_BADARG, "`%.*s` is not a valid file name", (int)(name.len % 1000),
-                        name.data);
+        (void)error_set(&e, ERR_BADARG, "`%.*s` is not a valid file name",
+                        (int)(name.len < 200 ? name.len : 200), name.data);
         error_hint(
             &e, "over RESP and from scripts, backups are written to backups/ in this node's data "
                 "directory, so give a name without a path; `usher backup FILE` can write anywhere");
