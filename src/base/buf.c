@@ -71,19 +71,29 @@ bool buf_grow(struct buf *b, size_t more)
 /* Appends a C string without its NUL. */
 void buf_put_str(struct buf *b, const char *s) { buf_put(b, s, strlen(s)); }
 
-/* Appends text that is formatted as by printf(). The final NUL is not counted in b->len. */
-void buf_printf(struct buf *b, const char *fmt, ...)
+void buf_vprintf(struct buf *b, const char *fmt, va_list args)
 {
-    va_list args, again;
-    va_start(args, fmt);
+    va_list again;
     va_copy(again, args);
-    int n = vsnprintf(NULL, 0, fmt, args);
-    va_end(args);
-    if (n >= 0 && buf_reserve(b, (size_t)n + 1)) {
+    /* Formatting is slow, so the first attempt writes into the buffer's unused space. */
+    size_t space = b->failed ? 0 : b->cap - b->len;
+    int n = vsnprintf(space > 0 ? (char *)b->data + b->len : NULL, space, fmt, args);
+    if (n >= 0 && (size_t)n < space) {
+        b->len += (size_t)n;
+    } else if (n >= 0 && buf_reserve(b, (size_t)n + 1)) {
         (void)vsnprintf((char *)b->data + b->len, (size_t)n + 1, fmt, again);
         b->len += (size_t)n;
     }
     va_end(again);
+}
+
+/* Appends text that is formatted as by printf(). The final NUL is not counted in b->len. */
+void buf_printf(struct buf *b, const char *fmt, ...)
+{
+    va_list args;
+    va_start(args, fmt);
+    buf_vprintf(b, fmt, args);
+    va_end(args);
 }
 
 /* Appends the low `n` bytes of `v` in little-endian order. */

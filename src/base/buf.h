@@ -8,6 +8,7 @@
 #ifndef USHER_BASE_BUF_H
 #define USHER_BASE_BUF_H
 
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -64,6 +65,9 @@ static inline struct span buf_span(const struct buf *b)
     return (struct span){ b->data != NULL ? (const char *)b->data : "", b->len };
 }
 void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Like buf_printf(), but takes a va_list. */
+void buf_vprintf(struct buf *b, const char *fmt, va_list args)
+    __attribute__((format(printf, 2, 0)));
 static inline void buf_put_u8(struct buf *b, uint8_t v)
 {
     if (buf_reserve(b, 1)) {

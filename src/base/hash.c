@@ -1,7 +1,6 @@
 #include "base/hash.h"
 
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <pthread.h>
 
 #include "base/assert.h"
@@ -31,10 +30,40 @@ const struct evp_md_st *hash_sha256_algorithm(void)
     return sha256 != NULL ? sha256 : EVP_sha256();
 }
 
+/* Returns a new context for HMAC-SHA256, or NULL if memory runs out. */
+static EVP_MAC_CTX *new_hmac_context(void)
+{
+    char digest[] = "SHA2-256";
+    OSSL_PARAM parameters[] = { OSSL_PARAM_construct_utf8_string("digest", digest, 0),
+                                OSSL_PARAM_construct_end() };
+    EVP_MAC *hmac = EVP_MAC_fetch(NULL, "HMAC", NULL);
+    EVP_MAC_CTX *context = hmac != NULL ? EVP_MAC_CTX_new(hmac) : NULL;
+    EVP_MAC_free(hmac);
+    if (context != NULL && EVP_MAC_CTX_set_params(context, parameters) != 1) {
+        EVP_MAC_CTX_free(context);
+        return NULL;
+    }
+    return context;
+}
+
+/* Setting up a context takes longer than signing a short text, so all calls share one. */
 bool hash_hmac_sha256(const void *key, size_t key_len, const void *data, size_t len,
                       unsigned char out[SHA256_BYTES])
 {
-    return HMAC(EVP_sha256(), key, (int)key_len, data, len, out, NULL) != NULL;
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static EVP_MAC_CTX *context;
+    size_t out_len;
+    (void)pthread_mutex_lock(&lock);
+    if (context == NULL) {
+        context = new_hmac_context();
+    }
+    /* With a NULL key, OpenSSL would use the key of the previous call. */
+    bool ok = context != NULL &&
+              EVP_MAC_init(context, key != NULL ? key : "", key_len, NULL) == 1 &&
+              EVP_MAC_update(context, data, len) == 1 &&
+              EVP_MAC_final(context, out, &out_len, SHA256_BYTES) == 1;
+    (void)pthread_mutex_unlock(&lock);
+    return ok;
 }
 
 void hash_put_hex(const void *data, size_t len, char *out)

@@ -24,6 +24,31 @@ static void put_escape(struct buf *b, unsigned char c)
  * validation. */
 static bool is_plain(unsigned char c) { return c >= 0x20 && c != '"' && c != '\\' && c < 0x7f; }
 
+/* Returns true if all eight bytes of `word` are plain. Each of the terms sets the top bit of some
+ * byte if the word has a byte of one kind. */
+static bool is_plain_word(uint64_t word)
+{
+    const uint64_t ones = 0x0101010101010101;
+    uint64_t control = word - ones * 0x20, above_ascii = word | (word + ones);
+    uint64_t quote = (word ^ ones * '"') - ones, backslash = (word ^ ones * '\\') - ones;
+    return ((control | above_ascii | quote | backslash) & ones * 0x80) == 0;
+}
+
+size_t json_plain_length(struct span s)
+{
+    size_t at = 0;
+    for (uint64_t word; at + sizeof word <= s.len; at += sizeof word) {
+        memcpy(&word, s.data + at, sizeof word);
+        if (!is_plain_word(word)) {
+            break;
+        }
+    }
+    while (at < s.len && is_plain((unsigned char)s.data[at])) {
+        at++;
+    }
+    return at;
+}
+
 /* Returns the length of the multi-byte UTF-8 sequence at `p`, or 0 if it is invalid. */
 static size_t utf8_length(const char *p, size_t left)
 {
@@ -39,12 +64,9 @@ void json_put_string(struct buf *b, struct span s)
 {
     buf_put_u8(b, '"');
     for (size_t i = 0; i < s.len;) {
-        size_t plain_end = i;
-        while (plain_end < s.len && is_plain((unsigned char)s.data[plain_end])) {
-            plain_end++;
-        }
-        buf_put(b, s.data + i, plain_end - i);
-        i = plain_end;
+        size_t plain = json_plain_length(span_make(s.data + i, s.len - i));
+        buf_put(b, s.data + i, plain);
+        i += plain;
         if (i == s.len) {
             break;
         }

@@ -7,6 +7,8 @@
 
 #include "base/buf.h"
 
+/* Returns the number of bytes at the start of `s` that are printable ASCII and need no escape. */
+size_t json_plain_length(struct span s);
 /* Appends `s` as a quoted and escaped JSON string. Invalid UTF-8 bytes become U+FFFD. */
 void json_put_string(struct buf *b, struct span s);
 /* Appends a comma, unless the buffer is empty or ends with '[', '{' or ':'. */

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "base/text_decode.h"
@@ -153,6 +154,7 @@ static bool read_string(struct json_scan *s)
     const char *run = ++s->p;
     bool escaped = false, ascii = true;
     buf_clear(&s->unescaped);
+    s->p += json_plain_length(span_make(s->p, (size_t)(s->end - s->p)));
     while (s->p < s->end && *s->p != '"') {
         unsigned char c = (unsigned char)*s->p;
         if (c < 0x20) {

@@ -149,11 +149,28 @@ static void test_copy_has_exact_size(void **state)
     buf_free(&b);
 }
 
+/* The formatted text may be shorter than, as long as, or longer than the buffer's unused space. */
+static void test_printf_at_every_fill_level(void **state)
+{
+    (void)state;
+    for (int used = 0; used < 80; used++) {
+        struct buf b = BUF_INIT;
+        for (int i = 0; i < used; i++) {
+            buf_put_u8(&b, '.');
+        }
+        buf_printf(&b, "%s%d", "A", 123);
+        assert_int_equal(b.len, used + 4);
+        assert_string_equal((char *)b.data + used, "A123");
+        buf_free(&b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_copy_has_exact_size),
         cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_printf_at_every_fill_level),
         cmocka_unit_test(test_truncated_input_fails),
         cmocka_unit_test(test_rejects_oversized_varints),
         cmocka_unit_test(test_rejects_length_beyond_input),
