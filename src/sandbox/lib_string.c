@@ -61,6 +61,7 @@ static size_t start_of(lua_Integer at, size_t len)
 static int find_plain(lua_State *L, const char *s, size_t len, size_t at, const char *p,
                       size_t plen)
 {
+    /* Count the estimated work toward the script's instruction budget. */
     sandbox_charge(L, (len - at) / 64);
     const char *hit = plen == 0 ? s + at : memmem(s + at, len - at, p, plen);
     if (hit == NULL) {
@@ -94,13 +95,13 @@ static int find_or_match(lua_State *L, bool find)
         lua_pushnil(L);
         return 1;
     }
-    if (find && (lua_toboolean(L, 4) || !has_specials(p, plen))) {
+    if (find && (lua_toboolean(L, 4) || !has_specials(p, plen))) { /* Argument 4 is `plain`. */
         return find_plain(L, s, len, at, p, plen);
     }
     struct pattern m;
     pattern_init(&m, L, s, len, p + plen);
     bool anchor = plen > 0 && *p == '^';
-    p += anchor;
+    p += anchor; /* Skip the '^'. */
     for (const char *from = s + at; from <= s + len; from++) {
         const char *end = pattern_match(&m, from, p);
         if (end != NULL) {
@@ -109,7 +110,7 @@ static int find_or_match(lua_State *L, bool find)
             }
             lua_pushinteger(L, from - s + 1);
             lua_pushinteger(L, end - s);
-            return 2 + pattern_push_all(&m, NULL, NULL);
+            return 2 + pattern_push_all(&m, NULL, NULL); /* The start, the end and any captures. */
         }
         if (anchor) {
             break;
@@ -130,12 +131,13 @@ static int gmatch_step(lua_State *L)
     const char *s = lua_tolstring(L, lua_upvalueindex(1), &len);
     const char *p = lua_tolstring(L, lua_upvalueindex(2), &plen);
     lua_Integer at = lua_tointeger(L, lua_upvalueindex(3));
-    lua_Integer last = lua_tointeger(L, lua_upvalueindex(4));
+    lua_Integer last_end = lua_tointeger(L, lua_upvalueindex(4));
     struct pattern m;
     pattern_init(&m, L, s, len, p + plen);
     for (; at <= (lua_Integer)len; at++) {
         const char *end = pattern_match(&m, s + at, p);
-        if (end != NULL && end - s != last) {
+        /* Skip an empty match at the position where the previous match ended. */
+        if (end != NULL && end - s != last_end) {
             lua_pushinteger(L, end - s);
             lua_copy(L, -1, lua_upvalueindex(3));
             lua_replace(L, lua_upvalueindex(4));
@@ -153,6 +155,8 @@ static int s_gmatch(lua_State *L)
     (void)luaL_checkstring(L, 2);
     size_t at = start_of(luaL_optinteger(L, 3, 1), len);
     lua_settop(L, 2);
+    /* The iterator's upvalues are the string, the pattern, the offset at which to start, and the
+     * end of the last match (-1 for none). */
     lua_pushinteger(L, at > len ? (lua_Integer)len + 1 : (lua_Integer)at);
     lua_pushinteger(L, -1);
     lua_pushcclosure(L, gmatch_step, 4);
@@ -202,7 +206,7 @@ static void add_replacement(struct pattern *m, luaL_Buffer *b, const char *s, co
         break;
     default: add_template(m, b, s, e); return;
     }
-    if (!lua_toboolean(L, -1)) {
+    if (!lua_toboolean(L, -1)) { /* A replacement of nil or false keeps the matched text. */
         lua_pop(L, 1);
         luaL_addlstring(b, s, (size_t)(e - s));
     } else if (!lua_isstring(L, -1)) {
@@ -222,20 +226,21 @@ static int s_gsub(lua_State *L)
                      type == LUA_TNUMBER || type == LUA_TSTRING || type == LUA_TFUNCTION ||
                          type == LUA_TTABLE,
                      3, "string/function/table");
-    lua_Integer max = luaL_optinteger(L, 4, (lua_Integer)len + 1), n = 0;
+    lua_Integer max = luaL_optinteger(L, 4, (lua_Integer)len + 1), replaced = 0;
     bool anchor = plen > 0 && *p == '^';
     struct pattern m;
     pattern_init(&m, L, src, len, p + plen);
-    p += anchor;
-    const char *s = src, *last = NULL;
+    p += anchor; /* Skip the '^'. */
+    const char *s = src, *last_end = NULL;
     luaL_Buffer b;
     luaL_buffinit(L, &b);
-    while (n < max) {
+    while (replaced < max) {
         const char *end = pattern_match(&m, s, p);
-        if (end != NULL && end != last) {
-            n++;
+        /* An empty match where the previous match ended does not count. */
+        if (end != NULL && end != last_end) {
+            replaced++;
             add_replacement(&m, &b, s, end);
-            s = last = end;
+            s = last_end = end;
         } else if (s < src + len) {
             luaL_addchar(&b, *s++);
         } else {
@@ -247,28 +252,81 @@ static int s_gsub(lua_State *L)
     }
     luaL_addlstring(&b, s, (size_t)(src + len - s));
     luaL_pushresult(&b);
-    lua_pushinteger(L, n);
+    lua_pushinteger(L, replaced);
     return 2;
 }
 
-/* Validates one format specifier, advances *p past it, and returns its conversion letter. */
+/* Validates one format specifier, advances *p past it, and returns its conversion letter. The width
+ * and the precision may have at most two digits each. */
 static char conversion(lua_State *L, const char **p)
 {
     const char *s = *p;
     s += strspn(s, "-+ #0");
-    size_t width = strspn(s, "0123456789");
-    s += width;
-    size_t precision = 0;
+    size_t width_digits = strspn(s, "0123456789");
+    s += width_digits;
+    size_t precision_digits = 0;
     if (*s == '.') {
         s++;
-        precision = strspn(s, "0123456789");
-        s += precision;
+        precision_digits = strspn(s, "0123456789");
+        s += precision_digits;
     }
-    if (width > 2 || precision > 2 || *s == 0 || strchr("diuoxXcsqaAeEfFgG%", *s) == NULL) {
+    if (width_digits > 2 || precision_digits > 2 || *s == 0 ||
+        strchr("diuoxXcsqaAeEfFgG%", *s) == NULL) {
         luaL_error(L, "invalid conversion '%%%s' to 'format'", *p);
     }
     *p = s + 1;
     return *s;
+}
+
+#define SIMPLE_WIDTH_MAX 20 /* The number of digits of the largest 64-bit integer. */
+
+/* Appends an integer in base 10 or 16, padded with zeros to `width` digits. */
+static void add_digits(luaL_Buffer *out, lua_Unsigned value, bool is_hex, size_t width)
+{
+    char text[SIMPLE_WIDTH_MAX];
+    size_t at = sizeof text;
+    do {
+        text[--at] = "0123456789abcdef"[is_hex ? value % 16 : value % 10];
+        value = is_hex ? value / 16 : value / 10;
+    } while (value > 0 || sizeof text - at < width);
+    luaL_addlstring(out, text + at, sizeof text - at);
+}
+
+/* Formats the common cases without Lua's own format, which calls snprintf() for every number. These
+ * cases are %s with a string, and %d or %x with an integer that is not negative and an optional
+ * width such as 016. Pushes the result and returns true, or returns false for any other case, and
+ * may then leave values on the stack. `p` to `end` is the format. */
+static bool format_simple(lua_State *L, const char *p, const char *end)
+{
+    int top = lua_gettop(L), arg = 1;
+    luaL_Buffer out;
+    luaL_buffinit(L, &out);
+    for (const char *percent; (percent = memchr(p, '%', (size_t)(end - p))) != NULL; p++) {
+        luaL_addlstring(&out, p, (size_t)(percent - p));
+        p = percent + 1;
+        size_t width = 0;
+        if (*p == '0') {
+            for (p++; *p >= '0' && *p <= '9' && p - percent < 4; p++) {
+                width = width * 10 + (size_t)(*p - '0');
+            }
+        }
+        if (++arg > top || width > SIMPLE_WIDTH_MAX) {
+            return false;
+        }
+        if (*p == 's' && p == percent + 1 && lua_type(L, arg) == LUA_TSTRING) {
+            size_t len;
+            const char *text = lua_tolstring(L, arg, &len);
+            luaL_addlstring(&out, text, len);
+        } else if ((*p == 'd' || *p == 'x') && lua_isinteger(L, arg) &&
+                   lua_tointeger(L, arg) >= 0) {
+            add_digits(&out, (lua_Unsigned)lua_tointeger(L, arg), *p == 'x', width);
+        } else {
+            return false;
+        }
+    }
+    luaL_addlstring(&out, p, (size_t)(end - p));
+    luaL_pushresult(&out);
+    return true;
 }
 
 /* Implements string.format. It validates the specifiers and converts %s arguments to strings, then
@@ -278,18 +336,22 @@ static int s_format(lua_State *L)
     size_t len;
     const char *p = luaL_checklstring(L, 1, &len), *end = p + len;
     int top = lua_gettop(L), arg = 1;
+    if (format_simple(L, p, end)) {
+        return 1;
+    }
+    lua_settop(L, top);
     while (p < end) {
         if (*p++ != '%') {
             continue;
         }
-        char what = conversion(L, &p);
-        if (what == '%') {
+        char letter = conversion(L, &p);
+        if (letter == '%') {
             continue;
         }
         if (++arg > top) {
             return luaL_argerror(L, arg, "no value");
         }
-        if (what == 's' && lua_type(L, arg) != LUA_TSTRING) {
+        if (letter == 's' && lua_type(L, arg) != LUA_TSTRING) {
             sandbox_tostring(L, arg, NULL);
             lua_replace(L, arg);
             lua_settop(L, top);

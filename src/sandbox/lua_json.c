@@ -217,7 +217,9 @@ static void encode_list(struct encoder *c, int index, lua_Integer max, const str
     struct frame here = { .up = at, .depth = at->depth + 1 };
     buf_put_u8(c->out, '[');
     for (here.index = 1; here.index <= max; here.index++) {
-        buf_put_str(c->out, here.index > 1 ? "," : "");
+        if (here.index > 1) {
+            buf_put_u8(c->out, ',');
+        }
         lua_rawgeti(c->L, index, here.index);
         encode_value(c, lua_gettop(c->L), &here);
         lua_pop(c->L, 1);
@@ -225,54 +227,105 @@ static void encode_list(struct encoder *c, int index, lua_Integer max, const str
     buf_put_u8(c->out, ']');
 }
 
-static int compare_keys(const void *a, const void *b)
+/* Appends a JSON string. Raises an error that describes the text as `what` if it is not UTF-8. */
+static void put_text(struct encoder *c, struct span text, const struct frame *at, const char *what)
 {
-    const struct span *x = a, *y = b;
-    int order = memcmp(x->data, y->data, x->len < y->len ? x->len : y->len);
-    if (order != 0) {
-        return order;
+    if (json_plain_length(text) == text.len) {
+        buf_put_u8(c->out, '"');
+        buf_put(c->out, text.data, text.len);
+        buf_put_u8(c->out, '"');
+    } else if (text_is_utf8(text)) {
+        json_put_string(c->out, text);
+    } else {
+        raise_unencodable(c, at, what);
     }
-    return x->len < y->len ? -1 : x->len > y->len;
+}
+
+/* An object with at most this many members keeps their values on the Lua stack while it is encoded,
+ * which saves looking up each key again. */
+#define FEW_MEMBERS 16
+
+struct member {
+    struct span key; /* Valid as long as it is a key of the table. */
+    int value;       /* The stack index of the value, or 0 if it must be looked up. */
+};
+
+static int compare_members(const void *a, const void *b)
+{
+    struct span x = ((const struct member *)a)->key, y = ((const struct member *)b)->key;
+    int order = memcmp(x.data, y.data, x.len < y.len ? x.len : y.len);
+    return order != 0 ? order : (x.len > y.len) - (x.len < y.len);
+}
+
+/* Fills `members` from the table at `index`, which has at most FEW_MEMBERS string keys, and sorts
+ * them by insertion. Leaves the values on the stack, and returns their number. */
+static size_t read_few_members(lua_State *L, int index, struct member *members)
+{
+    luaL_checkstack(L, FEW_MEMBERS + 10, "JSON");
+    size_t n = 0;
+    lua_pushnil(L);
+    for (; n < FEW_MEMBERS && lua_next(L, index); n++) {
+        struct member member = { .value = lua_gettop(L) - 1 };
+        member.key.data = lua_tolstring(L, -2, &member.key.len);
+        lua_insert(L, -2); /* lua_next() needs the key on top. */
+        size_t at = n;
+        for (; at > 0 && compare_members(&members[at - 1], &member) > 0; at--) {
+            members[at] = members[at - 1];
+        }
+        members[at] = member;
+    }
+    return n;
+}
+
+/* Pushes a userdata with the sorted members of the table at `index`, which has at most `*count`
+ * string keys, and returns it. Sets *count to the number of members. */
+static struct member *push_many_members(lua_State *L, int index, size_t *count)
+{
+    struct member *members = lua_newuserdatauv(L, *count * sizeof *members, 0);
+    size_t n = 0;
+    lua_pushnil(L);
+    for (; lua_next(L, index) && n < *count; n++) {
+        lua_pop(L, 1);
+        members[n].value = 0;
+        members[n].key.data = lua_tolstring(L, -1, &members[n].key.len);
+    }
+    qsort(members, n, sizeof *members, compare_members);
+    *count = n;
+    return members;
 }
 
 /* Encodes the table at `index`, which has `count` string keys, as a JSON object with sorted
  * keys. */
 static void encode_object(struct encoder *c, int index, size_t count, const struct frame *at)
 {
-    enum { FEW = 16 };
     lua_State *L = c->L;
-    struct span few[FEW], *keys = few;
-    size_t n = 0;
-    if (count > FEW) {
-        keys = lua_newuserdatauv(L, count * sizeof *keys, 0);
+    int top = lua_gettop(L);
+    struct member few[FEW_MEMBERS], *members = few;
+    if (count <= FEW_MEMBERS) {
+        count = read_few_members(L, index, few);
     } else {
-        lua_pushnil(L);
+        members = push_many_members(L, index, &count);
     }
-    lua_pushnil(L);
-    while (lua_next(L, index) && n < count) {
-        lua_pop(L, 1);
-        /* The string stays valid as long as it is a key of the table. */
-        keys[n].data = lua_tolstring(L, -1, &keys[n].len);
-        n++;
-    }
-    qsort(keys, n, sizeof *keys, compare_keys);
     struct frame here = { .up = at, .depth = at->depth + 1 };
     buf_put_u8(c->out, '{');
-    for (size_t i = 0; i < n; i++) {
-        here.key = keys[i].data;
-        if (!text_is_utf8(keys[i])) {
-            raise_unencodable(c, at, "a key that is not UTF-8");
+    for (size_t i = 0; i < count; i++) {
+        here.key = members[i].key.data;
+        if (i > 0) {
+            buf_put_u8(c->out, ',');
         }
-        buf_put_str(c->out, i > 0 ? "," : "");
-        json_put_string(c->out, keys[i]);
+        put_text(c, members[i].key, at, "a key that is not UTF-8");
         buf_put_u8(c->out, ':');
-        lua_pushlstring(L, keys[i].data, keys[i].len);
-        lua_rawget(L, index);
-        encode_value(c, lua_gettop(L), &here);
-        lua_pop(L, 1);
+        if (members[i].value != 0) {
+            encode_value(c, members[i].value, &here);
+        } else {
+            lua_pushlstring(L, members[i].key.data, members[i].key.len);
+            lua_rawget(L, index);
+            encode_value(c, lua_gettop(L), &here);
+            lua_pop(L, 1);
+        }
     }
     buf_put_u8(c->out, '}');
-    lua_pop(L, 1);
+    lua_settop(L, top);
 }
 
 /* Pushes the table key at `index` as a string for use as a JSON object key. Numbers are converted,
@@ -375,10 +428,7 @@ static void encode_value(struct encoder *c, int index, const struct frame *at)
         break;
     case LUA_TSTRING:
         text.data = lua_tolstring(L, index, &text.len);
-        if (!text_is_utf8(text)) {
-            raise_unencodable(c, at, "text that is not UTF-8");
-        }
-        json_put_string(c->out, text);
+        put_text(c, text, at, "text that is not UTF-8");
         break;
     case LUA_TTABLE: encode_table(c, index, at); break;
     case LUA_TLIGHTUSERDATA:
@@ -508,13 +558,17 @@ static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
         case JSON_DONE: return true;
         case JSON_KEY: lua_pushlstring(L, s->text.data, s->text.len); break;
         case JSON_LIST:
-        case JSON_OBJECT:
-            lua_newtable(L);
+        case JSON_OBJECT: {
+            /* The outermost value is usually a small record, and growing a table is slow. */
+            int expected = depth == 0 ? 8 : 0;
+            lua_createtable(L, token == JSON_LIST ? expected : 0,
+                            token == JSON_LIST ? 0 : expected);
             next[s->depth] = token == JSON_LIST;
             if (token == JSON_LIST) {
                 lua_json_mark_list(L);
             }
             break;
+        }
         case JSON_LIST_END:
         case JSON_OBJECT_END: store_value(L, s->depth, &next[s->depth]); break;
         default:
@@ -531,14 +585,27 @@ static bool decode_text(lua_State *L, struct span text, bool nulls)
 {
     luaL_checkstack(L, 3 * JSON_DEPTH_MAX + 10, "JSON");
     int top = lua_gettop(L);
-    struct json_scan *s = push_scan(L, text);
+    /* A short text needs no userdata with a finalizer, because the scanner's buffer can be on the C
+     * stack. That buffer never holds more than the text and a NUL, so it does not grow. */
+    uint8_t short_buffer[1024];
+    struct json_scan short_scan, *s = &short_scan;
+    bool is_short = text.len < sizeof short_buffer;
+    if (is_short) {
+        json_scan_init(s, text);
+        s->unescaped = (struct buf){ .data = short_buffer, .cap = sizeof short_buffer };
+    } else {
+        s = push_scan(L, text);
+    }
+    int result = lua_gettop(L) + 1;
     bool ok = decode_value(L, s, nulls);
     if (!ok) {
-        lua_settop(L, top + 1);
+        lua_settop(L, result - 1);
         lua_pushstring(L, s->error.message);
     }
-    json_scan_free(s);
-    lua_remove(L, top + 1);
+    if (!is_short) {
+        json_scan_free(s);
+        lua_remove(L, top + 1);
+    }
     return ok;
 }
 

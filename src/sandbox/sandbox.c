@@ -315,10 +315,12 @@ const char *sandbox_tostring(lua_State *L, int index, size_t *len)
     case LUA_TBOOLEAN: return luaL_tolstring(L, index, len);
     default: break;
     }
-    if (luaL_getmetafield(L, index, "__name") == LUA_TSTRING) {
-        return lua_tolstring(L, -1, len);
+    const char *type_name = luaL_typename(L, index);
+    int name_type = luaL_getmetafield(L, index, "__name");
+    if (name_type != LUA_TSTRING) {
+        lua_pop(L, name_type != LUA_TNIL ? 1 : 0); /* Nothing is pushed for a missing field. */
+        lua_pushstring(L, type_name);
     }
-    lua_pushstring(L, luaL_typename(L, index));
     return lua_tolstring(L, -1, len);
 }
 

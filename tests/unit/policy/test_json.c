@@ -14,6 +14,7 @@
 #include <lua.h>
 #include <lualib.h>
 
+#include "base/json.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "lib/rng.h"
@@ -331,6 +332,40 @@ static void test_random_texts_match_cjson(void **state)
     }
 }
 
+/* Strings are scanned eight bytes at a time, so every byte is tried at every position. */
+static void test_plain_length(void **state)
+{
+    (void)state;
+    for (int byte = 0; byte < 256; byte++) {
+        bool is_plain = byte >= ' ' && byte <= '~' && byte != '"' && byte != '\\';
+        for (size_t at = 0; at < 19; at++) {
+            char text[] = " !#[]~az09 !#[]~az0";
+            text[at] = (char)byte;
+            assert_int_equal(json_plain_length(span_make(text, 19)), is_plain ? 19 : at);
+        }
+    }
+}
+
+/* Short texts and small objects take other paths than large ones. */
+static void test_sizes_around_the_limits(void **state)
+{
+    (void)state;
+    run("for n = 1010, 1030 do\n"
+        "  local text = '\\n' .. ('a'):rep(n)\n"
+        "  assert(json.decode(json.encode(text)) == text)\n"
+        "  assert(json.decode('0.' .. ('0'):rep(n)) == 0)\n"
+        "  assert(json.decode('[\"' .. ('a'):rep(n)) == nil)\n"
+        "end\n"
+        "for n = 14, 19 do\n"
+        "  local t, members = {}, {}\n"
+        "  for i = 1, n do\n"
+        "    t['k' .. 10 + i] = { a = i }\n"
+        "    members[i] = ('\"k%d\":{\"a\":%d}'):format(10 + i, i)\n"
+        "  end\n"
+        "  assert(json.encode(t) == '{' .. table.concat(members, ',') .. '}')\n"
+        "end");
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -340,6 +375,8 @@ int main(void)
         T(test_round_trip),
         T(test_unencodable_values_are_rejected),
         T(test_decode_failure),
+        T(test_plain_length),
+        T(test_sizes_around_the_limits),
         T(test_random_texts_match_cjson),
     };
 #undef T

@@ -154,6 +154,31 @@ static void test_string_functions(void **state)
     close_vm(&vm);
 }
 
+/* The sandbox formats simple cases itself. Its results must be those of Lua's own format, which
+ * takes over if the format also has a conversion such as %.0s. */
+static void test_format_matches_lua(void **state)
+{
+    (void)state;
+    struct vm vm;
+    open_vm(&vm);
+    assert_succeeds(
+        &vm,
+        "local n = 0 "
+        "for _, f in ipairs { '%d', '%x', '%s', '%0d', '%01d', '%015d', '%016x', '%020d', '%021d', "
+        "'%005d', '%05s', '%5d', 'a\\0%d%%', '%d %d', ('x'):rep(2000) .. '%d.' } do "
+        "for _, v in ipairs { 0, 9, 10, 255, -1, math.maxinteger, math.mininteger, 3.0, 0.5, '12', "
+        "'a\\0b', '', true, ('y'):rep(2000) } do "
+        "local ok, own = pcall(string.format, f, v) "
+        "local lua_ok, lua = pcall(string.format, '%.0s' .. f, '', v) "
+        "assert(ok == lua_ok and (not ok or own == lua), f) n = n + (ok and 1 or 0) end end "
+        "return { enough = n > 100 }",
+        "{\"enough\":true,\"index\":0}");
+    assert_rejected(&vm, "return ('%'):format(1)", "INTERNAL", "invalid conversion");
+    assert_rejected(&vm, "return ('%0'):format(1)", "INTERNAL", "invalid conversion");
+    assert_rejected(&vm, "return ('%0123d'):format(1)", "INTERNAL", "invalid conversion");
+    close_vm(&vm);
+}
+
 /* The sandbox's table functions behave like Lua's own in ordinary use. */
 static void test_table_functions(void **state)
 {
@@ -192,10 +217,15 @@ static void test_concat_metamethod(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_iteration_order), cmocka_unit_test(test_pairs_changes),
-        cmocka_unit_test(test_sort_is_stable),  cmocka_unit_test(test_no_addresses_in_strings),
-        cmocka_unit_test(test_random),          cmocka_unit_test(test_string_functions),
-        cmocka_unit_test(test_table_functions), cmocka_unit_test(test_concat_metamethod),
+        cmocka_unit_test(test_iteration_order),
+        cmocka_unit_test(test_pairs_changes),
+        cmocka_unit_test(test_sort_is_stable),
+        cmocka_unit_test(test_no_addresses_in_strings),
+        cmocka_unit_test(test_random),
+        cmocka_unit_test(test_string_functions),
+        cmocka_unit_test(test_table_functions),
+        cmocka_unit_test(test_concat_metamethod),
+        cmocka_unit_test(test_format_matches_lua),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
