@@ -1,7 +1,6 @@
 /* Creates guest tokens, reads them from cookies and derives customer IDs from them. */
 #include "net/page/guest.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -10,22 +9,21 @@
  * hash differs from any other hash of the token. */
 static void derive_customer_id(struct guest *g)
 {
-    char text[sizeof "usher guest " + GUEST_TOKEN_DIGITS], digest[SHA256_HEX_BYTES];
-    int n = snprintf(text, sizeof text, "usher guest %s", g->token);
-    hash_sha256_hex(text, (size_t)n, digest);
-    (void)snprintf(g->customer, sizeof g->customer, "guest-%.32s", digest);
+    static const char hashed_prefix[] = "usher guest ", id_prefix[] = "guest-";
+    char text[sizeof hashed_prefix - 1 + GUEST_TOKEN_DIGITS], digest[SHA256_HEX_BYTES];
+    memcpy(mempcpy(text, hashed_prefix, sizeof hashed_prefix - 1), g->token, GUEST_TOKEN_DIGITS);
+    hash_sha256_hex(text, sizeof text, digest);
+    char *digits = mempcpy(g->customer, id_prefix, sizeof id_prefix - 1);
+    memcpy(digits, digest, GUEST_CUSTOMER_BYTES - (sizeof id_prefix - 1));
+    g->customer[GUEST_CUSTOMER_BYTES] = 0;
 }
 
 /* Creates a guest with a random token, and derives the guest's customer ID from that token. */
 void guest_new(struct env *env, struct guest *out)
 {
-    static const char digits[] = "0123456789abcdef";
     unsigned char bytes[GUEST_TOKEN_DIGITS / 2];
     env->ops->random(env, bytes, sizeof bytes);
-    for (size_t i = 0; i < sizeof bytes; i++) {
-        out->token[2 * i] = digits[bytes[i] >> 4];
-        out->token[2 * i + 1] = digits[bytes[i] & 15];
-    }
+    hash_put_hex(bytes, sizeof bytes, out->token);
     out->token[GUEST_TOKEN_DIGITS] = 0;
     derive_customer_id(out);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/json.h"
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/mem.h"
@@ -297,24 +298,43 @@ void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct spa
     }
 }
 
-/* Writes two header values for an IP address: RateLimit-Policy into `policy`, and RateLimit into
- * `left`. They list each enum visitor_quota in the range `from` to `to`, inclusive. */
-void visitors_put_headers(struct visitors *v, const uint8_t address[16], int from, int to,
-                          uint64_t now_ms, struct buf *policy, struct buf *left)
+/* Begins a quota's item in a RateLimit or RateLimit-Policy header. */
+static void put_quota_name(struct buf *out, int quota, bool is_first)
+{
+    buf_put_str(out, is_first ? "\"" : ", \"");
+    buf_put_str(out, quotas[quota].name);
+    buf_put_u8(out, '"');
+}
+
+/* Appends a parameter of such an item. `name` includes the separators, as in ";q=". */
+static void put_parameter(struct buf *out, const char *name, unsigned value)
+{
+    buf_put_str(out, name);
+    json_put_int(out, value);
+}
+
+void visitors_put_limits(const struct visitors *v, int from, int to, struct buf *out)
+{
+    for (int i = from; i <= to; i++) {
+        put_quota_name(out, i, i == from);
+        put_parameter(out, ";q=", v->limits[i]);
+        if (quotas[i].seconds > 0) {
+            put_parameter(out, ";w=", quotas[i].seconds);
+        }
+    }
+}
+
+void visitors_put_remaining(struct visitors *v, const uint8_t address[16], int from, int to,
+                            uint64_t now_ms, struct buf *out)
 {
     const struct guest_network *entry = find(v, address);
     for (int i = from; i <= to; i++) {
         uint64_t frees_ms;
         unsigned limit = v->limits[i], in_use = quota_used(entry, i, now_ms, &frees_ms);
-        const char *comma = i > from ? ", " : "";
-        buf_printf(policy, "%s\"%s\";q=%u", comma, quotas[i].name, limit);
-        if (quotas[i].seconds > 0) {
-            buf_printf(policy, ";w=%u", quotas[i].seconds);
-        }
-        buf_printf(left, "%s\"%s\";r=%u", comma, quotas[i].name,
-                   in_use < limit ? limit - in_use : 0);
+        put_quota_name(out, i, i == from);
+        put_parameter(out, ";r=", in_use < limit ? limit - in_use : 0);
         if (in_use > 0 && frees_ms > now_ms) {
-            buf_printf(left, ";t=%u", seconds_until(frees_ms, now_ms));
+            put_parameter(out, ";t=", seconds_until(frees_ms, now_ms));
         }
     }
 }

@@ -52,10 +52,11 @@ void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool o
  * removed. */
 void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct span order,
                        unsigned seats, uint64_t ends_ms, uint64_t now_ms);
-/* Writes the values of the RateLimit-Policy and RateLimit headers
- * (draft-ietf-httpapi-ratelimit-headers-12) for this address. `from` and `to` are the first and the
- * last enum visitor_quota to include. */
-void visitors_put_headers(struct visitors *v, const uint8_t address[16], int from, int to,
-                          uint64_t now_ms, struct buf *policy, struct buf *left);
+/* These functions append the values of the headers RateLimit-Policy and RateLimit
+ * (draft-ietf-httpapi-ratelimit-headers-12). `from` and `to` are the first and the last
+ * enum visitor_quota to include. */
+void visitors_put_limits(const struct visitors *v, int from, int to, struct buf *out);
+void visitors_put_remaining(struct visitors *v, const uint8_t address[16], int from, int to,
+                            uint64_t now_ms, struct buf *out);
 
 #endif

@@ -239,6 +239,10 @@ void exchange_submit(struct http_exchange *x, exchange_result_fn on_result);
  * bytes in the value become spaces. */
 void response_add_header(struct http_exchange *x, const char *name, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* These two functions do the same without printf(), for headers that nearly every response has.
+ * Call the first, append the value to x->headers, and pass the first's result to the second. */
+size_t response_begin_header(struct http_exchange *x, const char *name);
+void response_end_header(struct http_exchange *x, size_t value_at);
 void respond(struct http_exchange *x, int status, const char *type, struct span body);
 /* Writes the headers of a streamed response, which ends when the connection closes. Write its body
  * to exchange_out(). */

@@ -79,31 +79,35 @@ static const char *date_now(struct http *h)
     return h->date;
 }
 
+size_t response_begin_header(struct http_exchange *x, const char *name)
+{
+    enum { USUAL_BYTES = 400 }; /* Enough for a cookie and the rate limits. */
+    x->has_retry_after = x->has_retry_after || strcmp(name, "Retry-After") == 0;
+    (void)buf_reserve(&x->headers, x->headers.len == 0 ? USUAL_BYTES : 0);
+    buf_put_str(&x->headers, name);
+    buf_put_str(&x->headers, ": ");
+    return x->headers.len;
+}
+
+void response_end_header(struct http_exchange *x, size_t value_at)
+{
+    uint8_t *text = x->headers.data;
+    for (size_t i = value_at, end = x->headers.len; i < end; i++) {
+        if (text[i] < 0x20 || text[i] == 0x7f) {
+            text[i] = ' '; /* A line break would start another header (RFC 9110, 5.5). */
+        }
+    }
+    buf_put_str(&x->headers, "\r\n");
+}
+
 void response_add_header(struct http_exchange *x, const char *name, const char *fmt, ...)
 {
-    struct buf *b = &x->headers;
-    va_list args, args_copy;
+    size_t value_at = response_begin_header(x, name);
+    va_list args;
     va_start(args, fmt);
-    va_copy(args_copy, args);
-    int len = vsnprintf(NULL, 0, fmt, args);
-    x->has_retry_after = x->has_retry_after || strcmp(name, "Retry-After") == 0;
-    buf_put_str(b, name);
-    buf_put_str(b, ": ");
-    if (len >= 0 && buf_reserve(b, (size_t)len + 1)) {
-        uint8_t *value = b->data + b->len;
-        (void)vsnprintf((char *)value, (size_t)len + 1, fmt, args_copy);
-        for (int i = 0; i < len; i++) {
-            if (value[i] < 0x20 || value[i] == 0x7f) {
-                value[i] = ' '; /* A line break would start another header (RFC 9110, 5.5). */
-            }
-        }
-        b->len += (size_t)len;
-    } else {
-        b->failed = true;
-    }
-    buf_put_str(b, "\r\n");
-    va_end(args_copy);
+    buf_vprintf(&x->headers, fmt, args);
     va_end(args);
+    response_end_header(x, value_at);
 }
 
 /* Appends the exchange's extra headers. If a header could not be stored for lack of memory, the

@@ -25,13 +25,13 @@ static uint64_t now_ms(const struct http_exchange *x)
  * enum visitor_quota to include. */
 void shop_add_limit_headers(struct http_exchange *x, int from, int to)
 {
-    struct buf policy = BUF_INIT, left = BUF_INIT;
-    visitors_put_headers(x->conn->server->visitors, x->shop->address, from, to, now_ms(x), &policy,
-                         &left);
-    response_add_header(x, "RateLimit-Policy", "%.*s", SPAN_ARG(buf_span(&policy)));
-    response_add_header(x, "RateLimit", "%.*s", SPAN_ARG(buf_span(&left)));
-    buf_free(&policy);
-    buf_free(&left);
+    struct visitors *visitors = x->conn->server->visitors;
+    size_t value_at = response_begin_header(x, "RateLimit-Policy");
+    visitors_put_limits(visitors, from, to, &x->headers);
+    response_end_header(x, value_at);
+    value_at = response_begin_header(x, "RateLimit");
+    visitors_put_remaining(visitors, x->shop->address, from, to, now_ms(x), &x->headers);
+    response_end_header(x, value_at);
 }
 
 /* Returns true if `wait` is 0. Otherwise responds that the quota is exceeded and that the client

@@ -12,7 +12,7 @@
 
 /* The guest cookie lasts one year, so that a buyer keeps access to a ticket bought long in
  * advance. */
-#define COOKIE_S 31536000
+#define COOKIE_S "31536000"
 
 /* ---- The guest ------------------------------------------------------------------------------ */
 
@@ -37,10 +37,19 @@ struct span shop_key_secret(const struct http_exchange *x)
 static void put_cookie(struct http_exchange *x, const char *name, const char *value, bool framed)
 {
     struct span prefix = proxy_prefix(x);
-    response_add_header(x, "Set-Cookie", "%s=%s; Path=%.*s; Max-Age=%d; HttpOnly%s; SameSite=%s",
-                        name, value, SPAN_ARG(prefix.len > 0 ? prefix : span_of("/")), COOKIE_S,
-                        framed || proxy_secure(x) ? "; Secure" : "",
-                        framed ? "None; Partitioned" : "Lax");
+    struct span path = prefix.len > 0 ? prefix : span_of("/");
+    bool is_secure = framed || proxy_secure(x);
+    size_t value_at = response_begin_header(x, "Set-Cookie");
+    struct buf *out = &x->headers;
+    buf_put_str(out, name);
+    buf_put_u8(out, '=');
+    buf_put_str(out, value);
+    buf_put_str(out, "; Path=");
+    buf_put(out, path.data, path.len);
+    buf_put_str(out, "; Max-Age=" COOKIE_S "; HttpOnly");
+    buf_put_str(out, is_secure ? "; Secure" : "");
+    buf_put_str(out, framed ? "; SameSite=None; Partitioned" : "; SameSite=Lax");
+    response_end_header(x, value_at);
     if (x->cache == CACHE_SHARED) {
         x->cache = CACHE_PRIVATE;
     }
