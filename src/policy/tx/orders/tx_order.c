@@ -11,8 +11,8 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Looks up the order argument at `index` and returns its ID. The ID points into the Lua value, so
- * effects do not invalidate it. */
+/* Sets `*o` to the order that the argument at `index` denotes, and returns the order's ID. The ID
+ * points into the Lua value, so effects do not invalidate it. */
 static struct span check_id(lua_State *L, int index, const struct order **o)
 {
     *o = object_order(L, index);
@@ -30,17 +30,18 @@ static int push_order(lua_State *L, struct span id)
     return 1;
 }
 
-/* Evaluates the "extend" rules, if any, for extending a live hold to `until_ms`. */
+/* Evaluates the "extend" rules, if any, for extending an unexpired hold to `until_ms`. Raises the
+ * rejection if a rule rejects that. */
 static void enforce_extend_rules(lua_State *L, struct span id, uint64_t until_ms)
 {
     const struct order *o = store_order(vm_store(L), id);
-    bool judge, price;
+    bool has_rules, has_prices;
     if (o->status != ORDER_HELD || o->expires_ms <= vm_of(L)->now_ms) {
         return; /* The store will reject the effect with the proper error. */
     }
     const struct places *seats = places_of_order(L, o);
-    rules_applicable(L, seats, VERB_EXTEND, &judge, &price);
-    if (!judge) {
+    rules_applicable(L, seats, VERB_EXTEND, &has_rules, &has_prices);
+    if (!has_rules) {
         return;
     }
     object_push_order(L, id);
@@ -72,7 +73,8 @@ static int reject_hold_too_long(lua_State *L, uint64_t max_ms, uint64_t end_ms)
     return vm_reject(L, &e);
 }
 
-/* Returns the option `rules` of tx:extend, from the optional table at `index`. */
+/* Returns the boolean option `rules` of tx:extend (whether to evaluate the policy's rules) from the
+ * optional table at `index`. The default is true. */
 static bool read_extend_options(lua_State *L, int index)
 {
     static const char *const names[] = { "rules", NULL };
@@ -140,7 +142,7 @@ static const struct places *lost_places(lua_State *L, struct span id, const stru
     }
     const struct places *after = places_of_order(L, store_order(vm_store(L), id));
     const struct places *lost = places_minus(L, before, after);
-    lua_remove(L, -2);
+    lua_remove(L, -2); /* Drop `after`. */
     return lost;
 }
 
@@ -149,9 +151,10 @@ struct finish_options {
     int64_t keep;
 };
 
-/* Reads the optional table of flags that tx:finish takes. */
+/* Reads the optional table of options of tx:finish at stack index `index`. */
 static struct finish_options read_finish_options(lua_State *L, int index)
 {
+    enum { OPTION_REFUND_FEES, OPTION_OWED, OPTION_FORCE, OPTION_KEEP };
     static const char *const names[] = { "refund_fees", "owed", "force", "keep", NULL };
     struct finish_options options = { 0 };
     bool *const flags[] = { &options.refund_fees, &options.owed, &options.force };
@@ -159,7 +162,7 @@ static struct finish_options read_finish_options(lua_State *L, int index)
         luaL_checktype(L, index, LUA_TTABLE);
         lua_pushnil(L);
         for (int i; (i = vm_fields_next(L, index, names, "tx:finish")) >= 0; lua_pop(L, 1)) {
-            if (i < 3) {
+            if (i < OPTION_KEEP) { /* `flags` has these options in the same order. */
                 *flags[i] = lua_toboolean(L, -1);
             } else {
                 money_need_ledger(L);
@@ -173,16 +176,16 @@ static struct finish_options read_finish_options(lua_State *L, int index)
     return options;
 }
 
-/* Reprices an order after some of its places were removed. `price` is the order's previous price.
- * Below feature level 3, a booking's new price must not exceed the price that was paid, because
- * there is no ledger in which to record an unpaid balance. */
-static void reprice_after_finish(lua_State *L, struct span id, struct places *before, int64_t price,
-                                 int64_t adjustment)
+/* Reprices an order after some of its places were removed. `before` and `old_price` are the order's
+ * previous places and price. Below feature level 3, a booking's price is capped at `old_price`,
+ * because there is no ledger in which to record an unpaid balance. */
+static void reprice_after_finish(lua_State *L, struct span id, struct places *before,
+                                 int64_t old_price, int64_t adjustment)
 {
     party_reprice_remaining(L, id, before, adjustment);
     const struct order *o = store_order(vm_store(L), id);
-    if (o->status == ORDER_BOOKED && o->price > price && !money_has_ledger(vm_store(L))) {
-        price_set(L, id, price);
+    if (o->status == ORDER_BOOKED && o->price > old_price && !money_has_ledger(vm_store(L))) {
+        price_set(L, id, old_price);
     }
 }
 
@@ -195,24 +198,25 @@ static int do_finish(lua_State *L)
     struct finish_options options = read_finish_options(L, 5);
     const struct order *o;
     struct span id = check_id(L, 2, &o);
-    int how = order_status_parse(vm_check_span(L, 3, "the final status"));
-    if (how < ORDER_RELEASED) {
+    int final_status = order_status_parse(vm_check_span(L, 3, "the final status"));
+    /* Reject "held", "booked" and unknown names. */
+    if (final_status < ORDER_RELEASED) {
         return luaL_argerror(L, 3, "\"released\", \"cancelled\" or \"expired\" expected");
     }
-    struct effect f = { .kind = EFFECT_FINISH, .id = id, .code = how };
+    struct effect f = { .kind = EFFECT_FINISH, .id = id, .code = final_status };
     int64_t price = o->price, adjustment = price_adjustment(L, o);
     struct refundable value = purchase_value(L, o);
     struct places *before = lua_isnil(L, 4) ? NULL : places_of_order(L, o);
-    const struct places *removed = NULL, *p = NULL;
-    if (before != NULL) {
+    const struct places *removed = NULL, *selected = NULL;
+    if (before != NULL) { /* Only some seats are to be removed. */
         purchase_save_booking_time(L, id);
         o = store_order(vm_store(L), id);
         const struct event *ev =
             o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
-        p = places_read(L, 4, ev);
-        (void)parts_move_to_front(L, id, p);
-        f.places = p->place;
-        f.places_count = p->count;
+        selected = places_read(L, 4, ev);
+        (void)parts_move_to_front(L, id, selected);
+        f.places = selected->place;
+        f.places_count = selected->count;
     }
     do_effect(L, &f);
     clamp_price(L, id, price);
@@ -220,13 +224,13 @@ static int do_finish(lua_State *L)
         reprice_after_finish(L, id, before, price, adjustment);
         removed = lost_places(L, id, before);
     }
-    money_record_sale(L, id,
-                      purchase_save_refund(L, id, &value, p, options.refund_fees, options.keep));
+    money_record_sale(
+        L, id, purchase_save_refund(L, id, &value, selected, options.refund_fees, options.keep));
     (void)push_order(L, id);
     if (options.force) {
-        hooks_run_without_veto(L, hook_for_status(how), lua_gettop(L), removed);
+        hooks_run_without_veto(L, hook_for_status(final_status), lua_gettop(L), removed);
     } else {
-        hooks_run(L, hook_for_status(how), lua_gettop(L), removed, 0);
+        hooks_run(L, hook_for_status(final_status), lua_gettop(L), removed, 0);
     }
     money_refund_surplus(L, id, options.owed);
     return 1;
@@ -238,12 +242,12 @@ static int tx_finish(lua_State *L) { return hooks_atomic(L, do_finish); }
  * split. If a rule rejects that order, pushes the rejection and returns true. [-0, +1 or 0] */
 static bool push_split_rejection(lua_State *L, struct span id)
 {
-    bool judge, price;
+    bool has_rules, has_prices;
     int top = lua_gettop(L);
     const struct order *o = store_order(vm_store(L), id);
     const struct places *seats = places_of_order(L, o);
-    rules_applicable(L, seats, VERB_SPLIT, &judge, &price);
-    if (judge) {
+    rules_applicable(L, seats, VERB_SPLIT, &has_rules, &has_prices);
+    if (has_rules) {
         object_push_order(L, id);
         struct ask ask = { .verb = VERB_SPLIT,
                            .customer = order_customer(o),
@@ -261,20 +265,23 @@ static bool push_split_rejection(lua_State *L, struct span id)
     return false;
 }
 
-/* Moves the places `p` into a new order with the ID f->id2, and divides the price and the payments
- * between the two orders. If the order is a hold, both parts are then repriced for their smaller
- * number of places. */
-static void divide_order(lua_State *L, struct effect *f, const struct places *p,
+/* Splits the order f->id: moves the places `moved` into a new order with the ID f->id2, and divides
+ * the price and the payments between the two orders. `before` has the order's places before the
+ * split. If the order is a hold, both parts are then repriced for their smaller number of
+ * places. */
+static void divide_order(lua_State *L, struct effect *f, const struct places *moved,
                          struct places *before)
 {
     purchase_save_booking_time(L, f->id);
     const struct order *o = store_order(vm_store(L), f->id);
     bool held = o->status == ORDER_HELD;
     int64_t total = o->price, adjustment = price_adjustment(L, o);
-    int64_t price = parts_move_to_front(L, f->id, p), most = total - lowest_price(total);
-    f->places = p->place;
-    f->places_count = p->count;
-    f->price = price < most ? price : most;
+    int64_t moved_price = parts_move_to_front(L, f->id, moved),
+            price_max = total - lowest_price(total);
+    f->places = moved->place;
+    f->places_count = moved->count;
+    /* The new order must not take so much of the price that the original's becomes negative. */
+    f->price = moved_price < price_max ? moved_price : price_max;
     do_effect(L, f);
     notes_copy(L, f->id, f->id2);
     party_divide_price(L, f->id, f->id2, total, adjustment);
@@ -288,9 +295,9 @@ static void divide_order(lua_State *L, struct effect *f, const struct places *p,
 /* tx:split(order, seats[, {rules=, hook=}]) moves the seats into a new order and returns it. */
 static int do_split(lua_State *L)
 {
+    enum { OPTION_RULES, OPTION_HOOK };
     static const char *const names[] = { "rules", "hook", NULL };
-    /* enabled[0] is the option `rules`, and enabled[1] is the option `hook`. */
-    bool enabled[] = { true, true };
+    bool enabled[] = { [OPTION_RULES] = true, [OPTION_HOOK] = true };
     object_check_tx(L);
     lua_settop(L, 4);
     if (!lua_isnil(L, 4)) {
@@ -305,20 +312,20 @@ static int do_split(lua_State *L)
     struct span id = check_id(L, 2, &o);
     const struct event *ev =
         o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
-    const struct places *p = places_read(L, 3, ev);
+    const struct places *moved = places_read(L, 3, ev);
     struct places *before = places_of_order(L, store_order(vm_store(L), id));
     char new_id[ORDER_ID_BYTES];
     vm_new_order_id(vm_of(L), new_id);
     struct effect f = { .kind = EFFECT_SPLIT, .id = id, .id2 = span_make(new_id, ORDER_ID_BYTES) };
     size_t mark = store_tx_mark(vm_store(L));
-    divide_order(L, &f, p, before);
-    if (enabled[0] && (push_split_rejection(L, id) || push_split_rejection(L, f.id2))) {
+    divide_order(L, &f, moved, before);
+    if (enabled[OPTION_RULES] && (push_split_rejection(L, id) || push_split_rejection(L, f.id2))) {
         store_tx_undo_to(vm_store(L), mark);
         return lua_error(L);
     }
-    const struct places *removed = enabled[1] ? lost_places(L, id, before) : NULL;
-    (void)push_order(L, f.id2);
-    if (enabled[1]) {
+    const struct places *removed = enabled[OPTION_HOOK] ? lost_places(L, id, before) : NULL;
+    (void)push_order(L, f.id2); /* The result, which is also the hook's extra argument. */
+    if (enabled[OPTION_HOOK]) {
         (void)push_order(L, id);
         hooks_run(L, HOOK_SPLIT, lua_gettop(L), removed, lua_gettop(L) - 1);
         lua_pop(L, 1);
@@ -334,6 +341,7 @@ static int tx_split(lua_State *L) { return hooks_atomic(L, do_split); }
 /* tx:amend(order, {metadata=, price=}) changes these fields and returns the order. */
 static int do_amend(lua_State *L)
 {
+    enum { OPTION_METADATA, OPTION_PRICE };
     static const char *const names[] = { "metadata", "price", NULL };
     object_check_tx(L);
     const struct order *o;
@@ -343,7 +351,7 @@ static int do_amend(lua_State *L)
     lua_settop(L, 3);
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, 3, names, "tx:amend")) >= 0; lua_pop(L, 1)) {
-        if (i == 0) {
+        if (i == OPTION_METADATA) {
             f.text = vm_check_json(L, -1, "metadata");
             f.set |= SET_METADATA;
         } else {
@@ -420,6 +428,7 @@ static int tx_set(lua_State *L)
     if (!lua_isnil(L, 3)) {
         f.text = encode_value(L, "the value");
     }
+    /* A write to the legacy key of an order's fields updates the order instead. */
     if (!note_set_emulated(L, f.id, f.text)) {
         do_effect(L, &f);
     }
@@ -431,6 +440,8 @@ static int tx_get(lua_State *L)
 {
     object_check_tx(L);
     struct span key = vm_check_span(L, 2, "the key"), value;
+    /* If the key is not stored, it may be the legacy key of an order's fields, which is
+     * emulated. */
     if (store_kv(vm_store(L), key, &value)) {
         lua_json_decode(L, value);
     } else if (!note_push_emulated(L, key)) {
