@@ -642,4 +642,14 @@ function M.filter(tx, ask, seat)
     return true
 end
 
+--- Returns whether the event's ruleset or a plugin has a rule for this kind of request.
+---@param tx Tx
+---@param event Event
+---@param verb string
+---@return boolean
+function M.has_rules(tx, event, verb)
+    if plugins.rules and plugins.rules[verb] then return true end
+    return tx:settings(event).judges[verb][1] ~= nil
+end
+
 return M

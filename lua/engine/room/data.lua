@@ -1,4 +1,5 @@
 --- Stores the waiting rooms in the internal key-value data. docs/internals/storage-formats.md lists the keys.
+--- The records that every join writes are stored as lists, which are shorter and faster to encode than objects.
 local crypto = require "usher.crypto"
 local draw = require "engine.room.draw"
 local helpers = require "engine.order_helpers"
@@ -36,7 +37,7 @@ local PASS = "\1room-pass:"
 ---@field joined integer The number of entries.
 ---@field joined_at? integer When the last entry was added.
 ---@field head string The hash of the list up to its last entry.
----@field sizes table<string, integer> The number of entries in each group.
+---@field sizes table<integer, integer> The number of entries in each group that has any.
 
 --- The record of a customer who has joined a waiting room. Joining again replaces it.
 ---@class Visitor: Receipt
@@ -89,20 +90,56 @@ end
 ---@param id string
 ---@param room Room
 ---@return RoomList
-function M.list(tx, id, room) return tx:get(LIST .. id) or { joined = 0, head = room.commitment, sizes = {} } end
+function M.list(tx, id, room)
+    local stored = tx:get(LIST .. id)
+    if not stored then return { joined = 0, head = room.commitment, sizes = {} } end
+    return { joined = stored[1], joined_at = stored[2], head = stored[3], sizes = stored[4] }
+end
 
 --- Stores the summary (length, hash and group sizes) of the list of visitors who have joined a waiting room.
 ---@param tx Tx
 ---@param id string
 ---@param list RoomList
-function M.save_list(tx, id, list) tx:set(LIST .. id, list) end
+function M.save_list(tx, id, list) tx:set(LIST .. id, { list.joined, list.joined_at, list.head, list.sizes }) end
 
 --- Returns the prefix of a room's records of one kind, or of all its records if `kind` is "".
 ---@param id string
 ---@param room { serial: integer }
----@param kind "v"|"e"|"w"|"p"|"" Visitors, entries, waves of called positions, or passes.
+---@param kind "w"|"p"|"" Waves of called positions, or passes.
 ---@return string
-function M.prefix(id, room, kind) return "\1room-data:" .. id .. ":" .. room.serial .. ":" .. kind end
+function M.prefix(id, room, kind) return ("\1room-data:%s:%d:%s"):format(id, room.serial, kind) end
+
+--- Returns the key of a customer's record in a waiting room.
+---@param id string
+---@param room { serial: integer }
+---@param customer string
+---@return string
+function M.visitor_key(id, room, customer) return ("\1room-data:%s:%d:v%s"):format(id, room.serial, customer) end
+
+--- Returns the key of the entry with this number in a waiting room's list.
+---@param id string
+---@param room { serial: integer }
+---@param number integer
+---@return string
+function M.entry_key(id, room, number) return ("\1room-data:%s:%d:e%d"):format(id, room.serial, number) end
+
+--- Returns the visitor's record that is stored under `key`, or nil.
+---@param tx Tx
+---@param key string The result of M.visitor_key.
+---@return Visitor|nil
+function M.visitor(tx, key)
+    local stored = tx:get(key)
+    return stored and { number = stored[1], group = stored[2], slot = stored[3], head = stored[4],
+        position = stored[5], until_ms = stored[6] }
+end
+
+--- Stores a visitor's record.
+---@param tx Tx
+---@param key string The result of M.visitor_key.
+---@param visitor Visitor
+function M.save_visitor(tx, key, visitor)
+    tx:set(key, { visitor.number, visitor.group, visitor.slot, visitor.head, visitor.position, visitor.until_ms })
+end
 
 --- Returns the key that records an admitted visitor's pass (permission to buy). These keys sort by expiry time.
 ---@param id string
@@ -149,8 +186,8 @@ end
 --- Deletes a customer's record in one waiting room, and returns whether there was one. If the customer has been
 --- admitted and has not booked, the record of the pass is kept until it expires, but without the customer's ID.
 local function forget_in_room(tx, id, room, customer)
-    local key = M.prefix(id, room, "v") .. customer
-    local visitor = tx:get(key)
+    local key = M.visitor_key(id, room, customer)
+    local visitor = M.visitor(tx, key)
     if not visitor then return false end
     local pass = visitor.until_ms and M.pass_key(id, room, visitor)
     if pass and M.end_pass(tx, pass) then tx:set(pass, { until_ms = visitor.until_ms }) end

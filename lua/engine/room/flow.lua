@@ -39,7 +39,7 @@ function M.is_drawn(room) return room.draw ~= nil and not room.fixed_index end
 ---@return Draw
 function M.draw_of(list)
     local groups = json.list {}
-    for group, size in pairs(list.sizes) do groups[#groups + 1] = { group = math.tointeger(group), size = size } end
+    for group, size in pairs(list.sizes) do groups[#groups + 1] = { group = group, size = size } end
     table.sort(groups, function(a, b) return a.group < b.group end)
     return { size = list.joined, groups = groups, list = list.head }
 end
@@ -195,7 +195,7 @@ function M.claim(tx, visit, position)
     wave.pending, room.pending, room.active = wave.pending - 1, room.pending - 1, room.active + 1
     visitor.position, visitor.until_ms = position, tx.now + visit.settings.window
     tx:set(key, wave)
-    tx:set(visit.key, visitor)
+    data.save_visitor(tx, visit.key, visitor)
     data.begin_pass(tx, data.pass_key(event.id, room, visitor), visit.customer, visitor.until_ms)
     data.save(tx, event.id, room, math.min(room.due or math.maxinteger, visitor.until_ms))
 end
@@ -207,7 +207,7 @@ end
 ---@param customer string
 function M.finish(tx, event, customer)
     local room = data.find(tx, event.id)
-    local visitor = room and tx:get(data.prefix(event.id, room, "v") .. customer) -- "v" is for visitor records.
+    local visitor = room and data.visitor(tx, data.visitor_key(event.id, room, customer))
     if not (room and visitor and visitor.until_ms) then return end
     if not data.end_pass(tx, data.pass_key(event.id, room, visitor)) then return end
     room.active = room.active - 1

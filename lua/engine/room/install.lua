@@ -62,7 +62,7 @@ local function check_pass(settings, tx, ask)
     if ask.waiting and ask.verb ~= "wait" then return true end
     if ask.user.staff_role == "cashier" or ask.user.staff_role == "manager" then return true end
     local room = data.find(tx, event.id)
-    local visitor = room and tx:get(data.prefix(event.id, room, "v") .. customer)
+    local visitor = room and data.visitor(tx, data.visitor_key(event.id, room, customer))
     local until_ms = visitor and visitor.until_ms
     if until_ms and until_ms > tx.now or not settings.opens(event) then return true end
     if until_ms then return nil, { message = "the time for buying is over", hint = "join again" } end

@@ -49,7 +49,7 @@ end
 local function is_signed(tx, event, token)
     local receipt, commitment = draw.read_token(token)
     if not receipt then return false end
-    local issued = visit.token(tx, event, receipt, commitment or "")
+    local issued = visit.token(tx, event.id, receipt, commitment or "")
     return require("usher.crypto").equal(draw.normalize_token(token), issued)
 end
 
@@ -64,8 +64,8 @@ function M.list(tx, req)
     local room = data.load(tx, id)
     local list = data.list(tx, id, room)
     local out = draw_of(room) or flow.draw_of(list) --[[@as table]]
-    local prefix, entries = data.prefix(id, room, "e"), json.list {}
-    for i = 1, math.min(out.size - after, PAGE) do entries[i] = tx:get(prefix .. after + i) end
+    local entries = json.list {}
+    for i = 1, math.min(out.size - after, PAGE) do entries[i] = tx:get(data.entry_key(id, room, after + i)) end
     out.event, out.commitment, out.entries = id, room.commitment, entries
     out.more = out.size - after > PAGE or nil
     if req.token then out.signed = is_signed(tx, req.event, req.token) end

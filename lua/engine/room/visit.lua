@@ -3,6 +3,7 @@ local crypto = require "usher.crypto"
 local data = require "engine.room.data"
 local draw = require "engine.room.draw"
 local flow = require "engine.room.flow"
+local rule_runner = require "engine.rule_runner"
 
 local M = {}
 
@@ -30,18 +31,19 @@ end
 
 --- Returns the signed token with which a visitor can prove their entry in the waiting room's list.
 ---@param tx Tx
----@param event Event
+---@param id string The event's ID.
 ---@param receipt Receipt
 ---@param commitment string
 ---@return string
-function M.token(tx, event, receipt, commitment)
+function M.token(tx, id, receipt, commitment)
     local text = draw.token_text(receipt, commitment)
-    return text .. "." .. crypto.hex(tx:derive("token:" .. event.id .. ":" .. text):sub(1, 16))
+    return text .. "." .. crypto.hex(tx:derive("token:" .. id .. ":" .. text):sub(1, 16))
 end
 
 --- The waiting room and the visitor that a `join` or `place` request is about.
 ---@class Visit
 ---@field event Event
+---@field id string The event's ID.
 ---@field customer string
 ---@field settings RoomSettings
 ---@field opens integer
@@ -54,10 +56,11 @@ end
 local function read_visit(tx, req)
     local event = req.event
     local settings, opens = M.settings(tx, event)
-    local room = data.load(tx, event.id)
-    local key = data.prefix(event.id, room, "v") .. req.customer
-    return { event = event, customer = req.customer, settings = settings, opens = opens, room = room, key = key,
-        visitor = tx:get(key) }
+    local id, customer = event.id, req.customer
+    local room = data.load(tx, id)
+    local key = data.visitor_key(id, room, customer)
+    return { event = event, id = id, customer = customer, settings = settings, opens = opens, room = room, key = key,
+        visitor = data.visitor(tx, key) }
 end
 
 local function advance(tx, visit) flow.advance(tx, visit.event, visit.room, visit.settings, visit.opens) end
@@ -65,25 +68,24 @@ local function advance(tx, visit) flow.advance(tx, visit.event, visit.room, visi
 --- Advances the room if the leader's schedule has not done so yet, so that no visitor joins a draw after the opening or
 --- claims a turn that has ended.
 local function catch_up(tx, visit)
-    local room = visit.room
-    local is_due = not room.due or room.due <= tx.now
-    if is_due or (not room.draw and visit.opens <= tx.now) then advance(tx, visit) end
+    local room, now = visit.room, tx.now
+    local is_due = not room.due or room.due <= now
+    if is_due or (not room.draw and visit.opens <= now) then advance(tx, visit) end
 end
 
 --- Returns the response that describes a visitor. If `claims` is true and the visitor has been called, it first issues
 --- the pass.
 local function describe(tx, visit, claims)
     local room, visitor = visit.room, visit.visitor
-    if not visitor then return { event = visit.event.id, customer = visit.customer, status = "absent" } end
+    if not visitor then return { event = visit.id, customer = visit.customer, status = "absent" } end
     local position = visitor.position
     if not position and flow.is_drawn(room) then position = draw.position(room.draw, visitor) end
     if claims and position and not visitor.until_ms then
         local is_called = position > room.skipped and position <= room.called
         if is_called then flow.claim(tx, visit, position) end
     end
-    local out = { event = visit.event.id, customer = visit.customer, status = "waiting", number = visitor.number,
-        group = visitor.group, slot = visitor.slot, head = visitor.head, position = position,
-        token = M.token(tx, visit.event, visitor, room.commitment) }
+    local out = { event = visit.id, customer = visit.customer, status = "waiting", number = visitor.number,
+        position = position, token = M.token(tx, visit.id, visitor, room.commitment) }
     if visitor.until_ms then
         out.status, out.until_ms = visitor.until_ms > tx.now and "admitted" or "over", visitor.until_ms
     elseif not position then
@@ -108,22 +110,24 @@ end
 --- Appends the customer to the waiting room's list, if the rules allow it. The list is public, so the entry contains a
 --- random ID instead of the customer's ID.
 local function append(tx, visit)
-    local id, room = visit.event.id, visit.room
-    local granted, denial = tx:judge { verb = "join", event = visit.event, customer = visit.customer,
-        trace = tx.dry_run }
-    if not granted then error(denial, 0) end
+    local id, room = visit.id, visit.room
+    if rule_runner.has_rules(tx, visit.event, "join") then
+        local granted, denial = tx:judge { verb = "join", event = visit.event, customer = visit.customer,
+            trace = tx.dry_run }
+        if not granted then error(denial, 0) end
+    end
     local list, group = data.list(tx, id, room), group_of(tx, visit)
     if list.joined >= JOINED_MAX then
         deny { code = "LIMIT", message = ("the waiting room is full: %d visitors have joined"):format(JOINED_MAX) }
     end
     local entry = ("%d:%016x%016x"):format(group, tx:random(0, math.maxinteger), tx:random(0, math.maxinteger))
-    local slot = (list.sizes[tostring(group)] or 0) + 1
-    list.joined, list.head, list.sizes[tostring(group)] = list.joined + 1, draw.append(list.head, entry), slot
+    local slot = (list.sizes[group] or 0) + 1
+    list.joined, list.head, list.sizes[group] = list.joined + 1, draw.append(list.head, entry), slot
     list.joined_at = tx.now
     visit.visitor = { number = list.joined, group = group, slot = room.draw and 0 or slot, head = list.head }
     data.save_list(tx, id, list)
-    tx:set(data.prefix(id, room, "e") .. list.joined, entry)
-    tx:set(visit.key, visit.visitor)
+    tx:set(data.entry_key(id, room, list.joined), entry)
+    data.save_visitor(tx, visit.key, visit.visitor)
 end
 
 --- Implements `place`, which returns a customer's status, and claims the turn if it has come.
