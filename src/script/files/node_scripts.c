@@ -163,7 +163,7 @@ int script_load_step(struct script_load *l, bool whole, struct error *e)
     if (rc != LUA_OK) {
         return load_failed(l, e);
     }
-    return vm_protected(l->vm, end_protected, l, e);
+    return vm_budgeted(l->vm, end_protected, l, SCRIPT_LOAD_INSTRUCTIONS, e);
 }
 
 /* Creates a VM for a node script and compiles the script, so that script_load_step() can run it. */

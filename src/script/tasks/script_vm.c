@@ -1,9 +1,9 @@
 /* Creates and closes VMs. A VM is a sandboxed Lua state with the script runtime
  * (lua/node/script_runtime.lua) and its globals.
  *
- * The code here runs on the state's main thread in protected mode and executes only built-in Lua.
- * User scripts run as coroutines (task.c and node_scripts.c). If memory runs out while a VM is
- * being created, vm_new() frees it and fails. */
+ * The code here runs on the state's main thread in protected mode. User scripts run as coroutines
+ * (task.c and node_scripts.c), and only vm_budgeted() may run their metamethods on the main thread.
+ * If memory runs out while a VM is being created, vm_new() frees it and fails. */
 #define LOG_MODULE "script"
 #include "script/tasks/script_vm.h"
 
@@ -145,6 +145,28 @@ int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e)
                     text != NULL ? text : "a script failed without an error message");
     lua_pop(L, 1);
     return ERR_BADARG;
+}
+
+/* The CPU time limit of vm_budgeted(). It covers instructions that are unusually slow. */
+#define BUDGETED_CPU_MS 500
+
+int vm_budgeted(struct vm *vm, lua_CFunction f, void *arg, uint64_t budget, struct error *e)
+{
+    struct sandbox *sb = &vm->sandbox;
+    const uint64_t cpu_ms_max = sb->cpu_ms_max;
+    ASSERT(sb->running == NULL);
+    sb->cpu_ms_max = BUDGETED_CPU_MS;
+    sandbox_arm(sb, sb->L, budget);
+    int code = vm_protected(vm, f, arg, e);
+    sandbox_disarm(sb->L);
+    sb->cpu_ms_max = cpu_ms_max;
+    return sb->over ? vm_budget_error(vm, e) : code;
+}
+
+int vm_budget_error(const struct vm *vm, struct error *e)
+{
+    return error_set(e, ERR_LIMIT, "%s: the %s exceeded its instruction budget", vm->sandbox.where,
+                     vm->kind == VM_PLUGIN ? "plugin" : "script");
 }
 
 static void vm_free(struct vm *vm)

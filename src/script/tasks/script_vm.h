@@ -57,8 +57,13 @@ void vm_retire(struct vm *vm);              /* Closes the VM once nothing uses i
 void vm_sweep(struct scripts *s, bool all); /* Closes retired VMs. No task may be running. */
 struct vm *script_vm(lua_State *L);
 /* Calls `f` in protected mode with `arg` as a light userdata. Returns 0, or ERR_BADARG with the Lua
- * error in `e`. */
+ * error in `e`. The call has no budget, so `f` must not run a script's code. */
 int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e);
+/* Like vm_protected(), but for a function that may trigger a script's metamethods. Returns
+ * ERR_LIMIT if the call exceeds `budget` instructions. No script may be running in the VM. */
+int vm_budgeted(struct vm *vm, lua_CFunction f, void *arg, uint64_t budget, struct error *e);
+/* Sets `e` to the error for a run that has exceeded its budget, and returns ERR_LIMIT. */
+int vm_budget_error(const struct vm *vm, struct error *e);
 /* Sets the VM's memory limit. It is normally the per-script limit, and is lower if the memory that
  * all scripts share is nearly used up. Call it before each time slice. */
 void vm_update_memory_limit(struct vm *vm);

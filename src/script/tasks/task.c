@@ -216,12 +216,15 @@ static bool error_field(lua_State *L, const char *key, char *out, size_t cap)
     return found;
 }
 
-/* Converts the error value in argument 1 to a string. It allocates, so it runs in protected
- * mode. */
+/* Replaces the error value on top of the coroutine in argument 1 with its text. It may call a
+ * script's __tostring metamethod, so it runs under vm_budgeted(). */
 static int describe_error(lua_State *L)
 {
-    sandbox_tostring(L, 1, NULL);
-    return 1;
+    lua_State *co = lua_touserdata(L, 1);
+    lua_xmove(co, L, 1);
+    sandbox_tostring(L, -1, NULL);
+    lua_xmove(L, co, 1);
+    return 0;
 }
 
 /* Adds a hint if the script called a command as a global function, such as `hold(1)`. The
@@ -267,6 +270,12 @@ static void use_script_location(lua_State *co, const char *raised, struct error 
     }
 }
 
+/* The budget for the __tostring metamethod of an error value, which cannot be split into time
+ * slices: a few milliseconds of computing. */
+#define DESCRIBE_INSTRUCTIONS 1000000
+
+static void charge_slice(const struct task *t);
+
 /* Converts the error value on top of a task's stack to `e`. A table with a `code` keeps its code,
  * message and hint. */
 static void describe_raised(struct task *t, struct error *e)
@@ -284,18 +293,22 @@ static void describe_raised(struct task *t, struct error *e)
         }
         return;
     }
-    /* Convert any other value to text, in a protected call on the VM's main thread. */
-    lua_State *L = t->vm->sandbox.L;
-    lua_pushcfunction(L, describe_error);
-    lua_xmove(co, L, 1);
-    const char *text = lua_pcall(L, 1, 1, 0) == LUA_OK ? lua_tostring(L, -1) : NULL;
-    (void)error_set(e, t->vm->sandbox.no_memory ? ERR_LIMIT : ERR_BADARG, "%s",
+    /* Convert any other value to text. That starts a new run, which resets `no_memory`. */
+    bool no_memory = t->vm->sandbox.no_memory, is_table = lua_istable(co, -1);
+    int failure = vm_budgeted(t->vm, describe_error, co, DESCRIBE_INSTRUCTIONS, e);
+    if (is_table && t->vm->kind == VM_PLUGIN) { /* Only a table can have a script's metamethods. */
+        charge_slice(t);
+    }
+    if (failure == ERR_LIMIT) {
+        return;
+    }
+    const char *text = failure == 0 ? lua_tostring(co, -1) : NULL;
+    (void)error_set(e, no_memory || t->vm->sandbox.no_memory ? ERR_LIMIT : ERR_BADARG, "%s",
                     text != NULL ? text : "an error without a message");
     if (text != NULL) {
         use_script_location(co, text, e);
         hint_at_command(t->vm->scripts, text, e);
     }
-    lua_pop(L, 1);
 }
 
 /* Returns the traceback of the coroutine in argument 1. It runs in a protected call. */
@@ -337,12 +350,12 @@ static void finish_raised(struct task *t)
     struct error e;
     lua_State *L = t->vm->sandbox.L;
     bool is_error_table = lua_istable(t->co, -1);
-    bool no_memory = t->vm->sandbox.no_memory;
-    describe_raised(t, &e);
-    if (no_memory && t->vm->kind == VM_PLUGIN) {
+    if (t->vm->sandbox.no_memory && t->vm->kind == VM_PLUGIN) {
         const char *location = t->vm->sandbox.high_memory_at;
         (void)error_set(&e, ERR_LIMIT, "%s: the plugin exceeded its memory limit of %u MiB",
                         location[0] != 0 ? location : t->vm->name, PLUGIN_MEMORY_BYTES_MAX >> 20);
+    } else {
+        describe_raised(t, &e);
     }
     lua_pushcfunction(L, make_traceback);
     lua_pushlightuserdata(L, t->co);
@@ -392,8 +405,7 @@ static void finish_slice(struct task *t, int rc, int results)
         report_exit(t);
         finish_task(t, t->exit_status, NULL, span_make("", 0));
     } else if (sb->over) { /* The instruction budget is used up. */
-        (void)error_set(&e, ERR_LIMIT, "%s: the %s exceeded its instruction budget", sb->where,
-                        t->vm->kind == VM_PLUGIN ? "plugin" : "script");
+        (void)vm_budget_error(t->vm, &e);
         finish_error(t, &e);
     } else if (rc == LUA_YIELD) {
         lua_pop(t->co, results);

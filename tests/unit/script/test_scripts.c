@@ -408,6 +408,8 @@ static void test_load_errors_are_reported(void **state)
         { "local x = = 1", "node/hooks.lua:1:" },
         { "on('member', print)\nerror('late')", "node/hooks.lua:2: late" },
         { "while true do end", "exceeded the instruction limit" },
+        { "return setmetatable({ name = 'x' }, { __index = function() while true do end end })",
+          "node/hooks.lua:1: the script exceeded its instruction budget" },
         { "sleep(1)", "while it is loading" },
         { "local t = {} for i = 1, 1e9 do t[i] = ('x'):rep(1000) .. i end", "node/hooks.lua" },
         { "return 'x'", "returns a string" },
@@ -451,6 +453,21 @@ static void test_session_limit(void **state)
     world_free(w);
 }
 
+/* The __tostring metamethod of an error value supplies the message, and cannot run forever. */
+static void test_error_value_is_described_within_budget(void **state)
+{
+    (void)state;
+    struct world *w = world_new(NULL);
+    run_script(w, "error(setmetatable({}, { __tostring = function() while true do "
+                  "pcall(function() while true do end end) end end }))");
+    assert_int_equal(w->error.code, ERR_LIMIT);
+    assert_string_equal(w->error.message, "test.lua:1: the script exceeded its instruction budget");
+    run_script(w, "error(setmetatable({}, { __tostring = function() return 'sold out' end }))");
+    assert_int_equal(w->error.code, ERR_BADARG);
+    assert_string_equal(w->error.message, "sold out");
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -469,6 +486,7 @@ int main(void)
         cmocka_unit_test(test_shipped_script_is_read_whole_or_fails),
         cmocka_unit_test(test_load_errors_are_reported),
         cmocka_unit_test(test_session_limit),
+        cmocka_unit_test(test_error_value_is_described_within_budget),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
