@@ -2,6 +2,10 @@
  * removes from a script's table while they are still in use. */
 #include "policy_fixture.h"
 
+/* Lua code that allocates enough strings of 25 and 50 bytes to overwrite any that were freed. */
+#define REUSE_MEMORY                                                                               \
+    "local t = {} for i = 1, 10000 do t[i % 100] = ('Z'):rep(i % 2 * 25 + 20) .. 10000 + i end"
+
 /* Seat arguments can be ranges, areas, typed, at other events or JSON. Each mistake gets a specific
  * error. */
 static void test_seat_arguments(void **state)
@@ -84,6 +88,23 @@ static void test_table_emptied_by_rule(void **state)
                      "'metadata':{'n':'mmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmm'}}" });
 }
 
+/* The customer and metadata of tx:judge survive if Lua code that it calls removes them from the
+ * argument table. */
+static void test_judge_table_emptied_by_rule(void **state)
+{
+    (void)state;
+    PLAY(VENUE,
+         { DO("rules = { function(tx, ask) return nil, ask.customer .. ' ' .. "
+              "ask.metadata:sub(7, 10) end },",
+              "kept = { verb = 'take', customer = ('c'):rep(50) } "
+              "kept.metadata = '{\"n\":\"' .. ('m'):rep(42) .. '\"}' "
+              "kept.seats = { setmetatable({ seat = 'A1', event = '1' }, { __index = function() "
+              "kept.customer, kept.metadata = nil, nil " REUSE_MEMORY " end }) } "
+              "local _, rejection = tx:judge(kept) return { seen = rejection.message }"),
+           "" },
+         { "t 1", "{'seen':'cccccccccccccccccccccccccccccccccccccccccccccccccc mmmm'}" });
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -91,6 +112,7 @@ int main(void)
         cmocka_unit_test(test_escapes),
         cmocka_unit_test(test_list_emptied_by_rule),
         cmocka_unit_test(test_table_emptied_by_rule),
+        cmocka_unit_test(test_judge_table_emptied_by_rule),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

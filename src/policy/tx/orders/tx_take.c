@@ -644,7 +644,15 @@ static enum verb check_verb(lua_State *L)
 }
 
 /* The stack indexes to which tx:judge copies its options. */
-enum { JUDGE_SEATS = 3, JUDGE_LEAVES, JUDGE_ORDER, JUDGE_EVENT, JUDGE_LAST = JUDGE_EVENT };
+enum {
+    JUDGE_SEATS = 3,
+    JUDGE_LEAVES,
+    JUDGE_ORDER,
+    JUDGE_EVENT,
+    JUDGE_CUSTOMER,
+    JUDGE_METADATA,
+    JUDGE_LAST = JUDGE_METADATA
+};
 
 /* Validates the arguments of tx:judge for a request to join the waiting list or the waiting room of
  * `ev`, and fills in the corresponding fields of `ask`, the description of that request. Returns an
@@ -670,8 +678,8 @@ struct judge_call {
     bool rules, price, trace;
 };
 
-/* Reads the argument table of tx:judge at stack index 2 into `j`. The options `seats`, `leaves`,
- * `order` and `event` are copied to the JUDGE_ stack indexes instead. [-0, +4] */
+/* Reads the argument table of tx:judge at stack index 2 into `j`. Options that are needed
+ * later, or whose strings must stay alive, are copied to the JUDGE_ stack indexes. [-0, +6] */
 static void read_judge_arguments(lua_State *L, struct judge_call *j)
 {
     enum {
@@ -699,11 +707,17 @@ static void read_judge_arguments(lua_State *L, struct judge_call *j)
     for (int i; (i = vm_fields_next(L, 2, names, "tx:judge")) >= 0; lua_pop(L, 1)) {
         switch (i) {
         case OPTION_VERB: j->ask.verb = (enum verb)check_verb(L); break;
-        case OPTION_CUSTOMER: j->ask.customer = vm_check_span(L, -1, "customer"); break;
+        case OPTION_CUSTOMER:
+            j->ask.customer = vm_check_span(L, -1, "customer");
+            lua_copy(L, -1, JUDGE_CUSTOMER);
+            break;
         case OPTION_SEATS: lua_copy(L, -1, JUDGE_SEATS); break;
         case OPTION_LEAVES: lua_copy(L, -1, JUDGE_LEAVES); break;
         case OPTION_ORDER: lua_copy(L, -1, JUDGE_ORDER); break;
-        case OPTION_METADATA: j->ask.metadata = vm_check_span(L, -1, "metadata"); break;
+        case OPTION_METADATA:
+            j->ask.metadata = vm_check_span(L, -1, "metadata");
+            lua_copy(L, -1, JUDGE_METADATA);
+            break;
         case OPTION_EVENT: lua_copy(L, -1, JUDGE_EVENT); break;
         case OPTION_PRICE: j->price = lua_toboolean(L, -1); break;
         case OPTION_COUNT: j->ask.size = vm_check_integer(L, -1, "count"); break;
