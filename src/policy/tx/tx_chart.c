@@ -14,6 +14,10 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
+/* The stack indexes of tx:chart_put. SLOT_SECTIONS and SLOT_TABLES map the names seen so far to
+ * their numbers, SLOT_TEXTS belongs to text_field(), and SLOT_LIST is the list of rows or areas. */
+enum { SLOT_LAYOUT = 3, SLOT_BOX, SLOT_TEXTS, SLOT_SECTIONS, SLOT_TABLES, SLOT_LIST };
+
 struct chart_box {
     struct chart_builder *builder;
     struct buf encoded;
@@ -55,14 +59,17 @@ static uint32_t check_added(lua_State *L, int64_t number, const struct error *e)
     return (uint32_t)number;
 }
 
-/* Returns a string field of the table on top, or an empty span if it is absent. The table keeps the
- * string alive. */
+/* Returns a string field of the table on top, or an empty span if it is absent. A string that
+ * __index has computed has no other owner, so the table at SLOT_TEXTS keeps it alive until the next
+ * field with this name is read. */
 static struct span text_field(lua_State *L, const char *name)
 {
     struct span s = { NULL, 0 };
     int type = lua_getfield(L, -1, name);
     if (type == LUA_TSTRING) {
         s = vm_to_span(L, -1);
+        lua_pushvalue(L, -1);
+        lua_setfield(L, SLOT_TEXTS, name);
     } else if (type != LUA_TNIL) {
         luaL_error(L, "chart: %s must be a string", name);
     }
@@ -250,21 +257,20 @@ static struct span decode_chart(lua_State *L, struct chart_box *box, struct span
     return buf_span(&box->encoded);
 }
 
-/* tx:chart_put(id, {rows={...}, areas={...}} or {encoded=}) creates a chart. The stack holds: 1 =
- * tx, 2 = the ID, 3 = the layout, 4 = the chart builder, 5 = the sections seen so far, 6 = the
- * seating tables seen so far. */
+/* tx:chart_put(id, {rows={...}, areas={...}} or {encoded=}) creates a chart. */
 int tx_chart_put(lua_State *L)
 {
     object_check_tx(L);
     struct effect f = { .kind = EFFECT_CHART_PUT, .id = vm_check_span(L, 2, "the chart's id") };
-    luaL_checktype(L, 3, LUA_TTABLE);
-    lua_settop(L, 3);
+    luaL_checktype(L, SLOT_LAYOUT, LUA_TTABLE);
+    lua_settop(L, SLOT_LAYOUT);
     if (store_chart(vm_store(L), f.id) != NULL) {
         return vm_rejectf(L, ERR_CONFLICT, "chart '%.*s' already exists and cannot be changed",
                           (int)f.id.len, f.id.data);
     }
     struct chart_box *box = new_box(L);
-    lua_pushvalue(L, 3);
+    lua_newtable(L); /* SLOT_TEXTS */
+    lua_pushvalue(L, SLOT_LAYOUT);
     struct span encoded = text_field(L, "encoded");
     lua_pop(L, 1);
     if (encoded.len > 0) {
@@ -274,18 +280,17 @@ int tx_chart_put(lua_State *L)
     }
     lua_newtable(L); /* The sections seen so far. */
     lua_newtable(L); /* The seating tables seen so far. */
-    /* The list of rows, and later the list of areas, is at index 7. */
-    if (lua_getfield(L, 3, "rows") == LUA_TTABLE) {
-        for (lua_Integer i = 1; lua_rawgeti(L, 7, i) != LUA_TNIL; i++) {
-            add_row(L, box, 5, 6);
-            lua_settop(L, 7);
+    if (lua_getfield(L, SLOT_LAYOUT, "rows") == LUA_TTABLE) {
+        for (lua_Integer i = 1; lua_rawgeti(L, SLOT_LIST, i) != LUA_TNIL; i++) {
+            add_row(L, box, SLOT_SECTIONS, SLOT_TABLES);
+            lua_settop(L, SLOT_LIST);
         }
     }
-    lua_settop(L, 6);
-    if (lua_getfield(L, 3, "areas") == LUA_TTABLE) {
-        for (lua_Integer i = 1; lua_rawgeti(L, 7, i) != LUA_TNIL; i++) {
+    lua_settop(L, SLOT_TABLES);
+    if (lua_getfield(L, SLOT_LAYOUT, "areas") == LUA_TTABLE) {
+        for (lua_Integer i = 1; lua_rawgeti(L, SLOT_LIST, i) != LUA_TNIL; i++) {
             add_area(L, box);
-            lua_settop(L, 7);
+            lua_settop(L, SLOT_LIST);
         }
     }
     struct error e;

@@ -105,6 +105,27 @@ static void test_judge_table_emptied_by_rule(void **state)
          { "t 1", "{'seen':'cccccccccccccccccccccccccccccccccccccccccccccccccc mmmm'}" });
 }
 
+/* A chart's fields may be inherited, or computed by an __index function. */
+static void test_chart_with_computed_fields(void **state)
+{
+    (void)state;
+    PLAY(VENUE,
+         { DO("",
+              "local function computed(t, field, letter) return setmetatable(t, { __index = "
+              "function(_, key) if key == field then return letter:rep(25) end " REUSE_MEMORY
+              " end }) end "
+              "tx:chart_put('c', { areas = { computed({ capacity = 1 }, 'name', 'a') }, rows = { "
+              "computed({ name = 'B', seats = { computed({}, 'label', 'b') } }, 'section', 's'), "
+              "computed({ name = 'P', seats = 1 }, 'prefix', 'p'), "
+              "setmetatable({ seats = 1 }, { __index = { name = 'R' } }) } }) "
+              "local e = tx:event_put { id = '2', chart = 'c' } "
+              "return { a = e:areas()[1].name, b = e:rows()[1][1].label, s = e:rows()[1].section, "
+              "p = e:rows()[2][1].label, r = e:rows()[3].name }"),
+           "" },
+         { "t 1", "{'a':'aaaaaaaaaaaaaaaaaaaaaaaaa','b':'bbbbbbbbbbbbbbbbbbbbbbbbb',"
+                  "'s':'sssssssssssssssssssssssss','p':'ppppppppppppppppppppppppp1','r':'R'}" });
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -113,6 +134,7 @@ int main(void)
         cmocka_unit_test(test_list_emptied_by_rule),
         cmocka_unit_test(test_table_emptied_by_rule),
         cmocka_unit_test(test_judge_table_emptied_by_rule),
+        cmocka_unit_test(test_chart_with_computed_fields),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
