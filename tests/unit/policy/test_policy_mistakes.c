@@ -238,6 +238,16 @@ static void test_argument_called_command(void **state)
          { "c ferry", "{'it':'ferry'}" });
 }
 
+/* The policy VM reads every userdata as one of its objects, so scripts cannot create secrets. */
+static void test_policy_cannot_create_secrets(void **state)
+{
+    (void)state;
+    PLAY(VENUE, { DO("", "return { s = require('engine.codecs').crypto.secret('a', 'b') }"), "" },
+         { "t 1", "!INTERNAL attempt to call a nil value (field 'secret')" },
+         { DO("", "return { s = require('usher.crypto').base64 'a' }"), "" },
+         { "t 1", "{'s':'YQ=='}" });
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -254,6 +264,7 @@ int main(void)
         cmocka_unit_test(test_missing_tx_arguments_are_internal_errors),
         cmocka_unit_test(test_out_of_memory_reports_line),
         cmocka_unit_test(test_argument_called_command),
+        cmocka_unit_test(test_policy_cannot_create_secrets),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

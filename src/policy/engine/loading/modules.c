@@ -170,6 +170,11 @@ void modules_push_require(lua_State *L)
     lua_time_zone_open(L, vm_of(L)->venue_zone);
     lua_setfield(L, -2, "engine/tzdata");
     lua_codecs_open(L);
+    /* Remove crypto.secret(), because this VM treats every userdata as a struct object. */
+    lua_getfield(L, -1, "crypto");
+    lua_pushnil(L);
+    lua_setfield(L, -2, "secret");
+    lua_pop(L, 1);
     lua_setfield(L, -2, "engine/codecs");
     lua_pushvalue(L, -1);
     lua_pushcclosure(L, require, 1);
