@@ -37,6 +37,8 @@
 /* The option `tries`, multiplied by this number, is the maximum number of seats that are checked
  * against the per-seat rules. */
 #define BEST_SEATS_PER_TRY 32
+/* A search keeps about 20 values on the Lua stack, and needs more to evaluate a block. */
+#define BEST_STACK_SLOTS   (3 * LUA_MINSTACK)
 
 /* Adds the event at `index` to the search. All events must have the same chart. */
 static void add_event(struct search *s, int index)
@@ -420,6 +422,7 @@ int tx_best(lua_State *L)
     s.tries_max = BEST_CANDIDATES_MAX;
     s.seats_checked_max = UINT_MAX;
     object_check_tx(L);
+    luaL_checkstack(L, BEST_STACK_SLOTS, NULL);
     int orphans = read_arguments(&s);
     read_events(&s, SLOT_EVENTS);
     if (!lua_isnil(L, SLOT_ALSO)) {
