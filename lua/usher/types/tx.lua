@@ -429,6 +429,8 @@ function Tx:chart_remove(id) end
 
 --- Switches an event to another seating chart. Occupied seats are matched by alias, then by section, row and number,
 --- and then by label. If an occupied seat has no match in the new chart, it is listed in `lost` and nothing changes.
+--- Look up the event's seats, rows, areas and places again afterwards. Using an older object raises an error, unless
+--- the new chart has the same label or name at the same position. This also applies to `tx:event_set` with `chart`.
 ---@param event Event The event.
 ---@param chart string The ID of the new chart.
 ---@return { kept: integer, moved: table[], renamed: table[], lost: table[] }|nil changes The affected seats, each as

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "command/permission.h"
+#include "policy/objects/object_charts.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
 #include "store/event_catalog.h"
@@ -65,8 +66,8 @@ static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, u
         (lua_Integer)((uint64_t)kind << 56 | (uint64_t)event << 24 | (number & 0xffffffu));
     push_cache(L);
     int found = lua_rawgeti(L, -1, key);
-    if (found == LUA_TUSERDATA &&
-        ((const struct object *)lua_touserdata(L, -1))->epoch == p->epoch) {
+    const struct object *cached = lua_touserdata(L, -1);
+    if (cached != NULL && cached->epoch == p->epoch && object_fits_chart(L, cached)) {
         lua_remove(L, -2);
         return;
     }
@@ -75,6 +76,7 @@ static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, u
     o->event = event;
     o->number = number;
     o->count = 1;
+    object_note_chart(L, o);
     /* Replacing an earlier call's object does not grow the cache. */
     p->objects.count += found == LUA_TNIL;
     lua_pushvalue(L, -1);
@@ -131,6 +133,7 @@ void object_push_ticket(lua_State *L, const struct place *place, struct span typ
     o->number = place->number;
     o->count = place->count;
     o->price = place->price;
+    object_note_chart(L, o);
     if (type.len > 0) {
         vm_push_span(L, type);
         lua_setiuservalue(L, -2, 1);
@@ -180,13 +183,17 @@ struct object *object_test(lua_State *L, int index, enum object_kind kind)
     return o->kind == kind ? o : NULL;
 }
 
-/* Raises an error if the Lua object was created by an earlier call, or if no call is running. The
- * `tx` object is shared by all calls. */
+/* Raises an error if the Lua object was created by an earlier call, if no call is running, or if it
+ * does not fit its event's chart. The `tx` object is shared by all calls. */
 void object_check_alive(lua_State *L, const struct object *o)
 {
     const struct policy *p = vm_of(L);
     if (p->store == NULL || (o->epoch != p->epoch && o->kind != OBJECT_TX)) {
         luaL_error(L, "this %s cannot be used after the call that created it has ended",
+                   kind_names[o->kind]);
+    }
+    if (!object_fits_chart(L, o)) {
+        luaL_error(L, "this %s cannot be used after its event's chart has changed",
                    kind_names[o->kind]);
     }
 }

@@ -17,6 +17,7 @@ struct object {
     uint64_t epoch; /* Identifies the call that created the object. */
     uint8_t kind;   /* An enum object_kind. */
     uint8_t id_len;
+    uint16_t chart; /* Identifies the chart that `number` refers to (see object_charts.c). */
     uint32_t event; /* The event's number. */
     /* The number of the seat, row or area. In a place object, an area's number has the flag
      * PLACE_AREA. */
@@ -52,7 +53,8 @@ static inline struct span object_tx_owner(lua_State *L)
 /* Returns the object at `index`, even if its call has ended, or NULL if the value is not an object
  * of this kind. Does not raise. */
 struct object *object_test(lua_State *L, int index, enum object_kind kind);
-/* Raises an error if the call that created the object has ended. */
+/* Raises an error if the call that created the object has ended, or if its event now has a chart
+ * that the object does not fit. */
 void object_check_alive(lua_State *L, const struct object *o);
 const char *object_kind_name(int kind);
 

@@ -5,6 +5,7 @@
 #include <lauxlib.h>
 #include <string.h>
 
+#include "policy/objects/object_charts.h"
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
 
@@ -90,7 +91,7 @@ static int object_tostring(lua_State *L)
 {
     const struct object *o = lua_touserdata(L, 1);
     const struct policy *p = vm_of(L);
-    bool alive = p->store != NULL && o->epoch == p->epoch;
+    bool alive = p->store != NULL && o->epoch == p->epoch && object_fits_chart(L, o);
     const struct event *ev = alive && o->kind != OBJECT_ORDER && o->kind != OBJECT_TX
                                  ? store_event_number(p->store, o->event)
                                  : NULL;
@@ -176,4 +177,6 @@ void object_classes_open(lua_State *L)
     }
     lua_newtable(L);
     vm_of(L)->objects.table = luaL_ref(L, LUA_REGISTRYINDEX);
+    lua_newtable(L);
+    vm_of(L)->objects.charts = luaL_ref(L, LUA_REGISTRYINDEX);
 }

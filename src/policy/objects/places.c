@@ -340,6 +340,36 @@ static struct span push_json_text(lua_State *L)
     return vm_to_span(L, -1);
 }
 
+/* Returns argument 1 indexed with argument 2. */
+static int index_table(lua_State *L)
+{
+    lua_gettable(L, 1);
+    return 1;
+}
+
+/* Pushes a field of a seat's table, and returns its type. An __index function cannot change the
+ * state, because the callers hold pointers to events and charts. [-0, +1] */
+static int push_seat_option(lua_State *L, int table, const char *name)
+{
+    if (!lua_getmetatable(L, table)) {
+        return lua_getfield(L, table, name);
+    }
+    lua_pop(L, 1);
+    luaL_checkstack(L, LUA_MINSTACK, NULL);
+    lua_pushcfunction(L, index_table);
+    lua_pushvalue(L, table);
+    lua_pushstring(L, name);
+    struct policy *p = vm_of(L);
+    bool read_only = p->read_only;
+    p->read_only = true;
+    int status = lua_pcall(L, 2, 1, 0);
+    p->read_only = read_only;
+    if (status != LUA_OK) {
+        lua_error(L);
+    }
+    return lua_type(L, -1);
+}
+
 /* Replaces the table {seat=|area=, event=, type=, count=, data=} on top of the stack with a place
  * object. */
 static void place_of_table(lua_State *L, const struct event *ev)
@@ -350,11 +380,10 @@ static void place_of_table(lua_State *L, const struct event *ev)
     struct place p = { .event = 0, .number = 0, .count = 1, .type = 0, .price = 0 };
     struct span label = { NULL, 0 }, type = { NULL, 0 }, data = { NULL, 0 };
     bool has_object = false;
-    lua_getfield(L, table, "event");
-    if (!lua_isnil(L, -1)) {
+    if (push_seat_option(L, table, "event") != LUA_TNIL) {
         ev = vm_check_event(L, -1);
     }
-    if (lua_getfield(L, table, "data") != LUA_TNIL) {
+    if (push_seat_option(L, table, "data") != LUA_TNIL) {
         data = push_json_text(L);
     }
     lua_pushnil(L);

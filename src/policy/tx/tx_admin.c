@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "policy/objects/object.h"
+#include "policy/objects/object_charts.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/field_changes.h"
 #include "policy/tx/orders/order_changes.h"
@@ -79,6 +80,7 @@ static int tx_event_put(lua_State *L)
     check_ruleset(L, f.ruleset);
     f.set = 0;
     f.number = store_next_event(s);
+    object_charts_track(L, NULL);
     do_effect(L, &f);
     object_push_event(L, store_event(s, f.id));
     return 1;
@@ -93,6 +95,9 @@ static int tx_event_set(lua_State *L)
     read_event(L, 3, &f, "tx:event_set");
     if (f.set & SET_RULESET) {
         check_ruleset(L, f.ruleset);
+    }
+    if (f.set & SET_CHART) {
+        object_charts_track(L, ev);
     }
     vm_push_span(L, ev->id); /* Copy the ID, because the effect can move the event in memory. */
     f.id = vm_to_span(L, -1);

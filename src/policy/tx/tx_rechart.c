@@ -14,6 +14,7 @@
 
 #include "base/hash.h"
 #include "policy/objects/object.h"
+#include "policy/objects/object_charts.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
@@ -243,6 +244,7 @@ int tx_event_rechart(lua_State *L)
     uint32_t lost = push_changes(L, ev, to, mapping);
     if (lost == 0) {
         luaL_Buffer text;
+        object_charts_track(L, ev);
         vm_push_span(L, ev->id); /* Copy the ID, because the effect can move the event in memory. */
         f.id = vm_to_span(L, -1);
         /* Encode the mapping as varints, each of at most 5 bytes. */

@@ -37,6 +37,9 @@ struct object_cache {
     int table;
     size_t count;
     uint64_t epoch; /* Identifies the call that last used the cache. */
+    /* Registry reference to the table of object_charts.c, and the call that it belongs to. */
+    int charts;
+    uint64_t charts_epoch;
 };
 
 /* The rules that have used the most instructions in the current run. They are reported when the

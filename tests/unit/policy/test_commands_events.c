@@ -206,19 +206,6 @@ static void test_set_chart(void **state)
          { "order $x", "{'seats':[{'event':'1','seat':'A2'}]}" });
 }
 
-/* Sets feature level 2, as in a cluster where all nodes are upgraded. */
-static void raise_level(struct play *p)
-{
-    struct effect f = { .kind = EFFECT_RECORD_SET,
-                        .id = span_of(FEATURE_RECORD),
-                        .text = span_make("\2\0\0\0", 4) };
-    play_begin(p);
-    store_tx_begin(p->store);
-    assert_int_equal(0, store_do(p->store, &f, NULL));
-    store_tx_end(p->store);
-    play_end(p);
-}
-
 /* When a new chart changes all labels, bookings follow their seats by alias or by printed row and
  * number. The change is rejected if a booked seat would be lost. */
 static void test_new_chart_keeps_bookings(void **state)
@@ -226,7 +213,7 @@ static void test_new_chart_keeps_bookings(void **state)
     (void)state;
     struct play p;
     play_open(&p);
-    raise_level(&p);
+    play_raise_level(&p);
     const struct play_step steps[] = {
         { "add-chart old "
           "[{'row':'A','seats':[{'label':'A1','alias':'u1'},{'label':'A2','alias':'u2'}]},"
