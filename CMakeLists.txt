@@ -327,7 +327,9 @@ set(SLOW_TESTS test_bootstrap test_store_size spec/functional/churn spec/functio
     spec/functional/archive spec/functional/erasure
     spec/functional/overload
     spec/functional/alerts spec/functional/reload spec/functional/rotation
-    spec/functional/on_sale
+    spec/functional/on_sale test_direct_take spec/functional/console spec/functional/terminal
+    spec/functional/peers spec/functional/http_out spec/functional/debugger
+    spec/functional/tls_clients spec/functional/input spec/functional/recover
     spec/functional/disk spec/functional/embed_build spec/functional/follow spec/functional/guide
     spec/functional/hooks spec/functional/http_openapi spec/functional/http_proxy
     spec/functional/language_server spec/functional/membership spec/functional/rehearse
