@@ -329,8 +329,8 @@ return {
         reload = "Use `usher policy deploy` to change the policy of an existing cluster." },
     { "lua", types.string, shared = true,
         help = "A folder laid out like the project's `lua/`. Its files replace the built-in rules, `usher.*` modules "
-            .. "and transaction commands. Setting this key disables the C fast path of `book` and `hold`, so each "
-            .. "call takes about 2 µs longer. It also disables the shortcuts for rules, prices and charges." },
+            .. "and transaction commands. Setting this key disables the C fast paths of `book`, `hold` and `join`, "
+            .. "and the shortcuts for rules, prices and charges. A booking then takes about 2 µs longer." },
     { "scripts", types.list(types.string), shared = true, help = "Lua files with hooks, timers and node commands.",
         reload = "`scripts reload` or SIGHUP reloads the list and the files." },
     { "election_timeout_ms", types.integer(50, 60000), shared = true, default = 500, show_default = true,

@@ -1,5 +1,6 @@
 --- Stores the waiting rooms in the internal key-value data. docs/internals/storage-formats.md lists the keys.
 --- The records that every join writes are stored as lists, which are shorter and faster to encode than objects.
+--- src/policy/engine/direct_join.c reads and writes these records too.
 local crypto = require "usher.crypto"
 local draw = require "engine.room.draw"
 local helpers = require "engine.order_helpers"

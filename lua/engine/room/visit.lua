@@ -1,4 +1,7 @@
 --- What a visitor does in a waiting room: joining it, and asking for or claiming a position.
+---
+--- If a `join` only appends a new visitor, and the policy has no rules or groups for joining, the engine runs a C
+--- version of this code instead (src/policy/engine/direct_join.c).
 local crypto = require "usher.crypto"
 local data = require "engine.room.data"
 local draw = require "engine.room.draw"

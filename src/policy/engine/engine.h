@@ -93,12 +93,14 @@ void engine_end(struct policy *p);
  * return to the caller after a yield. */
 int engine_catch_errors(lua_State *L, lua_CFunction f);
 
-/* ---- The fast path for `book` and `hold` (direct_take.c) ------------------------------------- */
+/* ---- Fast paths (direct_take.c, direct_join.c) ----------------------------------------------- */
 
 /* The fast path for a simple `book` or `hold`. It executes the current call and writes the
  * response, or raises the rejection. Returns false, with the store unchanged, if the command's Lua
  * `run` function must handle the call instead. [-0, +0] */
 bool direct_take(lua_State *L);
+/* The same for a `join` that only appends a new visitor to a waiting room. [-0, +0] */
+bool direct_join(lua_State *L);
 
 /* ---- Guests (guest_request.c) ---------------------------------------------------------------- */
 

@@ -77,7 +77,10 @@ static int run_command(lua_State *L)
                           p->call->def->name);
     }
     bool guest = guest_request_begin(L);
-    if (!guest && engine_of(p)->repeated_result == NULL && direct_take(L)) {
+    /* The most frequent calls have a fast path in C, which needs no Lua function. A guest's booking
+     * cannot take it, because engine/guests.lua has to check that booking. */
+    bool is_repeat = engine_of(p)->repeated_result != NULL;
+    if (!is_repeat && ((!guest && direct_take(L)) || direct_join(L))) {
         return 0;
     }
     command_table_push(L, p->call->def->name);
@@ -88,9 +91,10 @@ static int run_command(lua_State *L)
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     request_table_push(L);
     if (guest) { /* Call guests.run(tx, req, command, customer, share) instead. */
+        /* The stack ends with: command, command.run, tx, req. */
         vm_push_builtin_function(L, "engine.guests", "run");
-        lua_replace(L, -4);
-        lua_pushvalue(L, -4);
+        lua_replace(L, -4);   /* Replace command.run. */
+        lua_pushvalue(L, -4); /* Push the command. */
         lua_pushstring(L, p->user->guest);
         lua_pushstring(L, p->user->guest_share);
     }
