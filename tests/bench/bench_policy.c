@@ -309,6 +309,23 @@ static void best(struct bench *b, const char *what, const char *line, int n)
     report(what, us, n);
 }
 
+/* Measures how new customers join a waiting room. Their IDs are scattered, like those of guests. */
+static void joins(struct bench *b, const char *what, int count)
+{
+    static uint32_t customer;
+    if (!is_selected(b, what)) {
+        return;
+    }
+    char line[200];
+    double us = 0;
+    for (int i = 0; i < count; i++) {
+        customer = customer * 1664525 + 1013904223;
+        (void)snprintf(line, sizeof(line), "join big guest-%08x%024d", customer, 0);
+        us += call(b, line);
+    }
+    report(what, us, count);
+}
+
 /* Raises the store to the current feature level, at which bookings write the ledger. */
 static void raise_feature_level(struct bench *b)
 {
@@ -397,6 +414,8 @@ int main(int argc, char **argv)
                  "tx:enqueue('remind', { order = order.id }, { delay = '1h' }) end } }");
         bookings(&b, "book, 2 seats, a hook enqueues a job", " ", 60);
         replicated_bookings(&b, "book, 2 seats and a job, applied by a follower", 30);
+        load(&b, "return policy { waiting_room = { opens = '2100-01-01T10:00:00Z', rate = 1 } }");
+        joins(&b, "join a waiting room", 5000);
         load(&b, "return policy { name = 'plain' }");
         b.event = "play-1";
         b.user = &(struct policy_user){ .name = span_of("shop"), .access = ACCESS_CLIENT };

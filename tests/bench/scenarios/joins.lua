@@ -1,5 +1,6 @@
---- Compares joining a waiting room and polling it with `GET /shop/events/ID`. 64 clients are spread over three nodes,
---- and each request comes from a new guest with a new address.
+--- Compares joining a waiting room and polling it with `GET /shop/events/ID`. The clients are spread over three nodes,
+--- and each request comes from a new guest with a new address. Each client waits for its response, so 64 clients mostly
+--- measure the time of a commit, and 256 measure how many joins the processors can handle.
 ---
 ---     ./dev bench joins [SECONDS] [ROUNDS] [BUILD_FOLDER]
 package.path = "./?.lua;" .. package.path
@@ -13,6 +14,7 @@ local json = require "cjson"
 local seconds, rounds, build = arg[1] or "5", tonumber(arg[2] or 3), arg[3] or "build/release"
 cluster.usher = build .. "/usher"
 
+local CLIENTS = { 64, 256 }
 local POLICY = [[local rules = require "usher.rules"
 return policy {
     waiting_room = { opens = "2100-01-01T10:00:00Z", rate = 1000, active = 1000, claim = "2m", window = "15m" },
@@ -27,9 +29,11 @@ end
 
 --- Requests a path for the given time, records the result as `name`, and returns the number of responses. With `body`,
 --- the requests are POSTs.
-local function measure(c, name, path, body)
+local function measure(c, clients, name, path, body)
+    name = ("%s, %d clients"):format(name, clients)
     local before, requests = cpu_seconds(c), 0
-    results.lines_of({ build .. "/bench_get", tostring(c.port), path, "64", seconds, tostring(c.n), body }, function(r)
+    local argv = { build .. "/bench_get", tostring(c.port), path, tostring(clients), seconds, tostring(c.n), body }
+    results.lines_of(argv, function(r)
         results.record(name .. " /s", r.per_second)
         results.record(name .. " cpu us", (cpu_seconds(c) - before) * 1e6 / r.requests)
         requests = r.requests
@@ -38,7 +42,7 @@ local function measure(c, name, path, body)
 end
 
 --- Measures one round on a new cluster.
-local function round(c)
+local function round(c, clients)
     local rows = {}
     for i = 1, 200 do rows[i] = { row = ("R%d-"):format(i), seats = 100 } end
     c:must(1, "add-event", "1", json.encode(rows), "--currency", "EUR")
@@ -47,18 +51,25 @@ local function round(c)
         for i = 1, c.n do deployed = deployed and c.web:get(i, "/shop/waiting-room?event=1") == 200 end
         return deployed, why
     end)
-    measure(c, "event", "/shop/events/1")
-    local joins = measure(c, "joins", "/shop/join", '{"event":"1"}')
+    measure(c, clients, "event", "/shop/events/1")
+    local joins = measure(c, clients, "joins", "/shop/join", '{"event":"1"}')
     assert(c:must(1, "waiting-room", "1", "--linearizable").joined >= joins, "joins are missing from the list")
-    measure(c, "polls", "/shop/waiting-room?event=1")
+    measure(c, clients, "polls", "/shop/waiting-room?event=1")
 end
 
 for _ = 1, rounds do
-    local c = plugin_cluster.new { web = 'proxies = { "127.0.0.1" }' }
-    local ok, why = pcall(round, c)
-    c:close()
-    assert(ok, why)
+    for _, clients in ipairs(CLIENTS) do
+        local c = plugin_cluster.new { web = 'proxies = { "127.0.0.1" }' }
+        local ok, why = pcall(round, c, clients)
+        c:close()
+        assert(ok, why)
+    end
 end
 results.print_medians()
-results.print_ratio("joins / GET /shop/events/ID", "joins /s", "event /s")
-results.print_ratio("polls / GET /shop/events/ID", "polls /s", "event /s")
+for _, name in ipairs { "joins", "polls" } do
+    for _, clients in ipairs(CLIENTS) do
+        local suffix = (", %d clients"):format(clients)
+        results.print_ratio(name .. " / GET /shop/events/ID" .. suffix, name .. suffix .. " /s",
+            "event" .. suffix .. " /s")
+    end
+end
