@@ -219,8 +219,8 @@ void route_dispatch(struct http_exchange *x)
     }
     for (size_t i = 0; i < ROUTES_COUNT; i++) {
         struct span parts[PATH_WILDCARDS_MAX] = { { "", 0 }, { "", 0 } };
-        if (method_matches(x, routes[i].method) &&
-            path_matches(routes[i].path, x->in.path, parts)) {
+        if (path_matches(routes[i].path, x->in.path, parts) &&
+            method_matches(x, routes[i].method)) {
             run(x, &routes[i], parts);
             return;
         }
