@@ -131,12 +131,13 @@ end
 ---@param codes string[]
 ---@return boolean
 function M.accepts_codes(tx, event, codes)
-    local ask, production = { codes = {} }, productions.of_event(tx, event)
-    for _, code in ipairs(codes) do ask.codes[code] = true end
+    local request, production = { codes = {} }, productions.of_event(tx, event)
+    for _, code in ipairs(codes) do request.codes[code] = true end
     -- A sale period lets the buyer in if its general sale has started, or if it accepts one of the codes.
-    local function is_open(period) return not restriction_in(period, tx.now) or period.accepts(ask, tx.now) end
+    local function is_open(period) return not restriction_in(period, tx.now) or period.accepts(request, tx.now) end
     for _, rule in ipairs(tx:settings(event).rules) do
-        local period_for = M.periods[rule.check or false]
+        -- M.periods has an entry for the `check` function of each `window` rule, and for no other rule.
+        local period_for = rule.check and M.periods[rule.check]
         if period_for and not is_open(period_for(event)) then return false end
     end
     return not production or is_open(period_of(production, event))

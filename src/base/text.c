@@ -44,7 +44,7 @@ struct span text_utf8_beginning(struct span s)
     size_t i = 0;
     while (i < s.len) {
         uint32_t cp;
-        /* Encoding JSON checks every string, and nearly all of their bytes are ASCII. */
+        /* Most bytes are ASCII, so they skip the slower decoder. */
         size_t n = p[i] < 0x80 ? 1 : utf8_decode(p + i, s.len - i, &cp);
         if (n == 0) {
             break;

@@ -155,7 +155,7 @@ return {
             debugged. A purge also runs automatically 12 hours after an erasure.
 
             The response shows which nodes have finished. A node that is unreachable purges its files when it returns.
-            The response also lists backups, archives and files that scripts wrote, because a purge never deletes those.
+            A purge never deletes backups, archives or the output files of scripts, so the response lists them.
             On the command line, the exit status is 1 unless all nodes have finished.]],
         options = { { "timeout", "duration", help = "how long to wait for the nodes; defaults to 60s" } },
         errors = { CONFLICT = OLDER_VERSION },

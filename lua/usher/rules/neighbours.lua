@@ -61,9 +61,10 @@ local FEASIBLE = { event = true, block = true }
 --- Rejects a request that would leave a single free seat with no free neighbor. Aisles and row ends do not count as
 --- neighbors, and seats that were already isolated are ignored. For a move, both the new and the vacated seats are
 --- checked. Releases are not evaluated, so a customer can still hold three seats and release the middle one.
----@param spec? { aisles?: boolean, feasible?: "event"|"block", exempt?: string[] } `aisles = true` allows a single
---- seat next to an aisle or at the end of a row. `feasible` allows a single seat if no other block of the same size and
---- category avoids one, either in the whole event (`"event"`) or in the same section (`"block"`).
+---@param spec? { aisles?: boolean, feasible?: "event"|"block", exempt?: string[] } `aisles = true` allows leaving an
+--- isolated seat next to an aisle or at the end of a row. `feasible` allows leaving one if every other choice of as
+--- many adjacent seats in the same category would leave one too. Its value says where to look for other choices:
+--- `"event"` means the whole event, and `"block"` means the same section.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.no_orphans(spec)
     local given = common.read("no_orphans", spec, { aisles = "boolean", feasible = "text" })

@@ -91,10 +91,11 @@ static void link_up(struct cluster *c, struct cluster_peer *p, const struct tran
     clock_send(c, p);
 }
 
-/* Records why the connection to a peer is down. `peer` identifies a node that authenticated at that
- * address but was rejected, and is NULL otherwise. */
-static void link_down(struct cluster *c, struct cluster_peer *p, const struct transport_peer *peer,
-                      const struct error *why)
+/* Handles a lost or failed connection to the peer `p`. It records the reason, forgets the peer's
+ * part in bootstrapping, and aborts any snapshot transfer to it. If a node answered at the peer's
+ * address but was rejected, `rejected` identifies that node. Otherwise it is NULL. */
+static void link_down(struct cluster *c, struct cluster_peer *p,
+                      const struct transport_peer *rejected, const struct error *why)
 {
     p->promised = false;
     p->hello = has_cluster(c) && p->hello; /* A bootstrapping node waits for a new hello. */
@@ -104,10 +105,10 @@ static void link_down(struct cluster *c, struct cluster_peer *p, const struct tr
     p->down_code = why != NULL ? why->code : ERR_IO;
     snprintf(p->down, sizeof p->down, "%s", why != NULL ? why->message : "no answer");
     p->rejected_id = 0;
-    if (peer != NULL && p->down_code == ERR_CONFLICT) {
-        p->rejected_id = peer->node_id;
-        p->rejected_cluster = peer->cluster_id;
-        snprintf(p->rejected_address, sizeof p->rejected_address, "%s", peer->address);
+    if (rejected != NULL && p->down_code == ERR_CONFLICT) {
+        p->rejected_id = rejected->node_id;
+        p->rejected_cluster = rejected->cluster_id;
+        snprintf(p->rejected_address, sizeof p->rejected_address, "%s", rejected->address);
     }
     snapshot_send_abort(p, "the connection was lost");
 }

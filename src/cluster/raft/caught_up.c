@@ -31,10 +31,10 @@ void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
 void caught_up_recheck(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
-    if (!state->learned && state->leader_commit_term == raft_current_term(&c->raft) &&
+    if (!state->knows_required_index && state->leader_commit_term == raft_current_term(&c->raft) &&
         log_cache_term(&c->log, state->leader_commit_index) == state->leader_commit_term) {
-        state->learned = true;
-        state->learned_index = state->leader_commit_index;
+        state->knows_required_index = true;
+        state->required_index = state->leader_commit_index;
     }
 }
 
@@ -43,17 +43,19 @@ void caught_up_recheck(struct cluster *c)
 void caught_up_as_leader(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
-    if (!state->learned) {
-        state->learned = true;
-        state->learned_index = c->applied;
+    /* If no earlier leader has told this node how far it must apply, it needs nothing more. */
+    if (!state->knows_required_index) {
+        state->knows_required_index = true;
+        state->required_index = c->applied;
     }
+    /* For measuring how stale the state is: as of now, it has every committed entry. */
     state->goal_index = c->applied;
     state->current_ms = state->goal_ms = now_ms(c);
 }
 
 /* Forgets the commit index that this node learned from a leader, so that it serves no local reads
  * until it has caught up again. */
-void caught_up_reset(struct cluster *c) { c->driver_state->learned = false; }
+void caught_up_reset(struct cluster *c) { c->driver_state->knows_required_index = false; }
 
 /* Returns the milliseconds since this node last knew that it had applied all committed entries. */
 uint64_t caught_up_age_ms(const struct cluster *c)
@@ -75,6 +77,6 @@ uint64_t caught_up_age_ms(const struct cluster *c)
  * applied the log up to that index. */
 bool has_caught_up(const struct cluster *c)
 {
-    return c->driver_state->learned && c->applied >= c->driver_state->learned_index &&
+    return c->driver_state->knows_required_index && c->applied >= c->driver_state->required_index &&
            !c->installing;
 }

@@ -1,4 +1,4 @@
-/* Batches the messages to followers that a commit does not need. This is called pacing.
+/* Sends entries less often, and in larger messages, to the slower followers. This is called pacing.
  *
  * A commit needs only the leader and the fastest half of the other voters. Sending each entry
  * separately to the remaining followers would waste CPU time and disk writes on both sides. They
@@ -8,7 +8,8 @@
  *
  * The fastest followers are those with the highest match index, and among equals those that reached
  * it first. A delayed message is usually sent together with a new entry. All followers then get
- * that entry at the same time, so a fast follower that has become slow is overtaken.
+ * that entry at the same time, and the order of their acknowledgments decides anew which of them
+ * are the fastest.
  *
  * To Raft, pacing looks like a network delay combined with larger messages.
  *

@@ -74,8 +74,10 @@ struct driver_state {
     bool notice_timer_on;
 
     /* caught_up.c */
-    bool learned; /* Since startup, a leader has announced a commit index from its own term. */
-    uint64_t learned_index;
+    /* This node must apply required_index before it serves local reads. That index is known once a
+     * leader has announced a commit index from its own term. */
+    bool knows_required_index;
+    uint64_t required_index;
     /* The latest commit index that a leader announced, and that leader's term. */
     uint64_t leader_commit_index, leader_commit_term;
     /* The latest monotonic time for which this node is known to be up to date: it has applied every

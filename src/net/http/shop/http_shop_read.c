@@ -261,7 +261,8 @@ static void open_counted(struct http_exchange *x,
 
 void shop_stream(struct http_exchange *x) { open_counted(x, http_stream_open); }
 
-/* Serves the compact seat map, with the access level that `seats` declares for guests. */
+/* Serves the compact seat map. The guest reads it at the access level that the command `seats`
+ * grants to guests. */
 void shop_map(struct http_exchange *x)
 {
     x->user.access = x->shop->command->guest->access;

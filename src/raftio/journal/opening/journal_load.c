@@ -281,8 +281,8 @@ static int rewrite_end(struct opening *o)
 static int clear_tail(struct opening *o)
 {
     struct log_writer *w = &o->j->log;
-    /* With an empty range, this rewrites only the block that contains the offset, with zeros after
-     * the offset. */
+    /* First rewrite the block that contains the offset, with zeros after the offset. Then fill the
+     * remaining blocks. */
     int rc = write_blocks(o, w->file, o->offset, o->offset, w->capacity);
     return rc != 0
                ? rc
