@@ -157,8 +157,8 @@ return {
         since = "0.3.0", response = "(RemovedEvent|More)[]",
         summary = "List the removed events that can be restored",
         example = "removed-events",
-        description = [[Lists the events that `remove-event --cancel-orders` removed in the last 7 days, by ID. An event
-            stays in the list until `restore-event` has restored all of it.]],
+        description = [[Lists the events that `remove-event --cancel-orders` removed in the last 7 days, sorted by ID.
+            An event stays in the list until `restore-event` has restored all of it.]],
         options = { { "after", "string", meta = "EVENT", help = "continue the list after this event" } },
         run = list,
     },

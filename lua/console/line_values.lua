@@ -18,9 +18,10 @@ local function expression_of(text)
     end
 end
 
---- Returns the words of a command line that are Lua expressions to evaluate, such as `$_.order`. `typed` is false if
---- the line comes from -c or a pipe. A leading $ may then be literal text, so a word counts as an expression only for
---- argument types, such as integers, whose values cannot start with $.
+--- Returns the words of a command line that are Lua expressions to evaluate, such as `$_.order`. `typed` is true if
+--- the user entered the line at the prompt, and false if it comes from -c or a pipe. In the second case, a leading $
+--- may be literal text. A word is then an expression only if it fills an argument that cannot start with $, such as an
+--- integer.
 local function expressions(words, typed)
     local found = {}
     for _, word in ipairs(words) do

@@ -219,7 +219,7 @@ end
 local user = types.with_short_form("table", types.record {
     { "password", rotating, required = 'env "SOME_VARIABLE"', show = false,
         help = "The password as plain text, or the hash that `usher config password` prints. With a list "
-            .. "of two, both are accepted, so that you can [rotate it](../guides/rotate.md#rotate-a-password)." },
+            .. "of two passwords, both work, so that you can [rotate them](../guides/rotate.md#rotate-a-password)." },
     { "access", types.choice("access level", { "public", "client", "operator", "admin" }), default = "client",
         show_default = true, help = "The user's access level. Each level includes the ones before it." },
     { "staff_role", types.choice("staff role", { "door", "cashier", "manager" }),

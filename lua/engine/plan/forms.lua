@@ -15,19 +15,20 @@ local HEAD_BYTES = 65536 -- Only this many leading bytes are examined to guess t
 local FORMS_HINT = "write a table with a header such as section,row,seat (--columns maps other names), a grid with one "
     .. "cell per seat, or lines such as A 1-24"
 
---- Detects the header and the column roles of a table or a grid. Returns nil if the lines are neither. `mapping` is the
---- parsed --columns option.
+--- Detects the header and the meaning of each column, in a table (which lists seats or rows) or in a grid (which has
+--- one cell per seat). Returns nil if the lines are neither. `mapping` is the parsed --columns option.
 local function find_layout(lines, mapping)
     local layout = columns.find_header(lines, mapping) or #mapping > 0 and columns.of_mapping(lines, mapping)
     if layout then
         grid.detect(lines, layout)
         return layout
     end
-    if grid.looks_typed(lines) then return nil end -- The lines are typed ranges such as "A 1-24".
+    if grid.has_seat_ranges(lines) then return nil end -- The lines are ranges of seats, such as "A 1-24".
     -- A header normally needs two known column names. A single name is enough if it is the name of the seat or label
     -- column, it is in the first line, and that line does not look like a row of a seat grid.
     local first = lines[1]
-    local may_be_header = lines[2] and first[#first] ~= "" and not table.concat(first):find "%d"
+    local may_be_header = lines[2] -- A header needs a line below it.
+        and first[#first] ~= "" and not table.concat(first):find "%d" -- A grid's row may have digits or end empty.
     layout = may_be_header and columns.of_header(first, mapping, 1)
     if layout and (layout.at.seat or layout.at.label) then return layout end
     return grid.infer(lines)
@@ -169,7 +170,7 @@ local function choose_sheets(url, options, mapping, notes)
     if options.sheet then return with_text end
     local plans, plan_names = {}, {}
     for _, each in ipairs(with_text) do
-        if #with_text == 1 or columns.find_header(each.lines, mapping) or grid.looks_typed(each.lines)
+        if #with_text == 1 or columns.find_header(each.lines, mapping) or grid.has_seat_ranges(each.lines)
             or grid.infer(each.lines) then
             plans[#plans + 1], plan_names[#plans + 1] = each, each.name
         end

@@ -95,7 +95,7 @@ end
 --- Returns whether the lines look like typed seat ranges, such as "A 1-24", rather than a grid with one cell per seat.
 ---@param lines PlanLine[]
 ---@return boolean
-function M.looks_typed(lines)
+function M.has_seat_ranges(lines)
     local typed, labels = false, 0
     for i = 1, math.min(#lines, SAMPLE_LINES) do
         local line = lines[i]

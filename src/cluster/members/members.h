@@ -78,8 +78,8 @@ struct member_op {
 /* Reads the membership record from the store, including this leader's uncommitted changes. If there
  * is no record, *op is idle. */
 void member_load(const struct cluster *c, struct member_op *op);
-/* Proposes `op` as the new membership record. Returns the errors of cluster_batch_open(), such as
- * ERR_BUSY, after which the caller should try again. */
+/* Proposes `op` as the new membership record. Returns 0 or an error of
+ * cluster_batch_open(). If that error is ERR_BUSY, the caller should try again later. */
 int member_save(struct cluster *c, const struct member_op *op);
 /* Returns the recorded result of the change with this ID, or NULL if there is none. */
 const struct member_result *member_result_of(const struct member_op *op, uint64_t id);

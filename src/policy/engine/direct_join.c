@@ -214,10 +214,14 @@ static void put_entry(lua_State *L, struct buf *out)
     }
 }
 
-/* Appends the visitor's number, group and slot, with `separator` after each. */
+/* Appends three numbers, with `separator` after each: the entry's number in the list, its group,
+ * and its number within that group. */
 static void put_receipt_numbers(struct buf *out, const struct join *j, uint8_t separator)
 {
-    const int64_t numbers[] = { j->number, 1, j->has_draw ? 0 : j->number };
+    /* The fast path runs only if every visitor is in group 1. A visitor who joins after the draw
+     * gets no number within the group. */
+    const int64_t group = 1, number_in_group = j->has_draw ? 0 : j->number;
+    const int64_t numbers[] = { j->number, group, number_in_group };
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         json_put_int(out, numbers[i]);
         buf_put_u8(out, separator);

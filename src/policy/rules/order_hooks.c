@@ -96,8 +96,8 @@ static void call_hook(lua_State *L, int order, int removed, int other)
     rules_call_nested(L, lua_gettop(L) - function, 0, &p->rule_state.hook_depth);
 }
 
-/* Pushes the function that the nth plugin with this hook has registered for it. `turn` is n,
- * counted from 1. */
+/* Pushes one plugin's function for `hook`. The plugins that have this hook are numbered from 1, and
+ * `turn` is the plugin's number. */
 static void push_plugin_hook(lua_State *L, enum hook hook, size_t turn)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->plugins.hooks[hook]);

@@ -253,22 +253,25 @@ static int tx_orders(lua_State *L)
  * the position in that page. */
 static int next_order(lua_State *L)
 {
-    lua_Integer at = lua_tointeger(L, lua_upvalueindex(4)) + 1;
-    if (lua_rawgeti(L, lua_upvalueindex(3), at) == LUA_TNIL && at > EACH_PAGE) {
+    enum { TX = 1, FILTER, PAGE, POSITION };
+    lua_Integer at = lua_tointeger(L, lua_upvalueindex(POSITION)) + 1;
+    if (lua_rawgeti(L, lua_upvalueindex(PAGE), at) == LUA_TNIL && at > EACH_PAGE) {
+        /* A full page has ended. Read the next one with tx:orders(filter), after setting
+         * filter.after to the last order of this page. */
         lua_pushcfunction(L, tx_orders);
-        lua_pushvalue(L, lua_upvalueindex(1));
-        lua_pushvalue(L, lua_upvalueindex(2));
-        (void)lua_rawgeti(L, lua_upvalueindex(3), at - 1);
+        lua_pushvalue(L, lua_upvalueindex(TX));
+        lua_pushvalue(L, lua_upvalueindex(FILTER));
+        (void)lua_rawgeti(L, lua_upvalueindex(PAGE), at - 1);
         vm_push_span(L, order_id(object_order(L, -1)));
         lua_setfield(L, -3, "after");
         lua_pop(L, 1);
         lua_call(L, 2, 1);
-        lua_copy(L, -1, lua_upvalueindex(3));
+        lua_copy(L, -1, lua_upvalueindex(PAGE));
         at = 1;
         (void)lua_rawgeti(L, -1, at);
     }
     lua_pushinteger(L, at);
-    lua_replace(L, lua_upvalueindex(4));
+    lua_replace(L, lua_upvalueindex(POSITION));
     return 1;
 }
 

@@ -148,12 +148,15 @@ static struct span push_encoded(lua_State *L, int index, enum order_field tag)
     if (is_nothing(L, index)) {
         return SPAN_EMPTY;
     }
-    /* A field with several records is encoded into the scratch buffer, and pushed below. */
-    if (def->shape != SHAPE_ROW) {
+    /* In both branches, the encoding replaces the copy of the value on top of the stack. */
+    struct span value;
+    if (def->shape == SHAPE_ROW) {
+        value = encode_row(L, tag);
+    } else {
         encode_rows(L, index, tag, places_tickets(o->places, o->places_count));
         lua_settop(L, top + 1);
+        value = replace_with_scratch(L);
     }
-    struct span value = def->shape == SHAPE_ROW ? encode_row(L, tag) : replace_with_scratch(L);
     if (value.len > FIELD_BYTES_MAX) {
         vm_rejectf(L, ERR_TOOBIG, "%s: %zu bytes exceed the limit of %d", def->name, value.len,
                    FIELD_BYTES_MAX);
