@@ -25,6 +25,16 @@ local function pass_seconds(h, seconds)
     for _ = 1, seconds do h:pass "1s" end
 end
 
+describe("a plugin's own `join`", function()
+    it("runs instead of the built-in command", function()
+        local h = house "rate = 6"
+        h:install { ["plugin.lua"] = [[return plugin { name = "club", version = "1.0.0", commands = {
+            command { name = "join", args = { { "name", "string" } }, run = function() return { own = true } end },
+        } }]] }
+        h:grants("join ann", { own = true })
+    end)
+end)
+
 describe("the waiting room's order", function()
     it("gives everyone a different position, by group, with late visitors behind the draw", function()
         local h = house('rate = 6, group = function(_, _, customer) return customer:find "0$" and 1 or 3 end',

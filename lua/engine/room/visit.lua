@@ -88,7 +88,8 @@ local function describe(tx, visit, claims)
         if is_called then flow.claim(tx, visit, position) end
     end
     local out = { event = visit.id, customer = visit.customer, status = "waiting", number = visitor.number,
-        position = position, token = M.token(tx, visit.id, visitor, room.commitment) }
+        group = visitor.group, slot = visitor.slot, head = visitor.head, position = position,
+        token = M.token(tx, visit.id, visitor, room.commitment) }
     if visitor.until_ms then
         out.status, out.until_ms = visitor.until_ms > tx.now and "admitted" or "over", visitor.until_ms
     elseif not position then

@@ -23,6 +23,7 @@
 #include "policy/vm/vm_values.h"
 
 #define JOINED_MAX      5000000 /* The same limit as in visit.lua. */
+#define GROUP           1       /* The fast path runs only if every visitor is in this group. */
 #define HASH_DIGITS     (SHA256_HEX_BYTES - 1)
 #define SIGNATURE_BYTES 16
 /* Enough for any key, record or token in this file, because IDs have at most ID_BYTES_MAX bytes. */
@@ -161,8 +162,8 @@ static bool read_call(lua_State *L, struct join *j)
 {
     struct policy *p = vm_of(L);
     const struct call *call = p->call;
-    if (strcmp(call->def->name, "join") != 0 || !shortcuts_allowed(p) ||
-        !command_is_unmodified(L, "join")) {
+    if (strcmp(call->def->name, "join") != 0 || call->def->plugin != NULL ||
+        !shortcuts_allowed(p) || !command_is_unmodified(L, "join")) {
         return false;
     }
     j->event = store_event(p->store, call_value(call, "event")->text);
@@ -214,14 +215,14 @@ static void put_entry(lua_State *L, struct buf *out)
     }
 }
 
+/* Returns the entry's number within its group, or 0 if the visitor joins after the draw. */
+static int64_t number_in_group(const struct join *j) { return j->has_draw ? 0 : j->number; }
+
 /* Appends three numbers, with `separator` after each: the entry's number in the list, its group,
  * and its number within that group. */
 static void put_receipt_numbers(struct buf *out, const struct join *j, uint8_t separator)
 {
-    /* The fast path runs only if every visitor is in group 1. A visitor who joins after the draw
-     * gets no number within the group. */
-    const int64_t group = 1, number_in_group = j->has_draw ? 0 : j->number;
-    const int64_t numbers[] = { j->number, group, number_in_group };
+    const int64_t numbers[] = { j->number, GROUP, number_in_group(j) };
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         json_put_int(out, numbers[i]);
         buf_put_u8(out, separator);
@@ -302,12 +303,15 @@ static void respond(lua_State *L, const struct join *j)
     }
     json_field_string(out, "customer", j->customer);
     json_field_string(out, "event", j->event->id);
+    json_field_int(out, "group", GROUP);
+    json_field_string(out, "head", span_make(j->head, HASH_DIGITS));
     json_field_int(out, "number", j->number);
     if (j->has_draw) {
         json_field_int(out, "position", j->number);
     } else {
         json_field_int(out, "opens", j->opens);
     }
+    json_field_int(out, "slot", number_in_group(j));
     json_field_string(out, "status", span_of(j->has_draw ? "waiting" : "joined"));
     put_token(L, out, j);
     json_field_int(out, "index", (int64_t)vm_response_index(p));

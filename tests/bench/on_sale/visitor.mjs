@@ -3,9 +3,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Browser, bodyOf, count, recordSince, sharing, timed } from "./browser.mjs";
 import { positionsOf } from "./draw.mjs";
 
-/** Returns the hash of the list up to the visitor's entry, which is the fourth field of the token. */
-const headOf = (place) => place.token?.split(".")[3];
-
 // The shares of visitors who depart from the usual course, each at most once.
 const ABSENT = 0.04; // They do not claim their turn in time, and join again.
 const ABANDONING = 0.04; // They let their hold and their pass expire, and join again.
@@ -59,7 +56,7 @@ export class Visitor {
         this.state = "joining";
         const place = bodyOf(await timed("join", () => this.browser.post("/shop/join", { event: "1" })));
         if (place.number === this.receipt?.number) return place;
-        this.receipt = { visitor: this.id, number: place.number, head: headOf(place) };
+        this.receipt = { visitor: this.id, number: place.number, head: place.head };
         if (evidence.receipts.push(this.receipt) % TOKEN_EVERY === 1) this.receipt.token = place.token;
         if (place.status === "admitted") this.#recordPlace(place, place.number);
         return place;
@@ -68,13 +65,13 @@ export class Visitor {
     #recordPlace(place, computed) {
         evidence.places.push({ visitor: this.id, number: this.receipt.number, computed, at: Date.now(), status: place.status,
             number_now: place.number, position: place.position, missed: place.missed });
-        this.receipt.head_now = headOf(place);
+        this.receipt.head_now = place.head;
     }
 
     /** Asks the node for the head of the visitor's entry again, unless the published list of `size` entries has it. */
     async rereadHead(size) {
         if (!(this.receipt?.number > size)) return;
-        this.receipt.head_now = headOf(bodyOf(await this.browser.post("/shop/place", { event: "1" })));
+        this.receipt.head_now = bodyOf(await this.browser.post("/shop/place", { event: "1" })).head;
     }
 
     /** Asks for the visitor's place, which claims the turn if it has been called. */
