@@ -558,17 +558,15 @@ static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
         case JSON_DONE: return true;
         case JSON_KEY: lua_pushlstring(L, s->text.data, s->text.len); break;
         case JSON_LIST:
-        case JSON_OBJECT: {
-            /* The outermost value is usually a small record, and growing a table is slow. */
-            int expected = depth == 0 ? 8 : 0;
-            lua_createtable(L, token == JSON_LIST ? expected : 0,
-                            token == JSON_LIST ? 0 : expected);
+        case JSON_OBJECT:
+            /* The outermost object is usually a small record, and growing a table is slow. Lists
+             * get no spare room, because that would change `#` for a list with nulls. */
+            lua_createtable(L, 0, depth == 0 && token == JSON_OBJECT ? 8 : 0);
             next[s->depth] = token == JSON_LIST;
             if (token == JSON_LIST) {
                 lua_json_mark_list(L);
             }
             break;
-        }
         case JSON_LIST_END:
         case JSON_OBJECT_END: store_value(L, s->depth, &next[s->depth]); break;
         default:

@@ -350,6 +350,7 @@ static void test_plain_length(void **state)
 static void test_sizes_around_the_limits(void **state)
 {
     (void)state;
+    run("assert(#json.decode('[1,null,null,4]') == 1)"); /* Released programs see this length. */
     run("for n = 1010, 1030 do\n"
         "  local text = '\\n' .. ('a'):rep(n)\n"
         "  assert(json.decode(json.encode(text)) == text)\n"
