@@ -43,6 +43,7 @@ local function read_quoted(text, at)
 end
 
 --- Splits CSV text into at most `most` rows. Each row is a list of cells, and `row.text` is the row's first line.
+--- `row.damaged` is true if the row seems to have a stray quote.
 local function read_rows(text, separator, most)
     local rows, at = {}, 1
     while at <= #text and #rows < most do
@@ -52,8 +53,10 @@ local function read_rows(text, separator, most)
             local quoted, after
             if start then quoted, after = read_quoted(text, start) end
             -- If a multi-line cell has text after its closing quote, a stray quote has probably merged several rows.
-            row.damaged = row.damaged or after and not text:find("^ *%f[\0\n" .. separator .. "]", after)
-                and quoted and quoted:find "\n"
+            if after and quoted and quoted:find "\n" then
+                local following = text:match("^ *(.?)", after)
+                if following ~= "" and following ~= "\n" and following ~= separator then row.damaged = true end
+            end
             local rest, stop, next_at = text:match("^([^\n" .. separator .. "]*)(.?)()", after or at)
             row[#row + 1], at = trim((quoted or "") .. rest), next_at
         until stop ~= separator

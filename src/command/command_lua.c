@@ -458,9 +458,9 @@ static void read_guest_route(lua_State *L, int t, struct command_def *def)
 }
 
 /* Reads the `guest` table at stack index `t`, which declares what shop guests may do with the
- * command. If a stored policy has its own copy of a built-in command, the copy gets the built-in
- * `guest` table, marked `inherited`. An inherited table is not checked against the copy's
- * arguments, because a stored policy must always load. */
+ * command. The table must match the command's arguments, unless it is marked `inherited`. That mark
+ * means that a stored policy has an older copy of a built-in command and was given the built-in
+ * table. The older copy may have other arguments, but a stored policy must always load. */
 static void read_guest(lua_State *L, int t, struct command_def *def)
 {
     static const char *const keys[] = { "args",   "customer",      "order",     "contact",

@@ -366,7 +366,7 @@ local function read_ods_row(book, sheet, next_event, number, repeats, hidden)
             local text = read_ods_cell(next_event, attributes)
             if text ~= "" and element == "table-cell" and sheet then
                 if column + count - 1 > COLUMNS_MAX then zip.damaged("a line has more than %d cells", COLUMNS_MAX) end
-                for at = column, column + count - 1 do cells[#cells + 1] = { at, text } end
+                for at = column, column + count - 1 do cells[#cells + 1] = { column = at, text = text } end
                 local height = positive(attributes["number-rows-spanned"], 1, LINES_MAX)
                 if height > 1 then
                     table.insert(sheet.merges, { column = column, top = number, bottom = number + height - 1 })
@@ -377,10 +377,11 @@ local function read_ods_row(book, sheet, next_event, number, repeats, hidden)
             break
         end
     end
-    if #cells * repeats > M.CELLS_MAX then book:count(#cells * repeats) end -- Rejects the workbook before the loop.
+    -- Counting too many cells raises the error for that limit. Do so now, instead of after copying the row many times.
+    if #cells * repeats > M.CELLS_MAX then book:count(#cells * repeats) end
     if #cells == 0 then return end
     for line = number, number + repeats - 1 do
-        for _, cell in ipairs(cells) do book:set(sheet, line, cell[1], cell[2], hidden) end -- { column, text }
+        for _, cell in ipairs(cells) do book:set(sheet, line, cell.column, cell.text, hidden) end
     end
 end
 

@@ -34,7 +34,8 @@ end
 ---@return boolean
 function M.is_drawn(room) return room.draw ~= nil and not room.fixed_index end
 
---- Returns the draw for the visitors who have joined so far, without its seed.
+--- Returns the public description of a draw among the visitors who have joined so far: their number, their groups and
+--- the hash of their list. The seed is added later, when it is revealed.
 ---@param list RoomList
 ---@return Draw
 function M.draw_of(list)

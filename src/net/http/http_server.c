@@ -165,7 +165,8 @@ void http_close(struct http *h, void (*cb)(void *arg), void *arg)
     h->cb = cb;
     h->arg = arg;
     h->o.env->ops->timer_free(h->sweep);
-    paging_drop(h, UINT64_MAX); /* At that time, every cached page has expired. */
+    /* Free all cached pages, by passing a current time at which all have expired. */
+    paging_drop(h, UINT64_MAX);
     for (struct http_conn *c = h->conns; c != NULL; c = c->next) {
         http_conn_kill(c);
     }

@@ -25,7 +25,7 @@ void batches_free(struct batches *b);
  * more entries. */
 void batch_run(struct service *s);
 /* Releases the responses that were waiting for the log entry at `index`, so that they are sent.
- * This node proposed that entry, and it has just committed. */
+ * Call this when an entry that this node proposed has been committed. */
 void batch_committed(struct service *s, uint64_t index);
 /* Handles a loss of leadership: this node will not commit the entries from index `first` onward. */
 void batch_undone(struct service *s, uint64_t first);

@@ -72,7 +72,8 @@ bool ip_range_parse(struct span text, struct ip_range *out)
 bool ip_range_contains(const struct ip_range *range, const uint8_t address[16])
 {
     unsigned bytes = range->bits / 8, extra_bits = range->bits % 8;
-    /* A range with a prefix of less than 96 bits is an IPv6 range. */
+    /* IPv4 ranges are stored as IPv6 ranges behind a fixed prefix of 96 bits. A shorter prefix
+     * therefore belongs to a real IPv6 range, which contains no IPv4 address. */
     if (ip_is_v4(address) && bytes < V4_PREFIX_BYTES) {
         return false;
     }

@@ -235,8 +235,8 @@ static void on_order_read(struct http_exchange *x, const struct answer *a)
         respond_error(x, 0, ERR_CONFLICT, "", "this is possible only while the order is held");
     } else {
         x->user.guest = owner->customer;
+        /* Parse the request again, because reading the order has overwritten x->args. */
         if (parse_request(x)) {
-            /* Parse the request again, because reading the order has overwritten x->args. */
             submit_command(x);
         }
     }

@@ -218,8 +218,8 @@ static void quote_without_new_codes(lua_State *L, int order, struct places *seat
 }
 
 /* Applies the request's discount codes to the price of the hold `id`. If the price changes, the
- * "reseat" hooks run, because policies count code uses there. If `rules` is true, the "reseat"
- * rules, in which policies check codes, run too. [-0, +n] */
+ * "reseat" hooks run, because a policy counts in them how often a code was used. A policy checks
+ * codes in its "reseat" rules, which run only if the last parameter is true. [-0, +n] */
 static void reprice_hold(lua_State *L, struct span id, struct ask *ask, struct places *seats,
                          bool rules)
 {
