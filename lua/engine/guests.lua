@@ -75,7 +75,8 @@ end
 ---@param req table
 ---@param command table The command's definition, which has `guest`.
 ---@param customer string The guest's customer ID, or "" if it is unknown.
----@param share? string The guest's address and its limit, if the profile sets `web.guests`.
+---@param share? string The guest's network and how many unpaid seats it may have, encoded as text for
+--- engine/guest_share.lua. It is nil unless the profile sets `web.guests`.
 function M.run(tx, req, command, customer, share)
     local declaration = command.guest
     local order = argument(req, declaration.order)
@@ -84,6 +85,7 @@ function M.run(tx, req, command, customer, share)
     -- Required questions must be answered when the guest books the hold or sends contact details. Sending contact
     -- details counts because, with an external checkout, it is the guest's last request before paying.
     local completes = order and order.status == "held" and (declaration.books or declaration.contact)
+    -- To enforce the network's seat limit, compare the guest's orders before and after the command.
     local before = share and guest_share.before(tx, req, command, customer, share) -- For the limit per IP address.
     local response, message, code = command.run(tx, req) -- `message` is nil on success.
     if before and message == nil then guest_share.enforce(tx, req, command, before, response) end

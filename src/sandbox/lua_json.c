@@ -681,6 +681,7 @@ static int l_encode(lua_State *L)
     luaL_checkany(L, 1);
     bool is_cjson = read_settings(L, 2, &settings);
     lua_settop(L, 1);
+    /* The buffer is a userdata, so that the garbage collector frees it after an error. */
     struct buf *out = lua_newuserdatauv(L, sizeof *out, 0);
     buf_init(out);
     if (luaL_newmetatable(L, "usher.json.buf")) {
@@ -688,10 +689,10 @@ static int l_encode(lua_State *L)
         lua_setfield(L, -2, "__gc");
     }
     lua_setmetatable(L, -2);
-    void *const *other = lua_touserdata(L, lua_upvalueindex(1));
-    lua_json_other_cb cb = NULL;
-    memcpy(&cb, other, sizeof cb);
-    encode_root(L, 1, out, cb, is_cjson ? &settings : NULL);
+    /* The upvalue holds the bytes of a pointer to the function that encodes userdata. */
+    lua_json_other_cb encode_userdata = NULL;
+    memcpy(&encode_userdata, lua_touserdata(L, lua_upvalueindex(1)), sizeof encode_userdata);
+    encode_root(L, 1, out, encode_userdata, is_cjson ? &settings : NULL);
     lua_pushlstring(L, (const char *)out->data, out->len);
     buf_free(out);
     return 1;

@@ -147,7 +147,8 @@ function M.classify(text)
     if text:find ":$" then return "section", name end
     local is_sentence = count > 6 or count > 2 and name:find "[%.!]$"
     if COMMENT[first] or is_sentence then return "comment", name end
-    -- A single word such as "Stage" or "Row" labels the drawing. "Rang" is also German for a balcony.
+    -- A line with a single word such as "Stage" or "Row" is only a caption. The French word for a row, "Rang", is an
+    -- exception, because in German it names a balcony section.
     local is_caption = STAGE[first] or M.ROW[first] and first ~= "rang"
     if count == 1 and is_caption and not name:find "%d" then return "comment", name end
     -- The line is a row with unreadable seats if it has a range such as "1-12", a question mark, a spreadsheet error

@@ -107,9 +107,9 @@ static void count_sibling(void *arg, const char *other)
     }
 }
 
-/* Removes the oldest backups until f->keep remain. Only files whose names differ from the new
- * backup's in digits alone are counted. This runs after the new backup is durable, and a failure is
- * only logged. */
+/* Removes the oldest backups until f->keep remain. A file counts as a backup if it has the
+ * same name as the new backup, apart from the digits. This runs after the new backup is durable,
+ * and a failure is only logged. */
 static void remove_oldest(const struct backup_file *f)
 {
     struct env *env = f->c->env;

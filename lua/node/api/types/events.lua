@@ -100,7 +100,7 @@ object("SeatMapping", "How the taken seats of one chart map to another.", {
     { "lost", "MappedSeat[]", "Seats that the new chart lacks." },
 })
 
-object("MappedSeat", "A taken seat that a change of chart affects.", {
+object("MappedSeat", "A taken (not free) seat that is affected when its event gets another chart.", {
     { "seat", "string", "The label in the old chart." },
     { "to?", "string", "The label in the new chart." },
     { "order?", "string", "The order that has the seat. Omitted for a blocked seat." },

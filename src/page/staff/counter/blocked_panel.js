@@ -20,12 +20,13 @@ export function blockedPanel(desk, { seats }) {
     const releaseSlot = h("div", { class: "stack" }); // For the button that releases house seats on all dates.
     const { event, attributes } = desk.event, count = seats.length;
     /** Returns a button action that unblocks the selected seats with `command`. @param {string} command */
-    const unblock = (command) => async () => {
+    const freeSeatsWith = (command) => async () => {
         await runCommand(command, { event, seats });
         desk.set({ kind: "start" });
         desk.announce(t("unblocked", { seats: seats.join(", ") }));
     };
     /** Lists the selected seats, and shows when each house seat (a seat set aside for the venue's guests) goes on sale.
+     * If the selection has house seats, also offers to release them on all dates of the production.
      * @param {{ seat: string, release_at?: number }[]} houseSeats The event's house seats. */
     function draw(houseSeats) {
         const releaseTimes = new Map(houseSeats.map((one) => [one.seat, one.release_at]));
@@ -33,16 +34,17 @@ export function blockedPanel(desk, { seats }) {
             && h("small", null, t("house-until", { time: shortTime(releaseTimes.get(label) ?? 0) })))));
         const mayRelease = attributes.production && seats.some((label) => releaseTimes.has(label))
             && can("release-house-seats");
-        fill(releaseSlot, mayRelease
-            ? actionButton({ id: "release-run" }, t("release-run"), errorSlot, unblock("usher:release-house-seats")) : null);
+        const releaseOnAllDates = freeSeatsWith("usher:release-house-seats");
+        fill(releaseSlot,
+            mayRelease ? actionButton({ id: "release-run" }, t("release-run"), errorSlot, releaseOnAllDates) : null);
     }
     draw([]);
     void runCommand("usher:house-seats", { event }).then(draw, () => {});
     return h("div", { class: "stack" }, h("h2", null, t("blocked-seats", { count })), list, errorSlot,
         desk.hasLedger && h("button", { class: "primary large", id: "sell-blocked",
             onclick: () => desk.set({ kind: "sale", seats, places: new Map(), unblock: true }) }, t("sell-blocked")),
-        can("unblock") && actionButton({ id: "unblock" }, t("unblock", { count }), errorSlot, unblock("unblock")),
-            releaseSlot);
+        can("unblock") && actionButton({ id: "unblock" }, t("unblock", { count }), errorSlot, freeSeatsWith("unblock")),
+        releaseSlot);
 }
 
 /** Returns the message that confirms that seats were set aside for the venue's own guests (house seats). It shows the
