@@ -151,3 +151,38 @@ exports.late = async ({ buyer, open, command }) => {
     await second.getByRole("button", { name: "Join the waiting list" }).click();
     await second.getByRole("heading", { name: "You are number 1 on the waiting list" }).waitFor();
 };
+
+exports.plugin = async ({ buyer, open, command }) => {
+    const run = checked(command), event = "friendly";
+    await run("add-event", { id: event, chart: [{ row: "A", seats: 20, section: "lower" }], currency: "EUR",
+        attributes: { title: "The Friendly", start: startIn(30), club: true } });
+    await run("set-waiting-room", { event, pause: true });
+
+    /** @type {Page} */
+    const page = await buyer();
+    const form = page.getByRole("form", { name: "Club members" }), travel = shows(page, "Tram 4 goes to The Friendly.");
+    const join = page.getByRole("button", { name: "Join the queue" }), rejection = shows(page, "Please enter your card first.");
+    await hurry(page);
+    await rewrite(page, "waiting-room", () => {});
+    await open(page, `/events/${event}`);
+    await travel.waitFor();
+    await join.click();
+    await rejection.waitFor();
+    await inspect(page, "room-plugin");
+
+    // A poll renders the room again, which must keep the typed text and the focus.
+    await form.getByLabel("Card number").fill("18");
+    for (let i = 0; i < 2; i++) await page.waitForResponse(/usher:waiting-room/);
+    await page.keyboard.press("Enter");
+    await form.getByRole("alert").getByText("We do not know this card.").waitFor();
+    await page.keyboard.type("92\n");
+    await form.getByText("Your card is valid.").waitFor();
+    await rejection.waitFor({ state: "detached" });
+
+    await join.click();
+    await page.getByRole("heading", { name: "Your position is 1" }).waitFor();
+    for (const part of [form, travel]) await part.waitFor({ state: "hidden" });
+    await run("set-waiting-room", { event, resume: true });
+    await page.getByRole("gridcell").first().waitFor();
+    for (const part of [form, travel]) await part.waitFor();
+};

@@ -75,8 +75,9 @@ export class RoomView {
             await checked;
             if (!wasTyped || hasUsableCode()) await join();
         } });
-        this.#form = h("div", { class: "stack" }, forPresale && h("p", null, translate("room-code")), codeField, this.#error,
-            this.#button, forms);
+        // A submitted form or code may be what a rule required for joining, so it clears that rule's message.
+        this.#form = h("div", { class: "stack", onsubmit: () => this.showError("") },
+            forPresale && h("p", null, translate("room-code")), codeField, this.#error, this.#button, forms);
         this.element = h("div", { class: "room stack" }, heading(event, performance), orders.map(orderNote),
             h("section", { class: "card stack", "aria-labelledby": "room-title" }, this.#title, this.#countdown, this.#facts,
                 this.#form), this.#proof.element, this.#stock, this.#rules);
