@@ -14,7 +14,7 @@ local M = {}
 ---@field timeout_ms integer
 ---@field max_body integer In bytes.
 ---@field rate integer Requests per minute from one address, or 0 for no limit.
----@field priority boolean Whether a full node serves the route to everyone.
+---@field priority boolean Whether an overloaded node serves the route to everyone.
 ---@field run function
 
 local METHODS = { "GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS" }

@@ -66,8 +66,8 @@ function PluginContext:keys(prefix, after) end
 --- 64 KiB.
 ---@field rate? integer The requests per minute from one address. The default is 600 for `public` and `guest`, and
 --- otherwise unlimited.
----@field priority? boolean Whether a [full node](../guides/overload.md) serves the route to everyone, and not only to
---- buyers and staff. The default is false, except in a payment plugin.
+---@field priority? boolean Whether an [overloaded node](../guides/overload.md) serves the route to everyone, and not
+--- only to buyers and staff. The default is false, except in a payment plugin.
 
 --- A request to a route.
 ---@class RouteRequest

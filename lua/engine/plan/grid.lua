@@ -236,8 +236,9 @@ local function check_sequence(entries, line, notes)
         elseif tonumber(a.number or "") and tonumber(b.number or "") then
             local distance = math.abs(tonumber(b.number) - tonumber(a.number))
             step = step or math.min(distance, 2) -- The first two seats show whether the numbers rise by 1 or by 2.
-            -- If they differ by 2 across an aisle, a seat may be missing there, so that is reported too.
-            if distance > step or i == 2 and entries[i].aisle_before and distance == 2 then
+            -- An aisle between the first two seats makes a step of 2 doubtful, because a seat may be missing there.
+            local is_step_doubtful = i == 2 and entries[i].aisle_before and distance == 2
+            if distance > step or is_step_doubtful then
                 notes:note(line, entries[i].column, "the seat numbers jump from %s to %s", a.number, b.number)
             end
         end

@@ -29,13 +29,12 @@ function M.record(tx, event, previous)
     local key = content.start_change_key(event.id)
     local earlier = tx:get(key)
     local change = { event = event.id, index = tx.index, changed_at = tx.now, known_before = tx.index }
-    -- `known_start` is the start time that the buyers know. It stays nil if the job for an earlier change is half done,
-    -- because only some buyers have been told.
+    -- Record which start time (`known_start`) was told to everyone who booked before the log index `known_before`.
     if not earlier or earlier.done then
         change.known_start = previous
-    elseif not earlier.after then
+    elseif not earlier.after then -- The job for the earlier change has not visited any order yet.
         change.known_start, change.known_before = earlier.known_start, earlier.known_before
-    end
+    end -- Otherwise that job is half done, so there is no start time that all buyers know.
     tx:set(key, change)
     tx:enqueue("rescheduled", { event = event.id }, { delay = DELAY_MS })
 end

@@ -423,7 +423,8 @@ static int64_t call_price(lua_State *L, int ask, const struct ruleset *set,
     return ticket_price;
 }
 
-/* Returns the price that the policy and the plugins set for place `i`, multiplied by its count. */
+/* Returns the price of element `i` of `all`, which is a seat or several tickets for a standing
+ * area. That is the ticket price from the policy and the plugins, times the number of tickets. */
 static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
                            const struct places *all, uint32_t i)
 {

@@ -200,8 +200,9 @@ static void score_block(struct search *s)
     lua_rawseti(L, s->scored, (lua_Integer)lua_rawlen(L, s->scored) + 1);
 }
 
-/* Evaluates the current candidate block of seats, or only scores it if the search has a score
- * function. Returns true if the search is over. */
+/* Tries the current candidate block of seats. If the search has a score function, this records the
+ * block's score for later. Otherwise it checks the block against the rules, and the search ends if
+ * they allow it. Returns true if the search is over. */
 bool best_try(struct search *s)
 {
     if (s->tried >= s->tries_max) {

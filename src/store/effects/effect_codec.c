@@ -234,7 +234,7 @@ static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
     uint64_t head = reader_varint(r);
     uint64_t count = head >> 3;
     unsigned types = head & 3;
-    bool prices = (head & 4) != 0, any_price = false, any_type = types != TYPES_NUMBER;
+    bool prices = (head & 4) != 0, any_price = false, any_type_number = false;
     if (r->failed || types > TYPES_NUMBER || count == 0 || count > CHART_SEATS_MAX ||
         count > reader_left(r) / 2) { /* A place takes at least 2 bytes. */
         r->failed = true;
@@ -256,11 +256,12 @@ static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
             texts[i] = reader_bytes(r);
         } else if (types == TYPES_NUMBER) {
             places[i].type = (uint32_t)get_at_most(r, UINT32_MAX);
-            any_type |= places[i].type != 0;
+            any_type_number |= places[i].type != 0;
         }
     }
-    /* The encoder announces prices or type numbers only if at least one of them is not 0. */
-    if (prices != any_price || !any_type) {
+    /* The encoder sets the header's flag for prices, or for type numbers, only if at least one of
+     * them is not 0. */
+    if (prices != any_price || (types == TYPES_NUMBER) != any_type_number) {
         r->failed = true;
     }
     f->places = places;

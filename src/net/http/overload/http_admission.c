@@ -1,4 +1,4 @@
-/* Decides which requests a full node rejects, before any command or plugin runs for them.
+/* Decides which requests an overloaded node rejects, before any command or plugin runs for them.
  *
  * Staff, buyers and the routes of payment providers are always served. Every other request has a
  * load level from which it is rejected, which depends on its path.

@@ -1,7 +1,8 @@
 /* Protects buyers when a node is full (docs/guides/overload.md).
  *
  * http_capacity.c measures the load and closes connections to make room. http_admission.c decides
- * which requests a full node rejects. http_waiting_page.c writes the page that visitors then see.
+ * which requests an overloaded node rejects. http_waiting_page.c writes the page that visitors then
+ * see.
  */
 #ifndef USHER_NET_HTTP_OVERLOAD_H
 #define USHER_NET_HTTP_OVERLOAD_H

@@ -1,6 +1,6 @@
-/* Writes the page that newcomers get from a full node. The page is one small response: it loads no
- * file, and it reloads itself even without JavaScript. Browsers do not refresh a URL that has a
- * fragment, so a script does that.
+/* Writes the page that newcomers get from an overloaded node. The page is one small response: it
+ * loads no file, and it reloads itself even without JavaScript. Browsers do not refresh a URL that
+ * has a fragment, so a script does that.
  *
  * Its status is 429 and not 503, because proxies treat a 503 as a failure of the node, and would
  * then stop sending it the requests of buyers too. */
