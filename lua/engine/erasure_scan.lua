@@ -135,8 +135,9 @@ local function remove_mentions(scan, order, metadata)
     end
 end
 
---- Erases listed people from one order. If its buyer is on the scan's list, all the buyer's orders are anonymized. If
---- the order itself is listed, only that order is. Otherwise any listed email addresses are removed from its data.
+--- Checks one order against the scan's list of things to erase, and erases what matches. A listed buyer loses the
+--- personal data in all their orders, and a listed order loses its own. Otherwise, any listed email addresses are
+--- removed from the order's data.
 local function visit_order(scan, order)
     local tx, since, metadata = scan.tx, order.first_held_at, metadata_of(order)
     local address = address_of(order, metadata)

@@ -15,7 +15,7 @@ local M = {}
 ---@class GuestScope
 ---@field network string
 ---@field event Event
----@field limit integer The most places that the network may have.
+---@field limit integer The maximum number of places that the network may have.
 
 local function key_of(scope, name) return records.key(scope.network, scope.event, "clock", name) end
 local function read(tx, scope, name) return records.read_clock(tx, tx:get(key_of(scope, name))) end

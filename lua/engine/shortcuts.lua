@@ -9,9 +9,10 @@ local M = {}
 --- Conditions under which a rule certainly allows a new order at one event. An omitted field sets no limit.
 ---@class Bounds
 ---@field size_min? integer The fewest places in the order.
----@field size_max? integer The most places in the order.
----@field customer_max? integer The most places that the customer has at the event, including the order's.
----@field held_max? integer The most places that the customer holds, including the order's. It applies only to holds.
+---@field size_max? integer The maximum number of places in the order.
+---@field customer_max? integer The maximum number of places that the customer has at the event, including the order's.
+---@field held_max? integer The maximum number of places that the customer holds, including the order's. It applies
+--- only to holds.
 ---@field untyped? true No place has a ticket type.
 
 ---@type table<function, Bounds>

@@ -281,13 +281,14 @@ local function try_entry(tx, event, round, work, wait)
 end
 
 -- Serving a long waiting list takes several transactions, which together are called a round. Returns the stored
--- progress of the event's unfinished round, or {} if there is none. If `continues` is false, the round restarts at its
--- stored position and wraps around the end of the list, so that every entry is visited again.
+-- progress of the event's unfinished round, or {} if there is none. If `continues` is true, the round goes on to its
+-- planned end. Otherwise seats have just been freed, and the round is extended by one full lap of the list, so that
+-- every entry is tried again.
 local function load_round(tx, event, continues)
     local round = tx:get(round_key(event))
     if type(round) ~= "table" then return {} end
     if continues then return round end
-    return { after = round.after, stop = round.after } -- Seats were freed: try each entry once, from the cursor.
+    return { after = round.after, stop = round.after }
 end
 
 -- Tries to offer seats to each waiting list entry after the cursor `round.after`. Returns true if the event is sold

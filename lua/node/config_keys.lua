@@ -117,22 +117,24 @@ end)
 -- a mobile network, so the defaults allow for about ten buyers.
 local guest_limits = types.record {
     { "holds", types.integer(1, 1000), default = 40,
-        help = "The most holds and waiting list entries that the guests at one IP address may have." },
+        help = "The maximum number of holds and waiting list entries that the guests at one IP address may have." },
     { "seats", types.integer(1, 1000000), default = 200,
-        help = "The most seats that the guests at one IP address may hold or wait for." },
+        help = "The maximum number of seats that the guests at one IP address may hold or wait for." },
     { "booked", types.integer(1, 1000000), default = 200,
-        help = "The most seats per hour that the guests at one IP address may book, if `web.checkout` is not set." },
+        help = "The maximum number of seats per hour that the guests at one IP address may book, "
+            .. "if `web.checkout` is not set." },
     { "changes", types.integer(1, 1000000), default = 600,
-        help = "The most write requests per minute that the guests at one IP address may send." },
+        help = "The maximum number of write requests per minute that the guests at one IP address may send." },
     { "codes", types.integer(1, 1000), default = 40,
         help = "The number of different codes, such as vouchers, that guests may try in ten minutes." },
     { "streams", types.integer(1, 1000000), default = 200,
-        help = "The most streams that the guests at one IP address may have open." },
+        help = "The maximum number of streams that the guests at one IP address may have open." },
 }
 
 local capacity = types.record {
     { "connections", types.integer(10, 1000000), default = 12000,
-        help = "The most HTTP connections. When 90% are in use, newcomers get the waiting page. Idle connections do "
+        help = "The maximum number of HTTP connections. When 90% are in use, newcomers get the waiting "
+            .. "page. Idle connections do "
             .. "not count, because the node closes them when it needs room." },
     { "requests", types.integer(1, 8000), default = 4000,
         help = "The node rejects newcomers once this many requests are pending." },

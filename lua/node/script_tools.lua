@@ -1,5 +1,5 @@
 --- Implements the module `usher.script` for client scripts. script_types.lua documents it for users.
-local BATCH_COMMANDS = 500 -- The most commands that are sent at once.
+local BATCH_COMMANDS = 500 -- The maximum number of commands that are sent at once.
 local RETRY_MS = 30000
 local SPACE = (" "):byte()
 local BAR_WIDTH = 30

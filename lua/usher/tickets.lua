@@ -1,5 +1,5 @@
---- The module `usher.tickets` tells the commands of policies and plugins which tickets have been used at the door,
---- and how a seat is named on a ticket.
+--- With the module `usher.tickets`, a command can find out which tickets have been used at the door, and how a seat is
+--- named on a ticket. Policies and plugins can use it.
 ---
 ---     local tickets = require "usher.tickets"
 ---     if next(tickets.used(tx, order)) then deny "A ticket of this order has been used." end

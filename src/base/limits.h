@@ -17,13 +17,13 @@
 #define JSON_VALUES_MAX         2000000
 /* The largest value that a policy can store under one key. */
 #define KV_VALUE_BYTES_MAX      (64 * 1024)
-/* The most seats in one order, and thus the largest group that can book at once. */
+/* The maximum number of seats in one order, and thus the largest group that can book at once. */
 #define ORDER_SEATS_MAX         1000
 /* The maximum number of charges, such as fees, on one order. A venue has two or three, and an order
  * for several events has the charges of each event. */
 #define ORDER_CHARGES_MAX       32
 #define CHARGE_TEXT_BYTES_MAX   60
-/* The most seats in a chart: ten times the largest stadium. */
+/* The maximum number of seats in a chart: ten times the largest stadium. */
 #define CHART_SEATS_MAX         1000000
 /* The maximum number of categories in a chart. A seat's category must fit into 16 bits together
  * with its flags. A real venue has at most a few dozen categories. */
@@ -50,7 +50,8 @@
  * seconds of the heaviest load. A disk that is further behind has stalled, and waiting for it would
  * only use more memory. */
 #define UNSTORED_BYTES_MAX      (64 * 1024 * 1024)
-/* The most requests that may wait for evaluation on one node. Further ones fail with BUSY. */
+/* The maximum number of requests that may wait for evaluation on one node. Further ones fail with
+ * BUSY. */
 #define QUEUE_REQUESTS_MAX      65536
 /* The maximum number of read requests that may wait for this node to reach a given log index. This
  * is enough for one read on every connection of a lagging follower, and still leaves space in the
@@ -85,7 +86,8 @@
  * gets the stored result, so it takes effect only once. */
 #define RESULTS_MAX             1000000
 #define RESULTS_KEEP_MS         (24ull * 60 * 60 * 1000)
-/* The most items in one list response. A longer list ends with a marker for the next page. */
+/* The maximum number of items in one list response. A longer list ends with a marker for the next
+ * page. */
 #define LIST_MAX                1000
 /* The largest frame between nodes. Larger data, such as a snapshot, is sent in chunks. */
 #define FRAME_BYTES_MAX         (40 * 1024 * 1024)
@@ -96,8 +98,8 @@
  * so compiling must take only milliseconds. */
 #define POLICY_BUNDLE_BYTES_MAX (1024 * 1024)
 #define POLICY_FILES_MAX        256
-/* The most memory that a loaded policy may keep. The rest of POLICY_MEMORY_BYTES is for
- * requests. */
+/* The maximum amount of memory that a loaded policy may keep. The rest of POLICY_MEMORY_BYTES is
+ * for requests. */
 #define POLICY_LOADED_BYTES_MAX (64u * 1024 * 1024)
 /* The limits for plugins, which share the policy VM and its table of commands. A plugin's name must
  * fit into the nodes' status reports. lua/engine/plugin.lua and lua/commands/plugins.lua contain
@@ -116,9 +118,11 @@
  * is waiting to be written. */
 #define REFUSALS_FILE_BYTES     (4u * 1024 * 1024)
 #define REFUSALS_PENDING_BYTES  (1024 * 1024)
-/* The most members of a cluster, which is far above the 3 to 7 voters that make sense. */
+/* The maximum number of members of a cluster, which is far above the 3 to 7 voters that make sense.
+ */
 #define CLUSTER_MEMBERS_MAX     64
-/* The most entries accepted in one AppendEntries message. libraft itself sends at most 32. */
+/* The maximum number of entries accepted in one AppendEntries message. libraft itself sends at
+ * most 32. */
 #define MESSAGE_ENTRIES_MAX     1024
 /* The longest "host:port" address. A DNS name has at most 253 bytes. */
 #define ADDRESS_BYTES_MAX       255
@@ -134,7 +138,8 @@
 #define SANDBOX_BLOCK_BYTES_MAX        (64u * 1024 * 1024)
 /* The CPU time limit of one script run, in case the instruction budget does not stop it. */
 #define SANDBOX_CPU_MS_MAX             5000
-/* The most values that functions such as table.unpack and string.byte may return at once. */
+/* The maximum number of values that functions such as table.unpack and string.byte may return at
+ * once. */
 #define SANDBOX_UNPACK_MAX             10000
 /* The CPU time limit of a client's transaction, during which all other requests wait. It is half
  * the default election timeout, so that the followers do not mistake a busy leader for a dead one,
@@ -168,9 +173,11 @@
 /* A rule that calls tx:best or tx:judge causes the rules to be evaluated again. Nesting deeper than
  * this is treated as an infinite loop. */
 #define POLICY_JUDGE_DEPTH_MAX         8
-/* The most bytes queued on one peer link. Further frames are dropped, and their senders retry. */
+/* The maximum number of bytes queued on one peer link. Further frames are dropped, and their
+ * senders retry. */
 #define LINK_QUEUE_BYTES_MAX           (64 * 1024 * 1024)
-/* The most peer connections that may be in the handshake at once. A new one evicts the oldest. */
+/* The maximum number of peer connections that may be in the handshake at once. A new one evicts the
+ * oldest. */
 #define HANDSHAKES_MAX                 64
 /* The timeout of the handshake between two nodes, which takes two round trips. */
 #define HANDSHAKE_MS                   5000
@@ -219,9 +226,9 @@
  * number of rotated files that are kept. */
 #define APPEND_BYTES_MAX          (1024 * 1024)
 #define APPEND_FILES_KEPT         4
-/* The most console sessions on one node. Each has its own Lua state. */
+/* The maximum number of console sessions on one node. Each has its own Lua state. */
 #define SCRIPT_SESSIONS_MAX       500
-/* The most scripts and console statements that may run at once on one node. */
+/* The maximum number of scripts and console statements that may run at once on one node. */
 #define SCRIPT_TASKS_MAX          1000
 
 /* A plugin has its own Lua state and its own limits, so that it cannot starve other Lua code. */
@@ -248,15 +255,15 @@
 #define PLUGIN_BLOCKING_MS_MAX    100
 
 /* ---- Client connections (src/net) ---- */
-/* The most connections per protocol: enough for 10,000 people watching a sale, plus other
- * clients. */
+/* The maximum number of connections per protocol: enough for 10,000 people watching a sale, plus
+ * other clients. */
 #define CONNECTIONS_MAX           12000
 /* The number of file descriptors that clients may not use, so that enough are left for the log,
  * snapshots and other nodes (including HANDSHAKES_MAX handshakes). The reserve is at most a quarter
  * of all descriptors. New connections whose protocol is still unknown may use half of the
  * reserve. */
 #define DESCRIPTORS_KEPT          128
-/* The most connections that have not sent a byte yet. A new one evicts the oldest. */
+/* The maximum number of connections that have not sent a byte yet. A new one evicts the oldest. */
 #define SILENT_MAX                1024
 /* How long a new connection may wait before sending its first byte. This is enough for connection
  * pools, which open connections shortly before they use them. */
@@ -288,7 +295,7 @@
 /* The limit on the unread responses of all clients together. When it is exceeded, the client with
  * the most unread bytes is disconnected. */
 #define OUT_BYTES_ALL_MAX         (256 * 1024 * 1024)
-/* The most bytes of pushed change messages that a subscriber may leave unread. */
+/* The maximum number of bytes of pushed change messages that a subscriber may leave unread. */
 #define PUSH_BYTES_MAX            (8 * 1024 * 1024)
 /* The size of the history of committed changes that is kept for clients that reconnect. It covers
  * about ten minutes at 100 bookings a second, and a few seconds at the peak of a ticket sale. */
@@ -304,8 +311,8 @@
  * restart, many clients request the same few events. */
 #define STATES_KEPT               16
 #define STATES_KEPT_BYTES         (32 * 1024 * 1024)
-/* The most bytes of unread changes that are buffered for a script's change feed (node.feed). Beyond
- * this size, the script gets an error and must open a new feed. */
+/* The maximum number of bytes of unread changes that are buffered for a script's change feed
+ * (node.feed). Beyond this size, the script gets an error and must open a new feed. */
 #define FEED_BYTES_MAX            (4 * 1024 * 1024)
 /* A script pauses when its console has this much unread output. */
 #define STREAM_BYTES_SOFT         (256 * 1024)
@@ -319,7 +326,8 @@
 #define SECRETS_MAX               2
 /* The longest password. It is enough for any passphrase, and bounds the cost of hashing. */
 #define PASSWORD_BYTES_MAX        1024
-/* The most logins that may wait for password hashing, which takes a quarter of a second each. */
+/* The maximum number of logins that may wait for password hashing, which takes a quarter of a
+ * second each. */
 #define AUTH_WAITING_MAX          64
 /* A connection is closed after this many wrong passwords. */
 #define AUTH_FAILURES_MAX         5
@@ -343,8 +351,8 @@
 /* Once TLS handshakes have run for this long, they pause for the same time, so that the event loop
  * can do other work. */
 #define TLS_SHAKE_NS           (1ull * 1000 * 1000)
-/* The most encrypted bytes that may be queued for one client. The rest of a response is encrypted
- * once the client has read some. */
+/* The maximum number of encrypted bytes that may be queued for one client. The rest of a response
+ * is encrypted once the client has read some. */
 #define TLS_SEALED_BYTES       (256 * 1024)
 /* The TLS certificates that the cluster generates are valid for CERTIFICATE_DAYS. A node renews its
  * certificate CERTIFICATE_RENEW_DAYS before it expires. A node that was off for a month therefore
@@ -410,7 +418,8 @@
 #define BUYER_AFTER_BOOKING_MS ((uint64_t)15 * 60000)
 /* The largest file in `web.files`. Photographs of the venue are the largest in practice. */
 #define PAGE_FILE_BYTES_MAX    (4 * 1024 * 1024)
-/* The most commands and events that get their own Prometheus series. Further ones are omitted. */
+/* The maximum number of commands and events that get their own Prometheus series. Further ones are
+ * omitted. */
 #define METRICS_COMMANDS_MAX   128
 #define METRICS_NAME_BYTES     64
 #define METRICS_EVENTS_MAX     500
@@ -480,8 +489,8 @@
 /* The maximum number of e-mails that a node sends at once. Each uses a thread, and mail relays
  * limit the number of connections. */
 #define MAIL_OPEN_MAX             16
-/* The most recipients of one email. It is below the 100 that every mail relay must accept (RFC
- * 5321, 4.5.3.1.8). */
+/* The maximum number of recipients of one email. It is below the 100 that every mail relay must
+ * accept (RFC 5321, 4.5.3.1.8). */
 #define MAIL_RECIPIENTS_MAX       50
 #define MAIL_TIMEOUT_MS           60000
 /* WEBHOOK_CALLS_MAX is the maximum number of concurrent deliveries to one webhook, each for a
@@ -510,13 +519,13 @@
  * notified. */
 #define BACKLOG_BYTES_MAX         (1024ull * 1024 * 1024)
 #define BACKLOG_FILE_BYTES        (4 * 1024 * 1024)
-/* The most webhook data that may wait in memory to be written. A healthy disk writes this much in
- * less than a second. */
+/* The maximum amount of webhook data that may wait in memory to be written. A healthy disk writes
+ * this much in less than a second. */
 #define BACKLOG_TAIL_BYTES_MAX    (64 * 1024 * 1024)
 /* The largest webhook message. An order of 1,000 seats with metadata is far smaller. */
 #define BACKLOG_RECORD_BYTES_MAX  (32 * 1024 * 1024)
 #define BACKLOG_READ_BYTES        (size_t)(64 * 1024)
-/* The most idle outgoing connections that are kept for reuse. */
+/* The maximum number of idle outgoing connections that are kept for reuse. */
 #define OUTGOING_IDLE_MAX         32
 
 /* The largest price of a ticket or order, in minor units. A sum of 1,000 of them stays far below

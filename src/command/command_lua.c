@@ -16,7 +16,7 @@
 #include "base/text.h"
 #include "command/command_secret.h"
 
-#define ARGS_MAX 64 /* The most arguments and options that one command may have. */
+#define ARGS_MAX 64 /* The maximum number of arguments and options that one command may have. */
 
 struct reading {
     struct command_def *def;

@@ -7,7 +7,7 @@
 #include "base/buf.h"
 
 #define QR_TEXT_BYTES_MAX 2331 /* The capacity of the largest code at error correction level M. */
-#define QR_SCALE_MAX      16   /* The most pixels per module of a PNG image. */
+#define QR_SCALE_MAX      16   /* The maximum number of pixels per module of a PNG image. */
 
 /* Each of these functions appends an image of the QR code for `text`, with a white border. They
  * return false if the text is empty or too long, or if memory runs out. `scale` is the number of

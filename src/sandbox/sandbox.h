@@ -30,7 +30,7 @@ struct sandbox_pool;
 /* If sb->counts_exactly is set, this many instructions at the start of a run are counted one by
  * one. That takes a few milliseconds. */
 #define SANDBOX_EXACT_MAX     20000
-#define SANDBOX_QUANTUM       1000 /* The most instructions between two budget checks. */
+#define SANDBOX_QUANTUM       1000 /* The maximum number of instructions between two budget checks. */
 #define SANDBOX_WHERE_BYTES   (LUA_IDSIZE + 16) /* The buffer size for "FILE:LINE". */
 /* The number of size classes for large blocks: the powers of two from 64 KiB to
  * SANDBOX_BLOCK_BYTES_MAX. */

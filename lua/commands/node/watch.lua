@@ -31,16 +31,17 @@ end
 local function follow_all(ctx, feed, from)
     local last = from
     while true do
+        -- feed:next returns a change and its log index, or nothing if it is empty, or nil, a message and an error code.
         ---@type string?, any, string?
         local text, index_or_message, code = feed:next(0)
+        local is_empty = not text and not code
         -- All changes up to `last` have been sent once the feed is empty, or once a later log entry begins.
-        if not text and not code then
-            ctx:resume("watch", "--after", tostring(last))
-            text, index_or_message, code = next_change(feed)
-        elseif text and index_or_message > last then
-            ctx:resume("watch", "--after", tostring(last))
+        if is_empty or (text and index_or_message > last) then
+            ctx:resume("watch", "--after", tostring(last)) -- Tell the client how to continue after a disconnection.
         end
+        if is_empty then text, index_or_message, code = next_change(feed) end
         if text then
+            -- The client already has the changes up to the index `from`.
             if index_or_message > from then ctx:frame("change", text) end
             last = math.max(last, index_or_message)
         elseif code then

@@ -154,7 +154,9 @@ local function names_rows(drawn, column, kinds)
     for i, line in ipairs(drawn) do
         local text = line[column] or ""
         local cell, following = kinds[text], kinds[line[column + 1] or ""]
+        -- A letter or a word is a row's name, unless it stands for a wheelchair space.
         if (cell.kind == "letter" or cell.kind == "text") and not cell.wheelchair then return true end
+        -- So is text such as "R1", if the seats after it are plain numbers or marks such as "x".
         if cell.kind == "label" and (following.kind == "number" or following.kind == "mark") then return true end
         -- The first line is skipped if it is a header with seat numbers (a ruler).
         if cell.kind == "number" and (i > 1 or not is_ruler(drawn, kinds)) then

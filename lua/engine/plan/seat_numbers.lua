@@ -4,7 +4,8 @@ local words = require "engine.plan.words"
 local M = {}
 
 local LETTERS = words.LETTER .. "+"
-local DIGITS_MAX = 15 -- The most digits in the first or last number of a seat range. It keeps arithmetic exact.
+-- The maximum number of digits in the first or last number of a seat range. It keeps arithmetic exact.
+local DIGITS_MAX = 15
 
 local DASHES = { ["\u{2010}"] = "-", ["\u{2011}"] = "-", ["\u{2012}"] = "-", ["\u{2013}"] = "-", ["\u{2014}"] = "-",
     ["\u{2212}"] = "-", ["\u{2026}"] = "-" }

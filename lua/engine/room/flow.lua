@@ -15,7 +15,7 @@ local BUYERS_MIN = 10
 local BOOST_MAX = 1024 -- The largest factor by which adjust_boost raises the limit on simultaneous buyers.
 local MARK_MS, MARKS = 20000, 6 -- The queue's speed is measured from 6 samples, taken 20 seconds apart.
 local KEEP_MS = 7 * 86400000 -- A room is deleted this long after its event's start or its last use, whichever is later.
--- The most expired passes, and the most expired ranges of called positions, that one step processes.
+-- The maximum number of expired passes, and the most expired ranges of called positions, that one step processes.
 local EXPIRED_MAX = 500
 
 --- Returns the numbers of free and of held places, including those of standing areas.

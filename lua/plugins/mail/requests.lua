@@ -8,7 +8,7 @@ local triggers = require "triggers"
 local M = {}
 
 local DAY_MS = 24 * 3600 * 1000
-local RESENT_ORDERS_MAX = 10 -- The most orders whose tickets are mailed again for one request to /resend.
+local RESENT_ORDERS_MAX = 10 -- The maximum number of orders whose tickets are mailed again for one request to /resend.
 local KEYS_PER_TICK = 200
 
 --- Returns whether a value looks like one e-mail address. The function `mail` checks it fully when sending.

@@ -9,7 +9,7 @@ local ORDERS_MAX = 50
 -- The maximum number of payment attempts for one order. Each attempt extends the hold, so this limits how long a guest
 -- can block seats.
 local GUEST_ATTEMPTS_MAX = 6
-local OUTAGE_ATTEMPTS = 1000 -- The most retries of the job `outage`. Together they last about a week.
+local OUTAGE_ATTEMPTS = 1000 -- The maximum number of retries of the job `outage`. Together they last about a week.
 local HTTP_STATUSES = { BADARG = 400, DENIED = 403, NOTFOUND = 404, CONFLICT = 409, LIMIT = 409, TAKEN = 409,
     EXPIRED = 410 }
 

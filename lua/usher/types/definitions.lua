@@ -179,8 +179,8 @@
 ---@field opens string|integer|fun(event: Event): string|integer|nil When the draw is made and the first visitors are
 --- called: a time, or an offset from the event's start such as `"-30d"`. If a function returns nil, the event has no
 --- waiting room.
----@field rate integer The most visitors to call per minute.
----@field active? integer The most buyers at once. By default, only the stock limits them.
+---@field rate integer The maximum number of visitors to call per minute.
+---@field active? integer The maximum number of buyers at once. By default, only the stock limits them.
 ---@field claim? string|integer How long a called visitor has to claim the turn. The default is `"2m"`.
 ---@field window? string|integer How long a pass lasts. The default is `"15m"`.
 ---@field party? number The expected number of tickets per buyer. The default is 2.

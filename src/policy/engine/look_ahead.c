@@ -6,8 +6,8 @@
 #include "base/prefetch.h"
 #include "policy/vm/vm.h"
 
-/* The most arguments to prefetch per call. A long list of seats would evict the data of the other
- * calls from the CPU cache. */
+/* The maximum number of arguments to prefetch per call. A long list of seats would evict the data
+ * of the other calls from the CPU cache. */
 #define VALUES_MAX 8
 
 /* Adds the lookups for one call's arguments to `list`. `*ev` caches the most recently named event,

@@ -18,9 +18,9 @@
 
 /* Fast output
  *
- * The generic functions in base/json.h inspect every key and the preceding byte. Here, keys are
- * literals that include their commas, and buffer space is reserved once for each part of the order:
- * the head, each place, each line and the tail.
+ * The generic functions in base/json.h escape every key and check whether it needs a comma. Here,
+ * keys are literals that include their commas, and buffer space is reserved once for each part of
+ * the order: the head, each place, each line and the tail.
  *
  * `to` is the write position, at or after b->len. It becomes NULL when memory runs out. */
 

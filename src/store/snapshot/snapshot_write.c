@@ -27,8 +27,8 @@
 #include "base/mem.h"
 #include "store/snapshot/snapshot.h"
 
-/* The most write_step() calls per store_snapshot_next(). A step takes 10 to 50 us with a cold
- * cache. */
+/* The maximum number of write_step() calls per store_snapshot_next(). A step takes 10 to 50 us with
+ * a cold cache. */
 #define STEPS_MAX    48
 #define STEP_ORDERS  64
 #define STEP_SLOTS   4096

@@ -69,7 +69,7 @@ object("WaitingRoom", "The state of a waiting room.", {
     { "skipped", "integer", "No position up to this one can be claimed any more." },
     { "per_minute?", "integer", "The positions called per minute, measured over the last two minutes at most." },
     { "paused?", "boolean", "True if staff have paused the room." },
-    { "rate", "integer", "The most positions that are called per minute." },
+    { "rate", "integer", "The maximum number of positions that are called per minute." },
     { "active", "integer", "The visitors who have a pass and have not booked yet." },
     { "active_max?", "integer", "The limit on active buyers, including called visitors." },
     { "claim_ms", "integer", "How long a called visitor has to claim the turn." },

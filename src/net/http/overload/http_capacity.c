@@ -36,7 +36,7 @@ static const char *const limit_names[CAPACITY_LIMITS] = { "connections", "reques
 
 struct capacity {
     struct config_capacity max;
-    size_t descriptors; /* The most connections that the file descriptors allow. */
+    size_t descriptors; /* The maximum number of connections that the file descriptors allow. */
     DEQUE(struct http_conn) conns[CONN_USES];
     size_t counts[CONN_USES];
     struct env_timer *probe;

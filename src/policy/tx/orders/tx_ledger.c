@@ -9,7 +9,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-#define LEDGER_PAGE_MAX 1000 /* The most entries in one page of tx:ledger_page. */
+#define LEDGER_PAGE_MAX 1000 /* The maximum number of entries in one page of tx:ledger_page. */
 
 /* Pushes the ledger entry with this serial number as a Lua table. */
 void money_push_entry(lua_State *L, uint32_t serial)

@@ -6,7 +6,7 @@ import { h } from "../../../shared/dom.js";
  * @typedef {{ label: string, description: string, value: number }} Bar */
 
 const STEPS_MAX = 4; // The range of the values spans at most this many steps between grid lines.
-const LABELS_MAX = 5; // The most labels under the bars.
+const LABELS_MAX = 5; // The maximum number of labels under the bars.
 
 /** Returns the values of the grid lines in ascending order. The lines are at round numbers, one of which is zero, and
  * their range covers all `values`.
