@@ -45,8 +45,9 @@ local function scope_of(request, event)
         limit = math.max(request.seats, places * request.millionths // 1000000) }
 end
 
---- Returns the number of unpaid places that the network has at the event. The result may be an overestimate, but only
---- if it is still within the network's limit. `added` is the number of places that the request has added.
+--- Returns the number of unpaid places that the guests of one network (IP address range) have at an event. `added` is
+--- the number of places that the request has added. A cached total, which may be too high, is used while it is within
+--- the limit. Otherwise the network's records (claims) are counted, empty ones are deleted, and the cache is updated.
 local function count_places(tx, scope, added)
     local total_key = records.key(scope.network, scope.event, "total")
     local total = tx:get(total_key)

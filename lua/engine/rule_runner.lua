@@ -194,9 +194,9 @@ local function changes_event(ask, event)
     return not same_places(before, after)
 end
 
--- Returns the events whose rules must run for a request. A move is evaluated only at the events where it changes
--- something, because another event of the order, such as the first leg of a journey, may already have started. A move
--- that changes nothing is evaluated at all events.
+-- Returns the events whose rules must run for a request. For a move, the events whose seats stay the same are left
+-- out. Their rules could wrongly reject it, for example because the first leg of a journey has already started. If that
+-- would leave no event, all events are returned.
 local function events_to_evaluate(ask, events)
     if ask.verb ~= "reseat" or not ask.order then return events end
     local some = {}
@@ -284,16 +284,13 @@ local function returned_denial(rule, count, granted, denial)
     return denial
 end
 
--- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. A result other than
--- nil or false allows the request. The exception is a table or a string, which the rule's author probably meant as a
--- rejection.
+-- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. The results nil and
+-- false reject it. So does a table or a string, which the rule's author probably meant as a rejection.
 local function check_result(rule, ok, ...)
     local result = ... -- The function's first result, or the error if it failed.
-    if ok and result then
-        if result == true or (type(result) ~= "table" and type(result) ~= "string") then return nil end
-    elseif not ok then
-        return raised_denial(rule, "check", result)
-    end
+    if not ok then return raised_denial(rule, "check", result) end
+    if result == true then return nil end -- The usual case needs no call of type().
+    if result and type(result) ~= "table" and type(result) ~= "string" then return nil end
     return returned_denial(rule, select("#", ...), ...)
 end
 

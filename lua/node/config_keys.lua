@@ -134,8 +134,7 @@ local guest_limits = types.record {
 local capacity = types.record {
     { "connections", types.integer(10, 1000000), default = 12000,
         help = "The maximum number of HTTP connections. When 90% are in use, newcomers get the waiting "
-            .. "page. Idle connections do "
-            .. "not count, because the node closes them when it needs room." },
+            .. "page. Idle connections do not count, because the node closes them when it needs room." },
     { "requests", types.integer(1, 8000), default = 4000,
         help = "The node rejects newcomers once this many requests are pending." },
     { "lag_ms", types.integer(1, 60000), default = 250,

@@ -46,13 +46,14 @@ local SAFE_SCHEMES = set_of "http https mailto tel cid"
 -- and updates the table `parser`. It returns the offset at which to continue, or nil at the end of the text.
 local states = {}
 
---- Scans plain text from offset `at` to the next tag or comment. Returns the next offset, or nil.
+--- Scans plain text from offset `at` to the next tag or comment. Returns the next offset, or nil. `text` is a
+--- part of a template that ends at a placeholder or at the template's end.
 function states.text(parser, text, at)
     local start, name, after = text:match("()<(/?[%w!:-]*)()", at)
     if name and name:find "^!%-%-" then
         parser.state = "comment"
-        return start + #"<!"
-    elseif name and (name ~= "" or after > #text) then -- A lone `<` starts a tag only if a `{{...}}` may follow it.
+        return start + #"<!" -- The dashes are scanned again, because "<!-->" is a complete comment.
+    elseif name and (name ~= "" or after > #text) then -- After a final `<`, a placeholder may name the tag.
         parser.state, parser.element = "tag", name:lower()
     end
     return after

@@ -1,5 +1,5 @@
---- The command `plugin VERB`, which manages plugins through the transactions of lua/commands/plugins.lua. A bundle
---- arrives here as JSON: the `usher` binary reads a folder (src/console/programs), and other clients send the JSON.
+--- The command `plugin VERB`, which manages plugins through the transactions of lua/commands/plugins.lua. A plugin's
+--- files arrive here as one JSON object. The command line client builds that object from the plugin's folder.
 
 -- Calls a built-in command. The prefix "usher:" selects it even if the policy has a command with the same name.
 local function call(name, arguments) return usher["usher:" .. name](arguments) end

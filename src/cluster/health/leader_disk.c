@@ -65,8 +65,8 @@ static bool others_can_take_over(const struct cluster *c)
     uint64_t up_to = c->commit, next = transfer_choose_target(c);
     unsigned healthy = 0;
     bool next_is_healthy = false;
-    /* The others must also have stored the entry that is stalled here. Otherwise their disks may be
-     * stalled too. */
+    /* If this node's disk hangs on an entry, a follower counts as healthy only if it has stored
+     * that entry. A follower without it may have a hanging disk too. */
     if (disk_hangs(c) && appends_oldest(c) > up_to) {
         up_to = appends_oldest(c);
     }

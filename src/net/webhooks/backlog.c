@@ -266,9 +266,8 @@ void backlog_put(struct backlog *b, const struct change_message *m)
     if (!w->overflowing) {
         if (!w->mid_entry) {
             /* Store the time of this log entry's messages in a progress (REACH) record in front of
-             * them. The time cannot be added to MESSAGE records, because the body fills the rest of
-             * such a record. It can be added to a REACH record, because every version of Usher
-             * ignores extra bytes there. */
+             * them. Older versions must still read the file. They ignore extra bytes in a REACH
+             * record, but would take extra bytes in a MESSAGE record as part of the message. */
             record_put_reach(&w->tail, b->reached, m->time_ms);
         }
         record_put_message(&w->tail, m);

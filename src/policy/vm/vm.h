@@ -49,9 +49,9 @@ struct rule_costs {
     struct rule_cost {
         char name[64];
         uint64_t instructions;
-        /* `running` describes the rule that is running now. In this member, `instructions` is not a
-         * cost but a reading of the Lua run's instruction counter. The reading is taken when the
-         * rule starts, and again whenever the rule's cost is updated. */
+        /* `list` has each rule's cost in instructions. `running` names the current rule, and
+         * `running.instructions` is the value of the instruction counter up to which that rule has
+         * been charged. */
     } running, list[RULE_COSTS_MAX];
     size_t count;
 };

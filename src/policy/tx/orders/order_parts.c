@@ -1,14 +1,14 @@
 /* Selects places of an order by ticket type, for a partial release or a split.
  *
  * The release and split effects specify an event, place and count, but no ticket type. The store
- * removes a standing area's places starting with the order's first entry (effect_split.c), and
- * existing logs depend on that. To remove another type, this file first reorders the entries: the
- * selected entries come first, as requested, and the others follow. The reordering is a reseat
- * effect that changes nothing else, so it needs no rules or pricing, and every version of Usher can
- * read it.
+ * removes a standing area's places from the start of the order's list of places
+ * (effect_split.c), and existing logs depend on that. To remove tickets of another type, this file
+ * first moves them to the start of that list, in the order of the request. The reordering is a
+ * reseat effect that changes nothing else, so it needs no rules or pricing, and every version of
+ * Usher can read it.
  *
  * These invariants hold:
- * P1: A place without a ticket type selects the order's first matching entries, of any type.
+ * P1: If the request names no ticket type, the first matching tickets of any type are selected.
  * P2: The removed places have the prices and types that the order recorded for them. */
 #include "policy/tx/orders/order_changes.h"
 
