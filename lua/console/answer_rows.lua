@@ -24,13 +24,21 @@ local function sorted_keys(t)
     return keys
 end
 
--- Maps a command to a field of its response that holds a time. Other commands may use that name for other data.
-local TIME_FIELDS = { webhooks = "next", key = "created", scripts = "loaded" }
+local CODE_TIMES, PLACE_TIMES = { from = true, to = true }, { opens = true, until_ms = true }
+local ROOM_TIMES = { now = true, opens = true }
+
+-- Maps a command to the fields of its response that hold a time. Other commands may use these names for other data.
+local TIME_FIELDS = {
+    webhooks = { next = true }, key = { created = true }, scripts = { loaded = true }, policy = { now = true },
+    codes = CODE_TIMES, ["set-code"] = CODE_TIMES, ["removed-events"] = { restorable_until = true },
+    join = PLACE_TIMES, place = PLACE_TIMES, ["waiting-room"] = ROOM_TIMES, ["set-waiting-room"] = ROOM_TIMES,
+}
 
 --- Returns true if the response field `key` holds a time, judging by its name and the command.
 local function is_time(context, key)
+    local own_fields = TIME_FIELDS[(context.command or ""):lower()] or {}
     return key == "time" or key == "at" or key == "since" or key:match("_at$") ~= nil
-        or key:match("_time$") ~= nil or key == TIME_FIELDS[(context.command or ""):lower()]
+        or key:match("_time$") ~= nil or own_fields[key] == true
 end
 
 local COUNTS = { "free", "held", "booked", "blocked" }

@@ -233,6 +233,30 @@ describe("tables", function()
         assert.equal("at\n2017-07-14T02:40:00Z", draw({ { at = 1.5e12 } }, { piped = true }))
     end)
 
+    it("show every field that a built-in command declares as a time as a date", function()
+        local types, raw = {}, {}
+        for _, one in ipairs(require "node.api.types") do types[one.name] = one end
+        local function check(command, expression, seen)
+            for name in expression:gmatch "%u%w+" do
+                local one = not seen[name] and types[name] or {}
+                seen[name] = true
+                check(command, (one.is or "") .. " " .. (one.extends or ""), seen)
+                for _, field in ipairs(one.fields or {}) do
+                    local key, is_time = field[1]:gsub("%?$", ""), field[2]:find "^time%f[%W]"
+                    if is_time and not draw({ [key] = 1.5e12 }, { piped = true, command = command }):find "2017" then
+                        raw[#raw + 1] = command .. " " .. key
+                    end
+                    check(command, field[2], seen)
+                end
+            end
+        end
+        for _, command in ipairs(dofile(".ci/docs/lib/definitions.lua").all()) do
+            check(command.name, command.response or "", {})
+        end
+        assert.same({}, raw)
+        assert.equal("to  1500000000000", draw({ to = 1500000000000 }, { piped = true, command = "custom" }))
+    end)
+
     it("show times in a form that commands parse to the same instant", function()
         local calendar = require "engine.calendar"
         for _, time in ipairs { 1767225600, 1782864000 } do -- winter and summer, in the local time zone
@@ -392,7 +416,7 @@ end)
 
 describe("line editing help", function()
     local hold = { name = "hold", aliases = {}, kind = "transaction",
-        usage = "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]...", args = {
+        usage = "hold EVENT CUSTOMER SEAT... [--ttl DURATION] [--code CODE]...", args = {
             { name = "event", type = "event", required = true },
             { name = "customer", type = "customer", required = true },
             { name = "seats", type = "seat", required = true, many = true, help = "such as A1" },
@@ -406,10 +430,10 @@ describe("line editing help", function()
     setup(function() assist.define { hold, forget, paint } end)
 
     it("hints at what may follow", function()
-        assert.equal("EVENT CUSTOMER SEAT... [--ttl D] [--code C]...", assist.hint "hold ")
-        assert.equal("CUSTOMER SEAT... [--ttl D] [--code C]...", assist.hint "hold 1 ")
-        assert.equal("[SEAT...] [--code C]...", assist.hint "hold 1 ann A1 --ttl 5m ")
-        assert.equal("D", assist.hint "hold 1 ann A1 --ttl ")
+        assert.equal("EVENT CUSTOMER SEAT... [--ttl DURATION] [--code CODE]...", assist.hint "hold ")
+        assert.equal("CUSTOMER SEAT... [--ttl DURATION] [--code CODE]...", assist.hint "hold 1 ")
+        assert.equal("[SEAT...] [--code CODE]...", assist.hint "hold 1 ann A1 --ttl 5m ")
+        assert.equal("DURATION", assist.hint "hold 1 ann A1 --ttl ")
         assert.equal("", assist.hint "hold = 7")
         assert.equal("", assist.hint "print(")
     end)
