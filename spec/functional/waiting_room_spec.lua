@@ -114,6 +114,11 @@ describe("a waiting room", function()
         list.more = nil
         local status, out = verify_file()
         assert.same({ 0, ann.position }, { status, json.decode(out).position })
+        local text = json.encode(list)
+        for _, size in ipairs { "%1.0", '"%1"', "null" } do
+            cluster.write(path, (text:gsub('"size":(%d+)', '"size":' .. size)))
+            assert.matches("BADARG .*`size`", (select(3, process.run { cluster.usher, "verify-draw", path })))
+        end
         list.entries[500], list.entries[501] = list.entries[501], list.entries[500]
         local failed, _, err = verify_file()
         assert.equal(1, failed)

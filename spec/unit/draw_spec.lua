@@ -110,6 +110,32 @@ describe("the draw's verifier", function()
         end)
     end
 
+    it("names a number that is missing or not an integer, and says how to get a correct list", function()
+        for name, owner_and_key in pairs {
+            size = function(list) return list, "size" end,
+            ["groups[1].size"] = function(list) return list.groups[2], "size" end,
+            ["groups[0].group"] = function(list) return list.groups[1], "group" end,
+        } do
+            for _, rewrite in ipairs { function(n) return n + 0.0 end, tostring, function() end } do
+                local _, message, code = verify(function(list)
+                    local owner, key = owner_and_key(list)
+                    owner[key] = rewrite(owner[key])
+                end)
+                assert.equal("BADARG", code)
+                assert.matches("`" .. name .. "`", message, 1, true)
+                assert.matches("save the list again", message, 1, true)
+            end
+        end
+    end)
+
+    it("names any other field that is missing or has the wrong type", function()
+        for _, field in ipairs { "commitment", "groups", "list", "entries" } do
+            assert.matches("`" .. field .. "` is missing", (select(2, verify(function(list) list[field] = nil end))))
+            assert.matches("`" .. field .. "` must be", (select(2, verify(function(list) list[field] = 3 end))))
+        end
+        assert.matches("`groups[0]` must be", select(2, verify(function(list) list.groups[1] = 3 end)), 1, true)
+    end)
+
     it("rejects any malformed field with a message instead of failing", function()
         for _, field in ipairs { "commitment", "size", "groups", "list", "seed", "entries" } do
             for _, value in ipairs { false, -1, 1.5, "", "x", {}, { {} }, { 1 }, { "1:x" } } do

@@ -17,11 +17,31 @@ local function fail(code, text, ...) error({ code = code, message = text:format(
 local function mismatch(text, ...) fail("CONFLICT", "the draw does not verify: " .. text, ...) end
 local function is_hash(value) return type(value) == "string" and value:find(HASH) ~= nil end
 local function is_count(value) return math.type(value) == "integer" and value >= 0 end
+local function is_table(value) return type(value) == "table" end
+
+local HASH_FORM = "a string of 64 lowercase hexadecimal digits"
+local COUNT_FORM = "a whole number of 0 or more, without quotes or a decimal point"
+local REMEDY = "save the list again from the waiting page, and do not edit or convert the file"
+
+--- Rejects the list unless `value`, its field `name`, passes `is_valid`. `form` describes a valid value.
+local function check_field(name, value, is_valid, form)
+    if is_valid(value) then return end
+    local problem = value == nil and "is missing or null" or "must be " .. form
+    fail("BADARG", "this is not the list of a draw: `%s` %s; %s", name, problem, REMEDY)
+end
 
 local function check_format(list)
-    if not (type(list) == "table" and is_hash(list.commitment) and is_hash(list.list) and is_count(list.size)
-        and type(list.groups) == "table" and type(list.entries) == "table") then
-        fail("BADARG", "this is not the list of a draw, which has commitment, size, groups, list and entries")
+    if not is_table(list) then fail("BADARG", "this is not the list of a draw, which is a JSON object; %s", REMEDY) end
+    check_field("commitment", list.commitment, is_hash, HASH_FORM)
+    check_field("list", list.list, is_hash, HASH_FORM)
+    check_field("size", list.size, is_count, COUNT_FORM)
+    check_field("entries", list.entries, is_table, "an array")
+    check_field("groups", list.groups, is_table, "an array")
+    for i, one in ipairs(list.groups) do
+        local name = ("groups[%d]"):format(i - 1) -- JSON tools count from 0.
+        check_field(name, one, is_table, "an object")
+        check_field(name .. ".group", one.group, is_count, COUNT_FORM)
+        check_field(name .. ".size", one.size, is_count, COUNT_FORM)
     end
     if list.size > 0 and list.seed == nil then fail("CONFLICT", "the draw has not been made yet") end
 end
@@ -77,8 +97,7 @@ end
 local function check_groups(list, sizes)
     local previous = 0
     for _, one in ipairs(list.groups) do
-        if not (type(one) == "table" and is_count(one.group) and one.group > previous and is_count(one.size)
-            and one.size == sizes[one.group]) then
+        if one.group <= previous or one.size ~= sizes[one.group] then
             mismatch "the sizes of the groups do not match the entries"
         end
         previous, sizes[one.group] = one.group, nil
