@@ -310,9 +310,8 @@ local function milliseconds(duration, what, level)
         ms = duration * 1000
     else
         local number, unit = tostring(duration):match("^(%d+)(%a*)$")
-        if unit == "" then unit = "s" end
-        -- An unknown unit makes the duration negative, which is rejected below.
-        if number then ms = tonumber(number) * (UNITS[unit] or -1) end
+        local factor = UNITS[unit == "" and "s" or unit]
+        if factor then ms = tonumber(number) * (factor + 0.0) end -- Use a float to avoid overflow.
     end
     if not ms or ms < 0 or ms ~= ms or ms > 1e15 then -- `ms ~= ms` detects NaN.
         error(what .. " takes seconds or \"500ms\", \"15m\", \"2h\"", level + 1)

@@ -89,9 +89,9 @@ static void test_parses_durations(void **state)
         uint64_t ms;
     } good[] = { { "90", 90000 }, { "90s", 90000 }, { "15m", 900000 },  { "2h", 7200000 },
                  { "0", 0 },      { "250ms", 250 }, { "1d", 86400000 }, { "3650d", 315360000000 } };
-    static const char *const bad[] = { "",      "-1",  "1.5h", "m",   "10 m",
-                                       "1w",    "5mm", "+5m",  "0x5", "9223372036854775807h",
-                                       "99999d" };
+    static const char *const bad[] = { "",       "-1",  "1.5h", "m",   "10 m",
+                                       "1w",     "5mm", "+5m",  "0x5", "9223372036854775807h",
+                                       "99999d", "0x" };
     uint64_t ms;
     for (size_t i = 0; i < COUNT(good); i++) {
         assert_true(text_duration_ms(span_of(good[i].text), &ms));
