@@ -1,8 +1,13 @@
 --- A full node rejects newcomers, and still serves buyers and staff (docs/guides/overload.md).
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local files = require "spec.support.files"
+local nginx = require "spec.page.support.nginx"
 local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
 local socket = require "socket"
 local stream = require "spec.support.stream"
+local uv = require "luv"
 
 -- /wait keeps its request pending until /finish is called.
 local SLOW = [[local round = 0
@@ -150,7 +155,7 @@ describe("a node with too many pending requests", function()
 
     it("tells a buyer from a newcomer on the same connection, as behind a proxy", function()
         hold "cy"
-        local token = require("spec.support.files").read(c.dir .. "/cy"):match "usher_guest%s+(%x+)"
+        local token = files.read(c.dir .. "/cy"):match "usher_guest%s+(%x+)"
         fill_with_requests(1)
         local post = "POST /shop/hold HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
             .. "Content-Length: 2\r\n\r\n{}"
@@ -177,7 +182,7 @@ for title, options in pairs {
         it("rejects new visitors, and closes streams so that a buyer can pay", function()
             local order = hold "ann"
             -- A buyer may open streams beyond the point at which newcomers are rejected.
-            local token = require("spec.support.files").read(c.dir .. "/ann"):match "usher_guest%s+(%x+)"
+            local token = files.read(c.dir .. "/ann"):match "usher_guest%s+(%x+)"
             for _ = 1, 120 do
                 assert.equal("HTTP/1.1 200 OK", (send(1, ("GET /shop/events/1/stream HTTP/1.1\r\nHost: localhost\r\n"
                     .. "Cookie: usher_guest=%s\r\n\r\n"):format(token)):receive "*l"))
@@ -198,6 +203,60 @@ for title, options in pairs {
         end)
     end)
 end
+
+describe("a full node behind nginx with TLS", function()
+    if not uv.fs_stat(os.getenv "USHER_NGINX" or "/usr/sbin/nginx") then
+        pending "needs nginx, which `./dev proof` installs"
+        return
+    end
+    local port, proxy = cluster.free_port(2), nil
+    use_cluster { n = 1, web = ([[url = "https://tickets.test:%d", proxies = { "127.0.0.1" },
+        capacity = { requests = %d }]]):format(port, REQUESTS) }
+
+    --- Starts nginx with the shipped configuration, and sends all further requests of `c.web` through it.
+    local function start_proxy()
+        local certificate, key = nginx.certificate(c.dir)
+        local text = files.read "contrib/nginx/usher.conf"
+        for pattern, replacement in pairs {
+            ["10%.0%.0%.1:8000"] = "127.0.0.1:" .. c.port,
+            ["server 10%.0%.0%.[23]:8000[^\n]*"] = "",
+            ["listen 80;"] = ("listen 127.0.0.1:%d;"):format(port + 1),
+            ["listen 443"] = "listen 127.0.0.1:" .. port,
+            ["listen %[::%][^\n]*"] = "",
+            ["/etc/%S*/fullchain.pem"] = certificate,
+            ["/etc/%S*/privkey.pem"] = key,
+        } do
+            local count
+            text, count = text:gsub(pattern, replacement)
+            assert(count > 0, pattern)
+        end
+        proxy = nginx.start(c.dir, port, text)
+        c.web = curl.over_tls("tickets.test", port, certificate)
+    end
+
+    teardown(function()
+        if not proxy then return end
+        proxy:kill()
+        proxy:wait(10)
+    end)
+
+    it("gives a newcomer the waiting page, and lets a buyer pay", function()
+        start_proxy()
+        local order = hold "ann"
+        -- The pending requests go directly to the node, so that the proxy's timeout cannot end them.
+        fill_with_requests(1)
+        local function expect_waiting_page()
+            local status, page, headers = c.web:get(1, "/events/1", as_guest "newcomer")
+            assert.same({ 429, "no-store" }, { status, headers["cache-control"] })
+            assert.matches("^nginx", headers.server)
+            assert.equal(assert(headers["retry-after"]), page:match 'http%-equiv="refresh" content="(%d+)"')
+        end
+        expect_waiting_page()
+        pay("ann", order)
+        -- The proxy now reuses the connection to the node that carried the buyer's requests.
+        expect_waiting_page()
+    end)
+end)
 
 describe("a full node of a cluster", function()
     use_cluster { n = 3, web = ("capacity = { requests = %d }"):format(REQUESTS) }
