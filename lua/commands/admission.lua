@@ -366,7 +366,7 @@ return {
             An order's ID is accepted in place of a code only if the order was booked before the upgrade to 0.3.0 and
             has not been given away or reissued since. Scanning such an order ID admits all tickets of the order.]],
         args = { { "code", "string", help = "the ticket's code" } },
-        options = { { "event", "event", meta = "E", help = "reject tickets for any other event" }, DOOR, UNDO },
+        options = { { "event", "event", help = "reject tickets for any other event" }, DOOR, UNDO },
         errors = {
             BADARG = "The door name is invalid, or the ID of an order with several events is given without `--event`.",
             NOTFOUND = "No ticket has this code, or the ticket is for another event.",
@@ -392,7 +392,7 @@ return {
             { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" },
         },
         options = {
-            { "event", "event", meta = "E", help = "the event, if the order spans several" },
+            { "event", "event", help = "the event, if the order spans several" },
             DOOR, UNDO,
         },
         errors = {

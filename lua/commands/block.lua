@@ -22,7 +22,7 @@ return {
         description = [[Blocks seats at one event, for example for a camera or because they are broken. Blocked seats
             cannot be held or booked until they are unblocked.]],
         args = ARGS,
-        options = { { "reason", "string", meta = "T", help = "why the seats are blocked; shown to operators" } },
+        options = { { "reason", "string", help = "why the seats are blocked; shown to operators" } },
         errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = "A seat is held or booked." },
         run = function(tx, req)
             tx:block(req.seats, req.reason)
@@ -40,7 +40,7 @@ return {
             the customers on that list.]],
         args = ARGS,
         options = {
-            { "reason", "string", meta = "T", help = "why the seats are unblocked; only recorded in the log" },
+            { "reason", "string", help = "why the seats are unblocked; only recorded in the log" },
         },
         errors = { NOTFOUND = "The event or a seat does not exist.", CONFLICT = "A seat is not blocked." },
         run = function(tx, req)

@@ -344,12 +344,12 @@ local EVENT = { "event", "event", help = "the event's ID" }
 local ORDER = { "order", "order", help = "the order's ID" }
 local CUSTOMER = { "customer", "customer", help = "the customer's ID, which you choose" }
 local SEATS = { "seats", "seat", many = true, help = "the seats, such as A1, A1..A8, FLOOR*3 or A1=child" }
-local CODE = { "code", "string", many = true, meta = "C",
+local CODE = { "code", "string", many = true,
     help = "a presale, discount or other code that the policy checks" }
 local METADATA = { "metadata", "json", help = "a JSON object that is stored with the order and returned unchanged" }
-local METHOD = { "method", "string", meta = "M",
+local METHOD = { "method", "string",
     help = "how the booking was paid: cash, card, comp, transfer or a provider's name" }
-local REFERENCE = { "reference", "string", meta = "R", help = "the provider's ID of the payment, or a receipt number" }
+local REFERENCE = { "reference", "string", help = "the provider's ID of the payment, or a receipt number" }
 local UNPAID = { "unpaid", "bool", help = "book the seats with an open balance, which `pay` settles later" }
 local ANSWERS = { "answers", "json", help = "the answers to the event's `questions`, as for `set-answers`" }
 local TTL = { "ttl", "duration", help = "how long the hold lasts; defaults to the policy's `hold_ttl`" }
@@ -399,8 +399,8 @@ return {
         args = { EVENT, CUSTOMER, SEATS },
         options = {
             CODE, METADATA, ANSWERS, METHOD, REFERENCE, UNPAID,
-            { "set-price", "money", meta = "P", help = "for an import: the total price, instead of the policy's" },
-            { "booked-at", "time", meta = "T", help = "for an import: when the seats were originally booked" },
+            { "set-price", "money", meta = "PRICE", help = "for an import: the total price, instead of the policy's" },
+            { "booked-at", "time", meta = "TIME", help = "for an import: when the seats were originally booked" },
             helpers.OVERRIDE,
         },
         guest = { args = { "event", "seats", "code", "answers" }, customer = "customer", contact = "metadata",
@@ -428,7 +428,7 @@ return {
                 help = "further seats with a ticket type, such as 1=child" },
         },
         options = {
-            { "category", "category", meta = "C", help = "only seats of this category" },
+            { "category", "category", help = "only seats of this category" },
             TTL,
             { "book", "bool", help = "book the seats instead of holding them" },
             { "split", "bool", help = "split the party if it cannot sit together" },
@@ -457,7 +457,7 @@ return {
             has `"already": true` if the hold already lasts longer than requested.]],
         args = { ORDER },
         options = { TTL,
-            { "until", "time", meta = "T", help = "for an operator: the new deadline, regardless of `hold_max`" } },
+            { "until", "time", meta = "TIME", help = "for an operator: the new deadline, regardless of `hold_max`" } },
         guest = { args = { "order" }, order = "order" },
         errors = {
             NOTFOUND = "The order does not exist.",
@@ -490,7 +490,7 @@ return {
             CODE,
             METADATA, ANSWERS,
             { "merge", "json", help = "change only these fields of the metadata; null removes a field" },
-            { "price", "money", meta = "P",
+            { "price", "money",
                 help = "the amount that was charged; fails if the order costs a different amount" },
             METHOD, REFERENCE, UNPAID,
             helpers.OVERRIDE,

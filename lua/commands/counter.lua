@@ -80,8 +80,8 @@ local function set_contact(tx, req)
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }
-local METHOD = { "method", "string", meta = "M", help = "how the customer has paid, such as cash, card or comp" }
-local REFERENCE = { "reference", "string", meta = "R", help = "a receipt number" }
+local METHOD = { "method", "string", help = "how the customer has paid, such as cash, card or comp" }
+local REFERENCE = { "reference", "string", help = "a receipt number" }
 local NAME = { "name", "string", help = "the customer's name" }
 local EMAIL = { "email", "string", help = "the customer's email address" }
 local PHONE = { "phone", "string", help = "the customer's phone number" }
@@ -107,9 +107,9 @@ return {
         options = {
             METHOD, REFERENCE,
             { "unpaid", "bool", help = "leave the balance open, for example until the customer arrives" },
-            { "price", "money", meta = "P", help = "the quoted total; fails if the order costs another amount" },
+            { "price", "money", help = "the quoted total; fails if the order costs another amount" },
             NAME, EMAIL, PHONE, LANGUAGE,
-            { "code", "string", many = true, meta = "C", help = "a discount or other code that the policy checks" },
+            { "code", "string", many = true, help = "a discount or other code that the policy checks" },
             { "answers", "json", help = "the answers to the event's `questions`, as for `set-answers`" },
             { "unblock", "bool", help = "also sell blocked seats, such as house seats" },
             helpers.OVERRIDE,

@@ -417,9 +417,9 @@ return {
         },
         options = {
             ATTRIBUTES,
-            { "rules", "string", meta = "R", complete = ruleset_names,
+            { "rules", "string", meta = "RULESET", complete = ruleset_names,
                 help = "the name of one of the policy's rulesets" },
-            { "currency", "string", meta = "C",
+            { "currency", "string",
                 help = "an ISO 4217 code; defaults to the currency of the first order" },
             { "hall", "string", meta = "NAME", help = "with a plan, as for `add-chart`" },
             { "sheet", "string", meta = "NAME", help = "with a plan, as for `add-chart`" },
@@ -448,10 +448,10 @@ return {
         options = {
             ATTRIBUTES,
             { "merge", "json", help = "change only these attributes; null removes an attribute" },
-            { "rules", "string", meta = "R",
+            { "rules", "string", meta = "RULESET",
                 complete = ruleset_names,
                 help = "one of the policy's rulesets, or an empty string for its main rules" },
-            { "chart", "chart", meta = "C", help = "the new chart's ID" },
+            { "chart", "chart", help = "the new chart's ID" },
         },
         errors = {
             BADARG = "No option is given, both `--attributes` and `--merge` are, or an attribute is invalid.",
@@ -548,7 +548,7 @@ return {
         args = { EVENT },
         options = {
             { "full", "bool", help = "include every seat, row by row" },
-            { "customer", "customer", meta = "C", help = "also list this customer's seats; needs operator access" },
+            { "customer", "customer", help = "also list this customer's seats; needs operator access" },
         },
         errors = {
             NOTFOUND = "The event does not exist.",

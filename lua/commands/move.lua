@@ -174,7 +174,7 @@ local function give(tx, req)
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }
-local CODE = { "code", "string", many = true, meta = "C",
+local CODE = { "code", "string", many = true,
     help = "a presale, discount or other code that the policy checks" }
 
 local LIMIT = "The result would exceed a limit of the policy."
@@ -202,8 +202,8 @@ return {
         },
         options = {
             CODE,
-            { "method", "string", meta = "M", help = "how the price difference was paid or refunded, such as cash" },
-            { "price", "money", meta = "P", help = "the new total that was quoted; fails if the order costs another" },
+            { "method", "string", help = "how the price difference was paid or refunded, such as cash" },
+            { "price", "money", help = "the new total that was quoted; fails if the order costs another" },
             helpers.OVERRIDE,
         },
         errors = {

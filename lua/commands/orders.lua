@@ -125,10 +125,10 @@ local function forget(tx, req)
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }
-local EVENT = { "event", "event", meta = "E", help = "only orders for this event" }
-local STATUS = { "status", { "live", "held", "booked", "released", "cancelled", "expired" }, meta = "S",
+local EVENT = { "event", "event", help = "only orders for this event" }
+local STATUS = { "status", { "live", "held", "booked", "released", "cancelled", "expired" }, meta = "STATUS",
     help = "only orders with this status; `live` means held or booked" }
-local SINCE = { "since", "time", meta = "T", help = "only orders that changed at or after this time" }
+local SINCE = { "since", "time", meta = "TIME", help = "only orders that changed at or after this time" }
 local LIMIT = { "limit", "int", help = "the maximum number of orders, from 1 to 1000" }
 local AFTER = { "after", "string", meta = "ORDER", help = "continue the list after this order" }
 
@@ -157,7 +157,7 @@ return {
         description = [[Lists the orders of all customers. An order is listed only if it matches every filter that is
             given.]],
         options = {
-            { "customer", "customer", meta = "C", help = "only orders of this customer" },
+            { "customer", "customer", help = "only orders of this customer" },
             EVENT, STATUS, SINCE, LIMIT, AFTER,
         },
         errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event does not exist." },

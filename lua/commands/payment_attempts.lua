@@ -234,9 +234,9 @@ return {
             An order can have up to 20 attempts, for example after a declined card.]],
         args = { { "orders", "order", many = true, meta = "ORDER", help = "the held or unpaid orders" } },
         options = {
-            { "provider", "string", meta = "P", help = "the provider's name, which becomes the method; required" },
+            { "provider", "string", help = "the provider's name, which becomes the method; required" },
             { "ttl", "duration", help = "how long the buyer has to pay, up to 30 days; defaults to 30 minutes" },
-            { "amount", "money", meta = "A", help = "the total that the buyer saw; fails if the balance differs" },
+            { "amount", "money", help = "the total that the buyer saw; fails if the balance differs" },
             { "require-answers", "bool", help = "fail if a required question of a held order is not answered" },
         },
         errors = {
@@ -260,7 +260,7 @@ return {
             payment, pass that limit as `--ttl`.]],
         args = { PAYMENT },
         options = {
-            { "reference", "string", meta = "R", help = "the provider's ID of the checkout; it can be set once" },
+            { "reference", "string", help = "the provider's ID of the checkout; it can be set once" },
             { "ttl", "duration", help = "how long from now an open attempt lasts" },
             { "data", "json", help = "fields to merge into the attempt's `data`; do not store personal data there" },
             { "resolved", "bool", help = "record that an unmatched payment was dealt with, so `doctor` omits it" },
@@ -299,7 +299,7 @@ return {
             { "currency", "string", meta = "CURRENCY", help = "the currency received, such as EUR" },
         },
         options = {
-            { "reference", "string", meta = "R", help = "the provider's ID of the payment; defaults to the attempt's" },
+            { "reference", "string", help = "the provider's ID of the payment; defaults to the attempt's" },
         },
         errors = {
             BADARG = "The amount, the currency or the reference is invalid.",
@@ -334,7 +334,7 @@ return {
         example = "payment P3F9",
         description = "Returns a payment attempt. Attempts are kept for 400 days.",
         args = { PAYMENT },
-        options = { { "provider", "string", meta = "P", help = "treat the argument as this provider's reference" } },
+        options = { { "provider", "string", help = "treat the argument as this provider's reference" } },
         errors = { BADARG = "The provider's name is invalid.", NOTFOUND = NO_ATTEMPT },
         run = payment_by_id_or_reference,
     },

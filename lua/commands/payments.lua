@@ -92,8 +92,8 @@ return {
             { "amount", "money", optional = true, help = "the amount in minor units; defaults to the balance" },
         },
         options = {
-            { "method", "string", meta = "M", help = "cash, card, comp, transfer or a provider's name; required" },
-            { "reference", "string", meta = "R", help = "the provider's ID of the payment, or a receipt number" },
+            { "method", "string", help = "cash, card, comp, transfer or a provider's name; required" },
+            { "reference", "string", help = "the provider's ID of the payment, or a receipt number" },
             { "overpay", "bool", help = "accept more than the balance, and owe the excess as a refund" },
         },
         errors = {
@@ -123,8 +123,8 @@ return {
             { "amount", "money", optional = true, help = "the amount in minor units; defaults to the amount owed" },
         },
         options = {
-            { "method", "string", meta = "M", help = "how the money was returned; defaults to the payment's method" },
-            { "reference", "string", meta = "R", help = "the provider's ID of the refund, or a receipt number" },
+            { "method", "string", help = "how the money was returned; defaults to the payment's method" },
+            { "reference", "string", help = "the provider's ID of the refund, or a receipt number" },
             { "payment", "int", meta = "ENTRY",
                 help = "the ledger entry of the payment to return; defaults to the newest" },
             { "owed", "bool", help = "record that the refund is owed and has not been made yet" },
@@ -148,8 +148,8 @@ return {
             of all orders, which needs operator access.]],
         args = { { "order", "string", optional = true, meta = "ORDER", help = "the order's ID" } },
         options = {
-            { "from", "time", meta = "T", help = "only entries at or after this time" },
-            { "to", "time", meta = "T", help = "only entries before this time" },
+            { "from", "time", meta = "TIME", help = "only entries at or after this time" },
+            { "to", "time", meta = "TIME", help = "only entries before this time" },
             { "owed", "bool", help = "only the newest entry of each order to which a refund is owed" },
             { "limit", "int", help = "the maximum number of entries, from 1 to 1000; defaults to 100" },
             { "after", "int", meta = "ENTRY", help = "continue the list after this entry" },

@@ -203,7 +203,7 @@ return {
             { "day", "string", meta = "YYYY-MM-DD", help = "only dates on this day" },
             { "production", "string", meta = "ID", help = "only the dates of this production" },
             { "event", "event", meta = "EVENT", help = "only this event, even if it is over or closed" },
-            { "code", "string", many = true, meta = "C", help = "with --event: check whether this opens its presale" },
+            { "code", "string", many = true, help = "with --event: check whether this opens its presale" },
             { "past", "bool", help = "include events that are over; needs operator access" },
             { "after", "event", meta = "EVENT", help = "the `after` of the previous page" },
             { "limit", "int", default = 50, help = "the number of dates on a page, up to 200" },

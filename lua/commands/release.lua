@@ -108,7 +108,7 @@ return {
             seat is released and a booked seat is cancelled. Users below the operator level must identify the order's
             customer with `--customer`.]],
         args = { { "event", "event", help = "the event's ID" }, { "seat", "seat", help = "the seat, such as A1" } },
-        options = { { "customer", "customer", meta = "C", help = "fail unless the seat belongs to this customer" } },
+        options = { { "customer", "customer", help = "fail unless the seat belongs to this customer" } },
         errors = {
             BADARG = "The seat is a place in a general admission area. Use `cancel` instead.",
             NOTFOUND = "The event or the seat does not exist.",

@@ -40,7 +40,7 @@ local function find_ticket(tx, req)
 end
 
 local ORDER = { "order", "order", help = "the order's ID" }
-local CUSTOMER = { "customer", "customer", meta = "C",
+local CUSTOMER = { "customer", "customer",
     help = "the order's customer; required below the access level operator" }
 local NOPERM = "The order belongs to another customer, or a client omitted `--customer`."
 

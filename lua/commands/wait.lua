@@ -149,8 +149,8 @@ return {
                 help = "further seats with a ticket type, such as 1=child" },
         },
         options = {
-            { "category", "category", meta = "C", help = "only seats of this category" },
-            { "code", "string", many = true, meta = "C",
+            { "category", "category", help = "only seats of this category" },
+            { "code", "string", many = true,
                 help = "a presale, discount or other code that the policy checks" },
             { "name", "string", help = "the customer's name, which is copied to the hold" },
             { "phone", "string", help = "the customer's phone number, which is copied to the hold" },
@@ -175,7 +175,7 @@ return {
         description = [[Lists the waiting customers, starting with the first in line.]],
         args = { { "event", "event", help = "the event's ID" } },
         options = {
-            { "customer", "customer", meta = "C", help = "only this customer" },
+            { "customer", "customer", help = "only this customer" },
             { "after", "int", meta = "N", help = "continue the list after this position in line" },
         },
         errors = { NOTFOUND = "The event does not exist." },

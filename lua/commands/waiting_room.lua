@@ -60,7 +60,7 @@ return {
             whose time to buy has run out joins again at the back of the queue.]],
         args = { EVENT, CUSTOMER },
         options = {
-            { "code", "string", many = true, meta = "C", help = "a presale or invitation code that the policy checks" },
+            { "code", "string", many = true, help = "a presale or invitation code that the policy checks" },
         },
         guest = { args = { "event", "code" }, customer = "customer" },
         errors = { NOTFOUND = NO_ROOM, CONFLICT = OLD_NODE, DENIED = "A rule does not let the customer join.",

@@ -11,7 +11,7 @@ for i = 3, #arg do
     end
 end
 if not chart or not text then
-    print("usage: usher run import-pretix.lua CHART @plan.json [EVENT] [--currency C]")
+    print("usage: usher run import-pretix.lua CHART @plan.json [EVENT] [--currency CURRENCY]")
     exit(2)
 end
 

@@ -198,6 +198,20 @@ describe("the examples of commands", function()
         assert.equal(#actual, #definitions)
     end)
 
+    it("have words as placeholders, except N for a number", function()
+        for _, definition in ipairs(definitions) do
+            assert.is_nil(definition.usage:match "%-%-[%l-]+ [A-MO-Z]%]", definition.usage)
+        end
+    end)
+
+    it("have a shortened usage line in an error if the whole line does not fit", function()
+        for _, name in ipairs { "set-code", "add-production" } do
+            local _, why = c:call(1, name)
+            assert.matches("; usage: " .. name .. " ", why, 1, true)
+            assert.matches("%]%.* %.%.%. %(see `help [%l-]+`%)$", why)
+        end
+    end)
+
     for _, definition in ipairs(definitions) do
         local name, lines = definition.name, example_lines(definition.name)
         it("work for " .. name, function()

@@ -57,7 +57,7 @@ describe("the binary in an empty directory", function()
         assert.equal("", complete "nosuch a b")
         local status, page = usher({ "--man" }, nobody)
         assert.equal(0, status)
-        assert.truthy(page:find("\n.B hold EVENT CUSTOMER SEAT... [\\-\\-ttl D]", 1, true), page:sub(1, 3000))
+        assert.truthy(page:find("\n.B hold EVENT CUSTOMER SEAT... [\\-\\-ttl DURATION]", 1, true), page:sub(1, 3000))
         cluster.write(dir .. "/usher.1", page)
         local _, _, warnings = process.run { "/bin/sh", "-c",
             "command -v groff >/dev/null && groff -man -Tutf8 -ww '" .. dir .. "/usher.1' >/dev/null" }

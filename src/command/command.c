@@ -326,7 +326,7 @@ static void put_upper(struct buf *out, const char *name, size_t len)
 }
 
 /* Appends the placeholder that stands for an argument's value in the usage line. That is the
- * declared placeholder (`meta`), the list of choices, a letter for an option's type, or the
+ * declared placeholder (`meta`), the list of choices, a word for an option's type, or the
  * argument's name in upper case (without a plural "s" if the argument repeats). */
 static void put_meta(struct buf *out, const struct arg_def *a)
 {
@@ -338,9 +338,9 @@ static void put_meta(struct buf *out, const struct arg_def *a)
             buf_put_str(out, *c);
         }
     } else if (a->option && a->type == ARG_DURATION) {
-        buf_put_str(out, "D");
+        buf_put_str(out, "DURATION");
     } else if (a->option && a->type == ARG_JSON) {
-        buf_put_str(out, "J");
+        buf_put_str(out, "JSON");
     } else if (a->option && a->type == ARG_INT) {
         buf_put_str(out, "N");
     } else {
@@ -350,7 +350,7 @@ static void put_meta(struct buf *out, const struct arg_def *a)
     }
 }
 
-/* Appends a command's usage line, such as "hold EVENT CUSTOMER SEAT... [--ttl D]". */
+/* Appends a command's usage line, such as "hold EVENT CUSTOMER SEAT... [--ttl DURATION]". */
 void command_usage(const struct command_def *def, struct buf *out)
 {
     buf_put_str(out, def->name);
@@ -367,7 +367,7 @@ void command_usage(const struct command_def *def, struct buf *out)
             put_meta(out, a);
         }
         /* The dots go inside the brackets for a positional argument, as in "[SEAT...]", and after
-         * them for an option, as in "[--code C]...". */
+         * them for an option, as in "[--code CODE]...". */
         if (optional && a->many && !a->option) {
             buf_put_str(out, "...]");
         } else {

@@ -159,7 +159,7 @@ bool option_name_is(struct span given, const char *name);
 /* Returns whether `word` is `--request` or `--request=ID`. Do not call it for a word that follows
  * the separator `--`, because such a word is never an option. */
 bool command_names_request(struct span word);
-/* Appends the usage, such as "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]...". */
+/* Appends the usage, such as "hold EVENT CUSTOMER SEAT... [--ttl DURATION] [--code CODE]...". */
 void command_usage(const struct command_def *def, struct buf *out);
 /* Appends the definition as a JSON object, for help, tab completion and OpenAPI. */
 void command_json(const struct command_def *def, struct buf *out);

@@ -44,6 +44,27 @@ struct parse {
     struct error *e;
 };
 
+/* Shortens a usage line that does not fit in a hint. It drops the last options, and refers to the
+ * help of the command `name` instead. */
+static void shorten_usage(struct buf *usage, const char *name)
+{
+    static const char see[] = " ... (see `help ";
+    const size_t room = ERROR_HINT_BYTES - sizeof "usage: ";
+    if (usage->len <= room) {
+        return;
+    }
+    for (size_t end = room; end > 0; end--) {
+        bool starts_option = usage->data[end - 1] == ' ' && usage->data[end] == '[';
+        if (starts_option && end + strlen(see) + strlen(name) + strlen("`)") <= room) {
+            usage->len = end - 1;
+            buf_put_str(usage, see);
+            buf_put_str(usage, name);
+            buf_put_str(usage, "`)");
+            return;
+        }
+    }
+}
+
 /* Sets the error's hint to the command's usage line, unless the error has a hint. Returns
  * `code`. */
 static int add_usage(struct parse *p, int code)
@@ -51,6 +72,7 @@ static int add_usage(struct parse *p, int code)
     if (p->e != NULL && p->e->hint[0] == 0) {
         struct buf usage = BUF_INIT;
         command_usage(p->def, &usage);
+        shorten_usage(&usage, p->def->name);
         error_hint(p->e, "usage: %.*s", (int)usage.len,
                    usage.data != NULL ? (const char *)usage.data : "");
         buf_free(&usage);

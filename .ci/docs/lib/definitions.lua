@@ -5,7 +5,7 @@ local M = {}
 local FILES = "lua/commands/*.lua lua/commands/node/*.lua lua/scripts/classic-console.lua"
 -- The modules from which definitions take options, choices or wrappers. All others are replaced by empty tables.
 local DEFINING_MODULES = { ["engine.order_helpers"] = true, ["engine.audit"] = true, ["engine.overrides"] = true }
-local OPTION_PLACEHOLDERS = { duration = "D", json = "J", int = "N" }
+local OPTION_PLACEHOLDERS = { duration = "DURATION", json = "JSON", int = "N" }
 
 local function argument_of(spec, option)
     local name, kind = spec[1], type(spec[2]) == "table" and "one_of" or spec[2]

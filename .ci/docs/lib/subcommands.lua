@@ -119,13 +119,13 @@ return {
     },
     {
         name = "policy requests", since = "0.3.0",
-        usage = "policy requests [TEXT...] [--rejected] [--since T] [--until T] [--last N]",
+        usage = "policy requests [TEXT...] [--rejected] [--since TIME] [--until TIME] [--last N]",
         description = "Lists recent requests, so that you can [debug](../guides/debug-policy.md) one of them.",
         options = {
             { "TEXT", "List only requests that contain this text." },
             { "--rejected", "List only rejected requests." },
-            { "--since T", "The start of the period, as an age such as `15m` or a time in UTC." },
-            { "--until T", "The end of the period, in the same form." },
+            { "--since TIME", "The start of the period, as an age such as `15m` or a time in UTC." },
+            { "--until TIME", "The end of the period, in the same form." },
             { "--last N", "The most requests to list." },
         },
         example = "usher policy requests --rejected --since 2d",

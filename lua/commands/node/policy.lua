@@ -405,7 +405,7 @@ return command {
         { "no-test", "bool", help = "for deploy: skip the specs and the rehearsal" },
         { "only", "string", meta = "FILE", help = "for show: print only this file" },
         { "last", "int", meta = "N", help = "for rehearse and profile: replay the last N requests (1000)" },
-        { "since", "string", meta = "T",
+        { "since", "string", meta = "TIME",
             help = "for rehearse and profile: replay the requests since this time, such as 15m" },
     },
     errors = {

@@ -45,8 +45,8 @@ return {
             agree. A payment or refund that is in progress can appear as a difference until the plugin next polls it.]],
         args = { { "provider", "string", optional = true, help = "the provider's plugin; defaults to all of them" } },
         options = {
-            { "from", "time", meta = "T", help = "the start of the period; defaults to 30 days before its end" },
-            { "to", "time", meta = "T", help = "the end of the period; defaults to now" },
+            { "from", "time", meta = "TIME", help = "the start of the period; defaults to 30 days before its end" },
+            { "to", "time", meta = "TIME", help = "the end of the period; defaults to now" },
             { "record", "bool", help = "first record the payments, refunds and chargebacks that the ledger lacks" },
         },
         errors = {

@@ -265,7 +265,7 @@ local function options_of(kind, extra)
         { "by", "string", meta = "GROUP[,GROUP...]", default = kind.by,
             help = "the groups, in sort order: any of " .. table.concat(kind.groups, ", ") },
         { "production", "string", meta = "ID", help = "only the dates of this production" },
-        { "event", "event", meta = "E", help = "only this event, which may have been removed" },
+        { "event", "event", help = "only this event, which may have been removed" },
         { "user", "string", meta = "NAME", help = "only what this user recorded" },
         { "titles", "bool", help = "add the title of each row's production or event, and the event's start" },
         { "limit", "int", meta = "N", help = "return at most this many rows" },

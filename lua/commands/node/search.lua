@@ -84,7 +84,7 @@ return command {
         The search text is never logged, and `monitor` does not show it.]],
     args = { { "text", "string", many = true, meta = "WORD", help = "the words to search for" } },
     options = {
-        { "event", "event", meta = "E", help = "only orders for this event" },
+        { "event", "event", help = "only orders for this event" },
         { "limit", "int", help = "the maximum number of orders, from 1 to 1000; a page has 100 by default" },
         { "after", "string", meta = "ORDER", help = "continue the list after this order" },
     },

@@ -25,8 +25,8 @@ usage: usher policy debug REQUEST           a request from `usher policy request
 --command marks a single word as a command instead of an order or a path.
 ]],
     requests = [[
-usage: usher policy requests [TEXT...] [--rejected] [--since T] [--until T] [--last N] [--replay]
-Lists the last 50 requests that contain each TEXT. T is an age such as 15m, or a time in UTC.
+usage: usher policy requests [TEXT...] [--rejected] [--since TIME] [--until TIME] [--last N] [--replay]
+Lists the last 50 requests that contain each TEXT. TIME is an age such as 15m, or a time in UTC.
 --replay also replays them, and shows each rejecting rule and whether the decision is reproduced.
 ]],
 }

@@ -29,7 +29,7 @@ return command {
     summary = "Hold the same seats on every leg of a journey", example = "ride ICE7 1 4 ann 2",
     args = { { "train", "string" }, { "from", "int" }, { "to", "int" }, { "customer", "customer" },
         { "count", "int", default = 1 } },
-    options = { { "category", "string" }, { "code", "string", many = true, meta = "C",
+    options = { { "category", "string" }, { "code", "string", many = true,
         help = "an access code, such as a group code" } },
     run = ride,
 }

@@ -133,8 +133,8 @@ static const struct usage {
           "them)\n" },
     { "demo", "usher demo [--config PROFILE] [--file config.lua]   start a local cluster with a "
               "sample theater and a cinema\n" },
-    { "bench", "usher bench [--at ADDR] [--mode M] [--clients N]...   measure speed (usher bench "
-               "--help)\n" },
+    { "bench", "usher bench [--at ADDR] [--mode MODE] [--clients N]...   measure speed "
+               "(usher bench --help)\n" },
     { "config",
       "usher config check|show [PROFILE] [--file config.lua]\n"
       "usher config password         prompt for a password and print its hash for config.lua\n" },
@@ -146,9 +146,9 @@ static const struct usage {
       "plugin --help)\n" },
     { "script", "usher script new|types|test FOLDER   create a script, write its types for "
                 "editors, or run its specs\n" },
-    { "plan", "usher plan check FILE | import ID FILE [--hall H] [--sheet S] [--columns C]   read "
-              "a seating plan\n" },
-    { "verify-draw", "usher verify-draw EVENT|FILE.json [--token T] [--commitment HASH] "
+    { "plan", "usher plan check FILE | import ID FILE [--hall NAME] [--sheet NAME] "
+              "[--columns ROLES]   read a seating plan\n" },
+    { "verify-draw", "usher verify-draw EVENT|FILE.json [--token TOKEN] [--commitment HASH] "
                      "[--position N]   check a waiting room's draw\n" },
     { "restore",
       "usher restore FILE [--data DIR] [--id N] [--config PROFILE] [--dry-run]   create a new "

@@ -273,7 +273,7 @@ static void test_invalid_requests_are_explained(void **state)
     assert_rejected("hold 1 ann", ERR_BADARG, "hold needs seats");
     assert_rejected(
         "hold 1 ann", ERR_BADARG,
-        "; usage: hold EVENT CUSTOMER SEAT... [--ttl D] [--code CODE]... [--metadata J]");
+        "; usage: hold EVENT CUSTOMER SEAT... [--ttl DURATION] [--code CODE]... [--metadata JSON]");
     assert_rejected("hold 1:2 ann A1", ERR_BADARG, "event: '1:2' is not a valid ID");
     assert_rejected("hold 1 a,b A1", ERR_BADARG, "customer: 'a,b' is not a valid ID");
     assert_rejected("hold 1 -x A1", ERR_BADARG, "customer: '-x' is not a valid ID");
@@ -698,10 +698,10 @@ static void test_usage(void **state)
     struct buf b = BUF_INIT;
     command_usage(registry_find(registry, span_of("types")), &b);
     buf_put_u8(&b, 0);
-    assert_string_equal((char *)b.data,
-                        "types [INT] [--bool] [--json J] [--time TIME] [--money MONEY] [--category "
-                        "CATEGORY] [--node NODE] [--order ORDER] [--status held|booked] [--limit "
-                        "N]");
+    assert_string_equal(
+        (char *)b.data,
+        "types [INT] [--bool] [--json JSON] [--time TIME] [--money MONEY] "
+        "[--category CATEGORY] [--node NODE] [--order ORDER] [--status held|booked] [--limit N]");
     buf_free(&b);
 }
 

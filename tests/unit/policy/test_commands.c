@@ -497,48 +497,53 @@ static void test_usages(void **state)
     (void)state;
     static const char *const usages[] = {
         "add-chart ID PLAN|@FILE [--full] [--hall NAME] [--sheet NAME] [--columns ROLES]",
-        ("add-event ID CHART|PLAN|@FILE [--attributes J] [--rules R] [--currency C] [--hall NAME] "
-         "[--sheet NAME] [--columns ROLES] [--draft]"),
-        ("best EVENT[,EVENT...] CUSTOMER COUNT [N=TYPE...] [--category C] [--ttl D] [--book] "
-         "[--split] [--code C]... [--metadata J] [--answers J] [--method M] [--reference R] "
-         "[--unpaid]"),
-        "block EVENT SEAT... [--reason T]",
-        ("book EVENT CUSTOMER SEAT... [--code C]... [--metadata J] [--answers J] [--method M] "
-         "[--reference R] [--unpaid] [--set-price P] [--booked-at T] [--override REASON]"),
+        ("add-event ID CHART|PLAN|@FILE [--attributes JSON] [--rules RULESET] "
+         "[--currency CURRENCY] [--hall NAME] [--sheet NAME] [--columns ROLES] [--draft]"),
+        ("best EVENT[,EVENT...] CUSTOMER COUNT [N=TYPE...] [--category CATEGORY] "
+         "[--ttl DURATION] [--book] [--split] [--code CODE]... [--metadata JSON] "
+         "[--answers JSON] [--method METHOD] [--reference REFERENCE] [--unpaid]"),
+        "block EVENT SEAT... [--reason REASON]",
+        ("book EVENT CUSTOMER SEAT... [--code CODE]... [--metadata JSON] [--answers JSON] "
+         "[--method METHOD] [--reference REFERENCE] [--unpaid] [--set-price PRICE] "
+         "[--booked-at TIME] [--override REASON]"),
         "cancel ORDER [SEAT...]",
-        "cancel-seat EVENT SEAT [--customer C]",
+        "cancel-seat EVENT SEAT [--customer CUSTOMER]",
         "chart CHART [--form json|csv|ranges]",
         "charts [--after CHART]",
         "close-event EVENT [--online]",
-        ("confirm ORDER [ORDER...] [--code C]... [--metadata J] [--answers J] [--merge J] [--price "
-         "P] [--method M] [--reference R] [--unpaid] [--override REASON]"),
+        ("confirm ORDER [ORDER...] [--code CODE]... [--metadata JSON] [--answers JSON] "
+         "[--merge JSON] [--price PRICE] [--method METHOD] [--reference REFERENCE] [--unpaid] "
+         "[--override REASON]"),
         "event EVENT",
         "events [--after EVENT]",
         "explain ORDER",
-        "extend ORDER [--ttl D] [--until T]",
+        "extend ORDER [--ttl DURATION] [--until TIME]",
         "forget [CUSTOMER] [--email ADDRESS]",
         "get KEY",
-        "give ORDER CUSTOMER [--code C]...",
-        ("hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]... [--metadata J] [--answers J] "
-         "[--override REASON]"),
+        "give ORDER CUSTOMER [--code CODE]...",
+        ("hold EVENT CUSTOMER SEAT... [--ttl DURATION] [--code CODE]... [--metadata JSON] "
+         "[--answers JSON] [--override REASON]"),
         "keys [PREFIX] [--after KEY]",
-        "move ORDER FROM TO... [--code C]... [--method M] [--price P] [--override REASON]",
-        "my-orders CUSTOMER [--event E] [--status S] [--since T] [--limit N] [--after ORDER]",
+        ("move ORDER FROM TO... [--code CODE]... [--method METHOD] [--price PRICE] "
+         "[--override REASON]"),
+        ("my-orders CUSTOMER [--event EVENT] [--status STATUS] [--since TIME] [--limit N] "
+         "[--after ORDER]"),
         "open-event EVENT",
         "order ORDER",
-        "orders [--customer C] [--event E] [--status S] [--since T] [--limit N] [--after ORDER]",
+        ("orders [--customer CUSTOMER] [--event EVENT] [--status STATUS] [--since TIME] "
+         "[--limit N] [--after ORDER]"),
         "prices EVENT [--staff]",
         "release ORDER [SEAT...]",
         "remove-chart CHART",
         "remove-event EVENT [--cancel-orders]",
-        "seats EVENT [--full] [--customer C]",
+        "seats EVENT [--full] [--customer CUSTOMER]",
         "set KEY [VALUE]",
-        "set-order ORDER [--metadata J] [--merge J]",
-        "set-seats ORDER SEAT... [--code C]... [--add]",
-        "set-event EVENT [--attributes J] [--merge J] [--rules R] [--chart C]",
+        "set-order ORDER [--metadata JSON] [--merge JSON]",
+        "set-seats ORDER SEAT... [--code CODE]... [--add]",
+        "set-event EVENT [--attributes JSON] [--merge JSON] [--rules RULESET] [--chart CHART]",
         "split ORDER SEAT...",
-        "swap ORDER SEAT ORDER SEAT [--code C]...",
-        "unblock EVENT SEAT... [--reason T]",
+        "swap ORDER SEAT ORDER SEAT [--code CODE]...",
+        "unblock EVENT SEAT... [--reason REASON]",
     };
     struct play p;
     play_open(&p);

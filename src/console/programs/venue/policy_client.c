@@ -57,8 +57,9 @@ void policy_usage(FILE *out)
         "       usher policy list | show [VERSION] [--only FILE] | diff PATH|VERSION [VERSION]\n"
         "       usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes]\n"
         "       usher policy rollback [VERSION] [--expect N] [--author WHO]\n"
-        "       usher policy rehearse|profile PATH|VERSION [--last N | --since T]\n"
-        "       usher policy requests [TEXT...] [--rejected] [--since T] [--until T] [--last N]\n"
+        "       usher policy rehearse|profile PATH|VERSION [--last N | --since TIME]\n"
+        "       usher policy requests [TEXT...] [--rejected] [--since TIME] [--until TIME] "
+        "[--last N]\n"
         "       usher policy debug REQUEST | ORDER | COMMAND... | PATH | --dap\n"
         "PATH is a .lua file, or a folder with policy.lua and its modules.\n",
         out);
