@@ -29,7 +29,7 @@
 /* Enough for any key, record or token in this file, because IDs have at most ID_BYTES_MAX bytes. */
 #define TEXT_BYTES      (2 * ID_BYTES_MAX + 256)
 
-struct join {
+struct join_call {
     const struct event *event;
     struct span customer;
     /* These members are fields of the stored room (lua/engine/room/data.lua). */
@@ -47,7 +47,7 @@ struct join {
 static void put_text(struct buf *out, struct span text) { buf_put(out, text.data, text.len); }
 
 /* Replaces the contents of `key` with `prefix` and the event's ID, and returns them. */
-static struct span room_key(struct buf *key, const char *prefix, const struct join *j)
+static struct span room_key(struct buf *key, const char *prefix, const struct join_call *j)
 {
     buf_clear(key);
     buf_put_str(key, prefix);
@@ -57,7 +57,7 @@ static struct span room_key(struct buf *key, const char *prefix, const struct jo
 
 /* Replaces the contents of `key` with the prefix of the room's visitors (`kind` is 'v') or entries
  * ('e'). */
-static void begin_record_key(struct buf *key, const struct join *j, uint8_t kind)
+static void begin_record_key(struct buf *key, const struct join_call *j, uint8_t kind)
 {
     (void)room_key(key, POLICY_INTERNAL_PREFIX "room-data:", j);
     buf_put_u8(key, ':');
@@ -87,7 +87,7 @@ static bool read_integer(struct json_scan *s, int64_t *out)
 }
 
 /* Reads the value of the room's member whose key the scanner has just read. */
-static bool read_room_member(struct json_scan *s, struct join *j)
+static bool read_room_member(struct json_scan *s, struct join_call *j)
 {
     struct span name = s->text, skipped;
     if (span_is(name, "commitment")) {
@@ -108,7 +108,7 @@ static bool read_room_member(struct json_scan *s, struct join *j)
     return json_skip(s, json_next(s), value_start, &skipped);
 }
 
-static bool read_room(struct span json, struct join *j)
+static bool read_room(struct span json, struct join_call *j)
 {
     struct json_scan s;
     json_scan_init(&s, json);
@@ -122,7 +122,7 @@ static bool read_room(struct span json, struct join *j)
 
 /* Reads the list's summary, [joined, joined_at, head, sizes]. Returns false unless all its entries
  * are in group 1. */
-static bool read_list(struct span json, struct join *j)
+static bool read_list(struct span json, struct join_call *j)
 {
     struct json_scan s;
     int64_t joined = 0, joined_at, in_first_group;
@@ -138,7 +138,7 @@ static bool read_list(struct span json, struct join *j)
 
 /* Asks the policy when the room opens. Returns false if the event has no room, or if the policy has
  * rules or groups for joining. [-0, +0] */
-static bool read_policy(lua_State *L, struct join *j)
+static bool read_policy(lua_State *L, struct join_call *j)
 {
     const struct ruleset *set = ruleset_of(L, j->event);
     int top = lua_gettop(L), settings = top + 2;
@@ -158,7 +158,7 @@ static bool read_policy(lua_State *L, struct join *j)
 
 /* Returns true if the current call is a built-in `join` that only has to append a new visitor, and
  * fills `j` in that case. */
-static bool read_call(lua_State *L, struct join *j)
+static bool read_call(lua_State *L, struct join_call *j)
 {
     struct policy *p = vm_of(L);
     const struct call *call = p->call;
@@ -216,11 +216,11 @@ static void put_entry(lua_State *L, struct buf *out)
 }
 
 /* Returns the entry's number within its group, or 0 if the visitor joins after the draw. */
-static int64_t number_in_group(const struct join *j) { return j->has_draw ? 0 : j->number; }
+static int64_t number_in_group(const struct join_call *j) { return j->has_draw ? 0 : j->number; }
 
 /* Appends three numbers, with `separator` after each: the entry's number in the list, its group,
  * and its number within that group. */
-static void put_receipt_numbers(struct buf *out, const struct join *j, uint8_t separator)
+static void put_receipt_numbers(struct buf *out, const struct join_call *j, uint8_t separator)
 {
     const int64_t numbers[] = { j->number, GROUP, number_in_group(j) };
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
@@ -230,7 +230,7 @@ static void put_receipt_numbers(struct buf *out, const struct join *j, uint8_t s
 }
 
 /* Extends the list's hash by a new entry, and stores the summary, the entry and the visitor. */
-static void append(lua_State *L, struct join *j)
+static void append(lua_State *L, struct join_call *j)
 {
     struct buf hashed = STACK_BUF(), key = STACK_BUF(), value = STACK_BUF();
     buf_put(&hashed, j->head, HASH_DIGITS);
@@ -269,7 +269,7 @@ static void append(lua_State *L, struct join *j)
 /* ---- The response ---- */
 
 /* Appends the member "token" (docs/reference/draw.md) to the response. */
-static void put_token(lua_State *L, struct buf *out, const struct join *j)
+static void put_token(lua_State *L, struct buf *out, const struct join_call *j)
 {
     struct buf text = STACK_BUF();
     (void)room_key(&text, "token:", j);
@@ -293,7 +293,7 @@ static void put_token(lua_State *L, struct buf *out, const struct join *j)
 }
 
 /* Writes the response. Its members are sorted by name, like those of a Lua table. */
-static void respond(lua_State *L, const struct join *j)
+static void respond(lua_State *L, const struct join_call *j)
 {
     struct policy *p = vm_of(L);
     struct buf *out = &p->out->json;
@@ -321,7 +321,7 @@ static void respond(lua_State *L, const struct join *j)
 
 bool direct_join(lua_State *L)
 {
-    struct join j = { 0 };
+    struct join_call j = { 0 };
     if (!read_call(L, &j)) {
         return false;
     }
