@@ -156,7 +156,7 @@ local guests = types.record {
         help = "The fraction of an event's places that one IP address may have in holds, unpaid bookings and the "
             .. "waiting list." },
     { "seats", types.integer(1, 1000000), default = 12, show_default = true,
-        help = "One IP address may always have this many places, even if `share` would allow fewer." },
+        help = "The guests at one IP address may always have this many unpaid seats, even if `share` allows fewer." },
 }
 
 local web = types.record {

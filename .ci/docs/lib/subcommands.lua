@@ -145,7 +145,8 @@ return {
     },
     {
         name = "plugin new", since = "0.3.0", usage = "plugin new FOLDER [--from NAME]",
-        description = "Creates a folder with a small working plugin, its tests and the types for editors. It needs no "
+        description = "Creates a folder with a small working plugin, its tests, and type definitions for code "
+            .. "editors. It needs no "
             .. "cluster.",
         options = { { "FOLDER", "The folder to create. Its name becomes the plugin's name." },
             { "--from NAME", "Copy this shipped plugin instead. The copy keeps the name NAME." } },
@@ -168,7 +169,8 @@ return {
     },
     {
         name = "script new", since = "0.3.0", usage = "script new FOLDER",
-        description = "Creates a folder with a small script for `usher run`, its tests and the types for editors. It "
+        description = "Creates a folder with a small script for `usher run`, its tests, and type definitions for "
+            .. "code editors. It "
             .. "needs no cluster.",
         options = { { "FOLDER", "The folder to create." } },
         example = "usher script new cleanup",

@@ -277,7 +277,7 @@ local function read_remarks(tokens, i, part, line, notes)
         i = i + 1
     end
     local row
-    if tokens[i] and words.is_row_name(list[#list] or "") then -- "B" or "Row B" before a range starts another row.
+    if tokens[i] and words.is_row_name(list[#list] or "") then -- A name such as "B" or "Row B" begins a new row.
         local is_only_a_row = #list == 1 or #list == 2 and is_word(words.ROW, list[1])
         if not is_only_a_row then
             reject(line, nil, "write one row per line", "%s was not understood", quote(table.concat(list, " ")))

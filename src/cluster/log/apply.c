@@ -291,7 +291,7 @@ void apply_own_committed(struct cluster *c)
     state->in_apply = true;
     while (state->own_count > 0 && state->own[0].index <= c->commit && c->applied < c->commit &&
            !c->installing && apply_one(c)) {
-        /* apply_one() does the work. */
+        /* The loop needs no body, because its condition applies the next entry. */
     }
     state->in_apply = was_in_apply;
 }

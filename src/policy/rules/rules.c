@@ -319,8 +319,8 @@ static bool run_plain_rules(lua_State *L, int ask, int *passed)
         rejected = !passes_check(L, ask);
         ++*passed;
     }
-    /* The top of the stack is now the rejection, or nil at the end of the list. Even then, the
-     * request is undecided if plugins have further rules. */
+    /* The top of the stack is now the rejection, or nil if all of the policy's rules have passed.
+     * In the second case, the rules of plugins may still have to run. */
     bool decided = rejected || (lua_isnil(L, -1) && !plugins_have_rules(vm_of(L)));
     lua_copy(L, -1, top + 1);
     lua_settop(L, decided ? top + 1 : top);

@@ -114,7 +114,7 @@ static const struct order *typed_order_of_key(lua_State *L, struct span key)
 /* Emulates tx:get for the legacy key of an order's fields. (Below feature level 3, the fields are
  * stored as JSON under a separate key.) Returns false and pushes nothing, unless `key` is such a
  * key and the order now stores its fields itself. */
-bool note_push_emulated(lua_State *L, struct span key)
+bool order_key_push(lua_State *L, struct span key)
 {
     const struct order *o = typed_order_of_key(L, key);
     if (o == NULL) {
@@ -138,7 +138,7 @@ bool note_push_emulated(lua_State *L, struct span key)
  * stored as JSON under a separate key.) If `key` is such a key and the order now stores its fields
  * itself, sets the fields from `json` and returns true. Otherwise does nothing and returns
  * false. */
-bool note_set_emulated(lua_State *L, struct span key, struct span json)
+bool order_key_set(lua_State *L, struct span key, struct span json)
 {
     const struct order *o = typed_order_of_key(L, key);
     if (o != NULL) {

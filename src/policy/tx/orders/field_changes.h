@@ -47,7 +47,7 @@ void give_apply(lua_State *L, const struct effect *f);
 /* Below feature level 3, an order's fields are stored as JSON under a separate key, and existing
  * policies may use that key. These functions emulate tx:get and tx:set on that key for an order
  * that now stores its fields itself. For any other key, they do nothing and return false. */
-bool note_push_emulated(lua_State *L, struct span key); /* [-0, +1 or 0] */
-bool note_set_emulated(lua_State *L, struct span key, struct span json);
+bool order_key_push(lua_State *L, struct span key); /* [-0, +1 or 0] */
+bool order_key_set(lua_State *L, struct span key, struct span json);
 
 #endif

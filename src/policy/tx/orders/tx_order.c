@@ -428,8 +428,9 @@ static int tx_set(lua_State *L)
     if (!lua_isnil(L, 3)) {
         f.text = encode_value(L, "the value");
     }
-    /* A write to the legacy key of an order's fields updates the order instead. */
-    if (!note_set_emulated(L, f.id, f.text)) {
+    /* Earlier versions kept an order's optional fields under a key of their own. Setting such a key
+     * changes the order instead. */
+    if (!order_key_set(L, f.id, f.text)) {
         do_effect(L, &f);
     }
     return 0;
@@ -444,7 +445,7 @@ static int tx_get(lua_State *L)
      * emulated. */
     if (store_kv(vm_store(L), key, &value)) {
         lua_json_decode(L, value);
-    } else if (!note_push_emulated(L, key)) {
+    } else if (!order_key_push(L, key)) {
         lua_pushnil(L);
     }
     return 1;

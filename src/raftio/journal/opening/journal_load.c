@@ -1,13 +1,14 @@
 /* Loads the log segments when a journal is opened, and prepares the log writer.
  *
- * The log consists of the consecutively numbered segments that end with the highest number.
+ * Segments are numbered. The log is the last run of segments whose numbers have no gap.
  * Segments before a gap were left by a deletion that a power loss interrupted. They are deleted if
  * the snapshot covers their entries. Otherwise a segment is missing, which is reported as damage.
  *
  * Data that can be read is not necessarily on disk. The previous process may have been killed
- * before its fsync, or after a failed one, while the page cache still holds the bytes. The part of
- * the log after the durable mark is therefore written and synced again before it is used. A torn
- * write is dropped only if a second read returns the same bytes.
+ * before its fsync, or after a failed one, while the page cache still holds the bytes. The end of
+ * the log, beyond the position that is known to be synced, is therefore written and synced again
+ * before it is used. An incomplete last write is read twice before it is dropped, to rule out a
+ * faulty read.
  *
  * Invariants
  *   1 Reading does not modify any file.

@@ -176,7 +176,7 @@ class ProductionForm {
 export async function openForm(target) {
     const [initial, charts] = await Promise.all([initialValues(target), fetchAll("charts")]);
     const pane = planPreview(), plan = new PlanPicker(charts, pane, initial.chart ?? charts[0]?.chart);
-    // The price form needs the chart's categories, which the first preview reports. Later changes go to that form.
+    // The price form needs the chart's categories, so wait for the first preview of the plan, which reports them.
     /** @type {{ chart?: string, categories: string[] }} */
     let initialChart = { categories: [] };
     plan.onPlan = (chosen) => { initialChart = chosen; };
