@@ -30,6 +30,7 @@ end
 ---@param words string[] The command's name and its arguments.
 ---@return table<integer, string>
 function M.masks(definition, words)
+    -- Every command accepts --request and --min-index, whose values are not secret.
     local options, positionals, masks = { request = {}, ["min-index"] = {} }, {}, {}
     for _, argument in ipairs(definition.args) do
         if argument.option then
@@ -38,10 +39,11 @@ function M.masks(definition, words)
             positionals[#positionals + 1] = argument
         end
     end
-    -- `open_option` is an option whose value is the next word. `argument` is the definition that a word is a value of.
-    local open_option, options_ended
+    local open_option -- The option that the previous word named, if this word is its value.
+    local options_ended
     for i = 2, #words do
-        local word, argument, visible_prefix = words[i], open_option, ""
+        local word, visible_prefix = words[i], ""
+        local argument = open_option -- The argument or option that this word fills. It is nil until that is known.
         local name, equals = word:match "^%-%-([^=]*)(=?)"
         open_option = nil
         if not argument and name and not options_ended then

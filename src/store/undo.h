@@ -14,8 +14,8 @@ enum undo_kind {
     UNDO_SEAT,
     UNDO_EVENT, /* An event was added or removed. */
     UNDO_BODY,  /* An event's settings or chart changed, so the event got a new `struct body`. */
-    /* A change to the log index at which an event last changed, or to the flag that says whether
-     * the event has had an order. */
+    /* One of two values of an event was updated: the log index of its latest change, or the flag
+     * that says whether it has ever had an order. */
     UNDO_TOUCH,
     UNDO_CHART, /* A chart was added, removed or replaced. */
     UNDO_KV,

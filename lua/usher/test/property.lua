@@ -300,6 +300,7 @@ local function with_overrides(options)
     return out
 end
 
+--- Prints the totals of a property test. Each run uses a new test fixture (`test.house`), and `houses` counts them.
 local function print_summary(total, options)
     print(("\n%s: %d customers in %d houses, seed %d: %d commands succeeded, %d rejected; the property holds"):format(
         options.name or "property", total.customers, total.houses, options.seed or 1, total.granted, total.refused))

@@ -184,7 +184,8 @@ static bool read_call(lua_State *L, struct join_call *j)
         !read_policy(L, j)) {
         return false;
     }
-    /* The room has to advance if it has just opened, or if nobody waits ahead of this visitor. */
+    /* After the draw, someone must be waiting ahead, or the visitor might be admitted at once.
+     * Before the draw, the opening must still be in the future, or the draw would be due. */
     return j->has_draw ? j->number > j->called + 1 : now < j->opens;
 }
 

@@ -159,7 +159,7 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->wrote = false;
     p->read_only = false;
     p->dry_run = false;
-    p->with_codes = false;
+    p->serves_waiting_list = false;
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
     p->freed.count = 0;

@@ -117,7 +117,7 @@ void rules_push_ask(lua_State *L, const struct ask *ask)
         lua_setfield(L, -2, "exchange");
     }
     /* For a customer on a waiting list, `waiting` is the time at which they joined it. */
-    if (p->with_codes && p->waiting_ms >= 0) {
+    if (p->serves_waiting_list && p->waiting_ms >= 0) {
         lua_pushinteger(L, p->waiting_ms);
         lua_setfield(L, -2, "waiting");
     }

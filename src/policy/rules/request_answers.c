@@ -4,12 +4,12 @@
 
 #include "policy/vm/vm_values.h"
 
-/* Returns whether an order that is created now is the one that the client requested. The result is
- * false if a hook creates the order, or if the order is for a customer on a waiting list
- * (p->with_codes). Such orders do not get the request's checkout answers. */
+/* Returns whether the running code acts for the client's request. It does not if it is a hook, or
+ * if it serves a customer on a waiting list. The orders that such code creates do not get the
+ * request's checkout answers. */
 static bool acts_for_request(const struct policy *p)
 {
-    return p->call != NULL && !p->with_codes && p->rule_state.hook_depth == 0;
+    return p->call != NULL && !p->serves_waiting_list && p->rule_state.hook_depth == 0;
 }
 
 /* Returns the buyer's answers to the checkout questions in the current request as JSON, or an empty

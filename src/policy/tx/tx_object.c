@@ -20,8 +20,8 @@ static void push_user(lua_State *L)
         return;
     }
     /* While a command acts for a customer on a waiting list, it runs as an anonymous client. */
-    const struct policy_user *user = p->with_codes ? NULL : p->user;
-    int anonymous_access = p->with_codes ? ACCESS_CLIENT : ACCESS_ADMIN;
+    const struct policy_user *user = p->serves_waiting_list ? NULL : p->user;
+    int anonymous_access = p->serves_waiting_list ? ACCESS_CLIENT : ACCESS_ADMIN;
     lua_createtable(L, 0, 3);
     vm_push_span(L, user != NULL ? user->name : span_make(NULL, 0));
     lua_setfield(L, -2, "name");

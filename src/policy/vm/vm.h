@@ -187,8 +187,9 @@ struct policy {
     bool wrote;                         /* The command has had effects. */
     /* The command is acting for a customer on a waiting list, with that customer's discount and
      * presale codes. tx:with_codes() sets this flag. */
-    bool with_codes;
-    /* While `with_codes` is set, the time at which the customer joined the waiting list, or -1. */
+    bool serves_waiting_list;
+    /* While `serves_waiting_list` is set, the time at which the customer joined the waiting list,
+     * or -1. */
     int64_t waiting_ms;
     struct freed_events freed;
     struct diagnostics diagnostics;

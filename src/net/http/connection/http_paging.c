@@ -247,9 +247,9 @@ struct answer paging_cached_result(const struct http_exchange *x, const struct a
                             .facts = buf_span(&p->facts) };
 }
 
-/* Returns true if the query has the parameter `after`, which means that the client pages through a
- * list without cursors. No pages are read in advance for such a client, because the node would then
- * read the rest of the list again on each request. */
+/* Returns true if the query has the parameter `after`, which means that the client selects each
+ * page itself instead of following the server's links. Pages that are read in advance can be
+ * reached only through those links, so reading them for such a client would be wasted. */
 static bool pages_with_after(struct span query)
 {
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;

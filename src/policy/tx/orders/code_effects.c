@@ -20,10 +20,12 @@
 #define OUTCOME_UNKNOWN  (-2)
 
 /* Returns whether the client passed a discount or presale code (--code) with the current request.
- * Returns false while the command acts for a customer on a waiting list (p->with_codes). */
+ * Returns false while the command acts for a customer on a waiting list (p->serves_waiting_list).
+ */
 static bool has_codes(const struct policy *p)
 {
-    for (size_t i = 0; p->call != NULL && !p->with_codes && i < p->call->values_count; i++) {
+    for (size_t i = 0; p->call != NULL && !p->serves_waiting_list && i < p->call->values_count;
+         i++) {
         if (call_value_is_code(&p->call->values[i])) {
             return true;
         }

@@ -73,7 +73,7 @@ static bool is_guest(const struct policy *p) { return p->user != NULL && p->user
 struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind)
 {
     const struct policy *p = vm_of(L);
-    bool records_user = p->user != NULL && !p->with_codes && !is_guest(p);
+    bool records_user = p->user != NULL && !p->serves_waiting_list && !is_guest(p);
     return (struct effect){ .kind = EFFECT_LEDGER,
                             .code = (int)kind,
                             .id = id,

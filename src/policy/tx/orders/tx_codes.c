@@ -20,7 +20,7 @@ static const char codes_key;
 static bool request_has_codes(const struct policy *p)
 {
     const struct call *call = p->call;
-    bool any = p->with_codes;
+    bool any = p->serves_waiting_list;
     for (size_t i = 0; call != NULL && i < call->values_count && !any; i++) {
         any = call_value_is_code(&call->values[i]);
     }
@@ -48,7 +48,7 @@ static void push_request_codes(lua_State *L)
 {
     const struct call *call = vm_of(L)->call;
     lua_newtable(L);
-    if (vm_of(L)->with_codes) {
+    if (vm_of(L)->serves_waiting_list) {
         lua_rawgetp(L, LUA_REGISTRYINDEX, &codes_key);
         add_codes(L);
         return;
@@ -145,9 +145,9 @@ static int tx_with_codes(lua_State *L)
     lua_settop(L, 3);
     p->waiting_ms = lua_isnil(L, 3) ? -1 : luaL_checkinteger(L, 3);
     lua_settop(L, 2);
-    p->with_codes = !lua_isnil(L, 2);
+    p->serves_waiting_list = !lua_isnil(L, 2);
     tx_invalidate_user(p);
-    if (!p->with_codes) {
+    if (!p->serves_waiting_list) {
         return 0;
     }
     luaL_checktype(L, 2, LUA_TTABLE);
