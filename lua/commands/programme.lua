@@ -222,8 +222,8 @@ return {
         since = "0.3.0", response = "Productions",
         summary = "List the productions",
         example = "productions",
-        description = [[Lists the productions that have not ended, in the order of their last dates. A production is
-            listed only for operators if it is a draft or has no dates.]],
+        description = [[Lists the productions that have not ended, in the order of their last dates. Only operators
+            see drafts and productions without dates.]],
         options = {
             { "past", "bool", help = "list the productions that have ended instead, the most recent first" },
             { "after", "string", meta = "CURSOR", help = "the `after` of the previous page" },

@@ -1,7 +1,8 @@
 --- Remembers what `remove-event --cancel-orders` takes away, so that `restore-event` can bring it back.
 ---
---- A removal is a record with the event's settings, and a numbered list of parts. Each part is small enough for one
---- value, and holds order IDs or seats but no personal data. A later removal deletes the records that have expired.
+--- Each removed event has one record with its settings, and further numbered records (parts) with its order IDs and
+--- seats. They are split so that each fits the size limit of a key-value entry, and they hold no personal data. Expired
+--- records are deleted when another event is removed.
 local code_uses = require "engine.code_uses"
 local helpers = require "engine.order_helpers"
 local house_seats = require "engine.house_seats"

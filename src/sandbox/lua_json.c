@@ -559,8 +559,9 @@ static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
         case JSON_KEY: lua_pushlstring(L, s->text.data, s->text.len); break;
         case JSON_LIST:
         case JSON_OBJECT:
-            /* The outermost object is usually a small record, and growing a table is slow. Lists
-             * get no spare room, because that would change `#` for a list with nulls. */
+            /* Preallocate 8 fields for the outermost object, because it is usually a small record
+             * and growing a table is slow. Lists are not preallocated, because that would change
+             * the result of `#` for a list with nulls. */
             lua_createtable(L, 0, depth == 0 && token == JSON_OBJECT ? 8 : 0);
             next[s->depth] = token == JSON_LIST;
             if (token == JSON_LIST) {

@@ -160,7 +160,8 @@ static int quantum_of(const struct sandbox *sb)
     while (largest_class >= 0 && sb->large_blocks[largest_class] == 0) {
         largest_class--;
     }
-    /* Each size class doubles the block size, and so halves the interval. */
+    /* A block of the next size class takes twice as long to scan, so only half as many instructions
+     * may run between two checks. */
     int quantum = SANDBOX_QUANTUM >> (largest_class + 1);
     return quantum > QUANTUM_MIN ? quantum : QUANTUM_MIN;
 }

@@ -232,7 +232,8 @@ end
 --- empty cells below it. Standing areas (lines with a capacity and no row) are not filled. A value is not copied past
 --- a change in the optional column `parent`.
 local function fill_merged(data, column, parent, layout, notes)
-    -- First decide whether the column has merged cells. Empty cells in lines with a capacity are no evidence.
+    -- First decide whether the column has merged cells, which appear as empty cells below a value. Lines with a
+    -- capacity are ignored, because they describe standing areas, which leave most columns empty.
     local capacity, previous, first_empty = layout.at.capacity, nil, nil
     for _, line in ipairs(data) do
         local text = line[column] or ""

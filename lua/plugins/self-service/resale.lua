@@ -108,7 +108,7 @@ function M.offer(tx, req)
             tx:enqueue("check-offer", { offer = key }, { at = math.min(ends_at, tx.now + CHECK_EVERY_MS) })
         end
     end
-    -- A balance means that the remaining tickets have lost a discount.
+    -- If the buyer now owes money, the remaining tickets have lost a discount, so the tickets cannot be separated.
     if order.balance > 0 then words.reject(order, "DENIED", "only_together") end
     tx:set("number", number)
     count_offers(tx, order.id, count)

@@ -161,7 +161,8 @@ static void record_peer_digest(struct cluster *c, struct cluster_peer *p, uint64
 }
 
 /* Handles a peer's request for the digest of this node's state before entry `index`. The request
- * carries the peer's own `digest`, which is compared too. */
+ * also has the peer's `digest` for that entry. It is recorded, so that this node can tell whether
+ * its own state differs. */
 void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
 {
     uint64_t mine;

@@ -176,9 +176,9 @@ int backlog_file_cut(struct env *env, struct env_file *f, uint64_t bytes, struct
     return code != 0 ? code : env->ops->file_sync(f, e);
 }
 
-/* Reads a backlog file's header record into `f`. If `whole` is true, also scans the other records.
- * *reached then receives the last log index that the file covers, and `totals` the message
- * counts. */
+/* Reads a backlog file's header record into `f`. If `whole` is true, also scans the other records,
+ * and removes an incomplete record from the end of the file. *reached then receives the last log
+ * index that the file covers, and `totals` the message counts. */
 int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, bool whole,
                       uint64_t *reached, uint64_t totals[MESSAGE_KINDS], struct error *e)
 {
@@ -201,7 +201,7 @@ int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, 
     code = code != 0 ? code : read_head(span_make(bytes, got), f, path, &head_len, e);
     if (code == 0 && whole) {
         read_rest(span_make(bytes, got), head_len, f, reached, totals);
-        /* Remove a torn write from the end of the file. */
+        /* read_rest() has set f->bytes to the length of the complete records. */
         code = f->bytes < got ? backlog_file_cut(env, file, f->bytes, e) : 0;
     }
     mem_free(bytes);

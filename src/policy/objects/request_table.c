@@ -131,9 +131,13 @@ static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
         const struct object *o = seen[i] = lua_touserdata(L, -1);
         lua_pop(L, 1);
         bool is_area = (o->number & PLACE_AREA) != 0;
-        /* Compare with the earlier places. With `pairs`, compare only with those in the same
-         * role. */
-        for (uint32_t k = i % step; k < i && !(is_area && pairs); k += step) {
+        if (is_area && pairs) {
+            continue;
+        }
+        /* Compare with the earlier places. With `pairs`, sources have even indexes and destinations
+         * odd ones, and each is compared only with its own kind. */
+        uint32_t first = pairs ? i % 2 : 0;
+        for (uint32_t k = first; k < i; k += step) {
             if (seen[k]->number == o->number && seen[k]->event == o->event &&
                 (!is_area || same_type(L, list, i, k))) {
                 reject_duplicate(L, o);

@@ -137,8 +137,8 @@ bool is_outside_cluster(const struct service *s)
 static void error_bootstrapping(const struct cluster_status *st, struct error *e)
 {
     const char *waiting = st->waiting;
-    /* `waiting` says what this node is waiting for. If it ends with advice for the operator, report
-     * the cause as the message and the advice as the hint. */
+    /* The text `waiting` says what this node is waiting for. It may end with advice, which is also
+     * in `waiting_hint`. The advice then becomes the error's hint, and the rest its message. */
     if (st->waiting_hint[0] != 0) {
         (void)error_set(e, ERR_NOTREADY, "this node has not joined a cluster yet: %.*s",
                         (int)st->waiting_cause_len, waiting);
