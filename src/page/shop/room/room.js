@@ -194,8 +194,8 @@ async function fetchContext(event, venue) {
 export async function waitForTurn(main, settings, event) {
     const id = event.event, visit = new Visit(id), addPass = showPass.bind(null, visit);
     const [hasAdopted] = await Promise.all([adoptGuestKey(), loadAssets()]);
-    // Refresh the browser's record when it may be missing or may belong to another guest. Also refresh a record that
-    // has a pass, because the pass works only while the guest cookie still exists.
+    // The browser stores the visitor's place in the queue. Ask the server for it if it may be missing or may belong to
+    // another guest. Also ask if it has a pass, because the pass works only while the guest cookie still exists.
     if (hasAdopted || !browserStore.isPersistent || visit.status() === "admitted") await visit.place().catch(() => {});
     // Skip the waiting room if the visitor has a pass, or is on the waiting list of an event with no seats left.
     if (visit.status() === "admitted" || (availableCount(event) <= 0 && isOnWaitingList(id))) return addPass;
