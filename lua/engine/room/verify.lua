@@ -93,7 +93,8 @@ local function check_entries(list, receipt, next_page)
     return sizes
 end
 
---- Checks that the draw lists its groups in ascending order, with the `sizes` that were counted from its entries.
+--- Checks that `list.groups` is in ascending order and matches `sizes`, which maps each group to the number of entries
+--- that were counted for it. Each matched group is removed from `sizes`, so that any group left over was omitted.
 local function check_groups(list, sizes)
     local previous = 0
     for _, one in ipairs(list.groups) do
