@@ -1,5 +1,6 @@
 --- Tests that a policy that runs for longer than an election timeout fails its request without causing an election.
 local cluster = require "spec.support.cluster"
+local socket = require "socket"
 
 local POLICY = [[
 return policy {
@@ -29,7 +30,8 @@ describe("a policy that loops", function()
     it("fails on the leader, which stays the leader", function()
         local leader = c:leader()
         local term = c:must(leader, "status").term
-        for i = 1, 6 do
+        for i = 1, 40 do
+            socket.sleep(math.random() * 0.012) -- Vary when the requests arrive relative to the leader's heartbeats.
             local reply, why = c:call(i % 3 + 1, "spin", "1")
             assert.is_nil(reply)
             assert.truthy(why:find("^INTERNAL") and why:find("budget", 1, true), why)

@@ -30,6 +30,10 @@ void cluster_still_busy(struct cluster *c)
         return;
     }
     state->busy_sent_ms = now;
+    /* libraft makes a leader step down if no majority responds within an election timeout. The
+     * followers do not respond to these frames, so the blocked time must not count toward it. */
+    uint64_t shifted = c->raft.election_timer_start + (now - last_sent);
+    c->raft.election_timer_start = shifted < now ? shifted : now;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->member) {
             struct buf b = BUF_INIT;
