@@ -53,5 +53,6 @@ int tx_chart_plan(lua_State *L);
 int tx_events_by_start(lua_State *L);
 int tx_swap(lua_State *L);
 int tx_give(lua_State *L);
+int tx_judge(lua_State *L);
 
 #endif
