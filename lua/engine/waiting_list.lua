@@ -281,7 +281,7 @@ local function try_entry(tx, event, round, work, wait)
 end
 
 -- Serving a long waiting list takes several transactions, which together are called a round. Returns the stored
--- progress of the event's unfinished round, or {} if there is none. If `continues` is true, the round goes on to its
+-- progress of the event's unfinished round, or {} if there is none. If `continues` is true, the round runs until its
 -- planned end. Otherwise seats have just been freed, and the round is extended by one full lap of the list, so that
 -- every entry is tried again.
 local function load_round(tx, event, continues)

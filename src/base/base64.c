@@ -12,7 +12,7 @@ void base64_put(struct buf *out, struct span bytes)
     if (!buf_reserve(out, bytes.len / 3 * 4 + 4)) {
         return;
     }
-    /* Three bytes give four characters of 6 bits each. '=' stands in for missing bytes. */
+    /* Three bytes give four characters of 6 bits each. '=' pads an incomplete group. */
     for (size_t i = 0; i < bytes.len; i += 3) {
         size_t n = bytes.len - i < 3 ? bytes.len - i : 3;
         uint32_t v = (uint32_t)p[i] << 16;

@@ -8,7 +8,7 @@
  *
  * The fastest followers are those with the highest match index, and among equals those that reached
  * it first. A delayed message is usually sent together with a new entry. All followers then get
- * that entry at the same time, and the order of their acknowledgments decides anew which of them
+ * that entry at the same time, and the order of their acknowledgments determines which of them
  * are the fastest.
  *
  * To Raft, pacing looks like a network delay combined with larger messages.
