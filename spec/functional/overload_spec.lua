@@ -215,22 +215,11 @@ describe("a full node behind nginx with TLS", function()
 
     --- Starts nginx with the shipped configuration, and sends all further requests of `c.web` through it.
     local function start_proxy()
-        local certificate, key = nginx.certificate(c.dir)
-        local text = files.read "contrib/nginx/usher.conf"
-        for pattern, replacement in pairs {
+        local certificate
+        proxy, certificate = nginx.start_shipped(c.dir, port, {
             ["10%.0%.0%.1:8000"] = "127.0.0.1:" .. c.port,
             ["server 10%.0%.0%.[23]:8000[^\n]*"] = "",
-            ["listen 80;"] = ("listen 127.0.0.1:%d;"):format(port + 1),
-            ["listen 443"] = "listen 127.0.0.1:" .. port,
-            ["listen %[::%][^\n]*"] = "",
-            ["/etc/%S*/fullchain.pem"] = certificate,
-            ["/etc/%S*/privkey.pem"] = key,
-        } do
-            local count
-            text, count = text:gsub(pattern, replacement)
-            assert(count > 0, pattern)
-        end
-        proxy = nginx.start(c.dir, port, text)
+        })
         c.web = curl.over_tls("tickets.test", port, certificate)
     end
 

@@ -1,7 +1,6 @@
 --- Tests the shop and the box office in a real browser, served by nginx under a sub-path.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
-local files = require "spec.support.files"
 local json = require "cjson"
 local nginx = require "spec.page.support.nginx"
 local play = require "spec.page.support.play"
@@ -52,24 +51,12 @@ describe("the shop behind nginx", function()
     it("works over HTTPS with the shipped configuration, which exposes only the shop", function()
         local url = ("https://tickets.test:%d/tickets"):format(port)
         open(3, url, ('url = %q, proxies = { "127.0.0.0/8" }'):format(url))
-        local certificate, key = nginx.certificate(c.dir)
-        local text = files.read "contrib/nginx/usher.conf"
-        for pattern, replacement in pairs {
+        proxy = nginx.start_shipped(c.dir, port, {
             ["10%.0%.0%.(%d):8000"] = function(i) return "127.0.0.1:" .. c.web + tonumber(i) - 1 end,
             ["192%.0%.2%.0/24"] = "127.0.0.9",
-            ["listen 80;"] = ("listen 127.0.0.1:%d;"):format(port + 1),
-            ["listen 443"] = "listen 127.0.0.1:" .. port,
-            ["listen %[::%][^\n]*"] = "",
-            ["/etc/%S*/fullchain.pem"] = certificate,
-            ["/etc/%S*/privkey.pem"] = key,
             ['\n    "~^/%('] = '\n    "~^/tickets/(',
             ["location / {"] = "location /tickets/ {",
-        } do
-            local count
-            text, count = text:gsub(pattern, replacement)
-            assert(count > 0, pattern)
-        end
-        proxy = nginx.start(c.dir, port, text)
+        })
         local function status(path, from)
             return tonumber((select(2, process.run { "curl", "-sk", "--path-as-is", "-o",
                 "/dev/null", "-w", "%{http_code}", "--interface", from, "--connect-to", "::127.0.0.1", url .. path })))

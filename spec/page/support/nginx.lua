@@ -41,4 +41,26 @@ function M.start(dir, port, text)
     return nginx
 end
 
+--- Starts nginx with the shipped configuration, with HTTPS on `port` and HTTP on the next port. `changes` maps further
+--- patterns in that configuration to their replacements. Returns the process and the certificate's path.
+function M.start_shipped(dir, port, changes)
+    local certificate, key = M.certificate(dir)
+    local text = require("spec.support.files").read "contrib/nginx/usher.conf"
+    local for_tests = {
+        ["listen 80;"] = ("listen 127.0.0.1:%d;"):format(port + 1),
+        ["listen 443"] = "listen 127.0.0.1:" .. port,
+        ["listen %[::%][^\n]*"] = "",
+        ["/etc/%S*/fullchain.pem"] = certificate,
+        ["/etc/%S*/privkey.pem"] = key,
+    }
+    for _, replacements in ipairs { for_tests, changes } do
+        for pattern, replacement in pairs(replacements) do
+            local count
+            text, count = text:gsub(pattern, replacement)
+            assert(count > 0, pattern)
+        end
+    end
+    return M.start(dir, port, text), certificate
+end
+
 return M
