@@ -310,7 +310,8 @@ static int tx_keys(lua_State *L)
         after = vm_check_span(L, 3, "after");
     }
     /* Start after Usher's internal keys, so that they are not listed. */
-    if (prefix.len == 0 && (after.len == 0 || after.data[0] <= POLICY_INTERNAL_PREFIX[0])) {
+    if (prefix.len == 0 &&
+        (after.len == 0 || (uint8_t)after.data[0] <= (uint8_t)POLICY_INTERNAL_PREFIX[0])) {
         after = span_of(POLICY_INTERNAL_PREFIX "\xff");
     }
     struct collect c;

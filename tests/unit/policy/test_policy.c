@@ -441,8 +441,10 @@ static void test_key_value_data(void **state)
               "tx:get('c'), left = table.concat(tx:keys('', nil, 1), ' ') }"),
            "" },
          { "t 1", "{'x':1,'n':0,'k':'a b c','none':true,'code':'TOOBIG','c':false,'left':'b'}" },
-         { DO("", "tx:set('f', function() end)"), "" }, { "t 1", "!INTERNAL function" },
-         { DO("", "tx:set('', 1)"), "" }, { "t 1", "!BADARG a key must have" });
+         { DO("", "tx:set('é1', 1) tx:set('é2', 2) return { k = tx:keys('', 'é1') }"), "" },
+         { "t 1", "{'k':['é2']}" }, { DO("", "tx:set('f', function() end)"), "" },
+         { "t 1", "!INTERNAL function" }, { DO("", "tx:set('', 1)"), "" },
+         { "t 1", "!BADARG a key must have" });
 }
 
 /* tx:count counts a customer's places, tx:orders applies its filters, and lists are encoded as JSON
