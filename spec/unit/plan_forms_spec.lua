@@ -99,6 +99,8 @@ cases("a header", {
     { "is rejected if it is unknown", "Line,Chair\nA,1-2\n", false, "--columns" },
     { "may be mapped by name", "Line,Chair,Kind\nA,1-2,g\n", "A: <g> A1 A2", "",
         { columns = "row=Line,seat=chair,Kind=category" } },
+    { "may be mapped by number and by name", "Line,Chair,Kind 2\nA,1-2,g\n", "A: <g> A1 A2", "",
+        { columns = "row=1,seat=2,category=Kind 2" } },
     { "may be replaced by a list of roles", "7,A,1,g\n8,A,2,g\n", "A: <g> A1 A2", "",
         { columns = "-,row,seat,category" } },
     { "must have the mapped columns", "Line,Chair\nA,1\n", false, "no column 'Lane'",

@@ -357,11 +357,12 @@ end
 ---@param mapping { role: string, column: string|integer }[] not empty
 ---@return PlanLayout
 function M.of_mapping(lines, mapping)
-    local widest = lines[1]
+    local widest, names_a_column = lines[1], false
+    for _, pair in ipairs(mapping) do names_a_column = names_a_column or type(pair.column) == "string" end
     for index = 1, math.min(#lines, M.HEADER_LINES) do
         local layout, missing = M.of_header(lines[index], mapping, index)
-        -- If the columns are given by number, only a line without digits can be the header.
-        local is_header = type(mapping[1].column) == "string" or not table.concat(lines[index]):find "%d"
+        -- If all columns are given by number, only a line without digits can be the header.
+        local is_header = names_a_column or not table.concat(lines[index]):find "%d"
         if not missing and layout.score > 0 and has_seats(layout) and is_header then return layout end
         if #lines[index] > #widest then widest = lines[index] end
     end
