@@ -81,17 +81,19 @@ end
 local function follow(ctx, from)
     local feed <close> = node.feed("commits")
     while true do
+        -- Tell the client how to continue if it loses this node, which can also happen while old entries are printed.
+        ctx:resume("log", from .. "..", "--follow")
         local _, newest = node.log_range()
-        while from <= newest do
+        if from <= newest then
             local rows, last = read(from, newest)
             for _, row in ipairs(rows) do ctx:row(row) end
             from = last + 1
+        else
+            -- Wait for the next commit. After 2 seconds without one, check that this node is still up to date.
+            local ok, message, code = feed:next(2000)
+            if not ok and not code then ok, message, code = node.current() end
+            if not ok and code then return nil, message, code end
         end
-        ctx:resume("log", from .. "..", "--follow")
-        -- Wait for the next commit. After 2 seconds without one, check that this node is still up to date.
-        local ok, message, code = feed:next(2000)
-        if not ok and not code then ok, message, code = node.current() end
-        if not ok and code then return nil, message, code end
     end
 end
 
