@@ -35,7 +35,9 @@ struct line_trace {
  * must have filled that in. */
 static const char *file_of(const lua_Debug *frame) { return frame->source + 1; }
 
-/* Returns whether the debugger shows a frame, and fills in its source and line. */
+/* Returns whether the debugger shows a stack frame, and fills in the frame's source and line. C
+ * functions, which have no current line, are hidden. The engine's own Lua files are hidden unless
+ * `t->builtins` is set. */
 static bool is_visible(const struct line_trace *t, lua_State *L, lua_Debug *frame)
 {
     (void)lua_getinfo(L, "Sl", frame);
@@ -48,7 +50,7 @@ static bool is_visible(const struct line_trace *t, lua_State *L, lua_Debug *fram
 static void append_variable(lua_State *L, const char *name)
 {
     lua_createtable(L, 2, 0);
-    lua_insert(L, -2);
+    lua_insert(L, -2); /* The stack is now: list, pair, value. */
     lua_rawseti(L, -2, 2);
     lua_pushstring(L, name);
     lua_rawseti(L, -2, 1);
@@ -85,14 +87,17 @@ static void push_frame(lua_State *L, lua_State *stopped, lua_Debug *frame)
     lua_remove(L, function);
 }
 
-/* Answers the debugger's query. Argument 1 points to the stopped Lua thread. Calls answer(query,
- * frames, field names, chunks library) of lua/engine/debug_query.lua, and returns its JSON text. */
+/* Evaluates the debugger's query by calling the function `answer` of lua/engine/debug_query.lua,
+ * and returns the resulting JSON text. Argument 1 is a light userdata that points to the stopped
+ * Lua thread. */
 static int run_query(lua_State *L)
 {
     const struct line_trace *t = vm_of(L)->sb.on_line_arg;
     lua_State *stopped = lua_touserdata(L, 1);
     lua_Debug frame;
     vm_push_builtin_function(L, "engine.debug_query", "answer");
+    /* Push four arguments: the query, the list of visible stack frames, a table whose keys are the
+     * field names of objects such as seats, and the library that compiles Lua code. */
     vm_push_span(L, buf_span(&t->query));
     lua_newtable(L);
     for (int level = 0; lua_getstack(stopped, level, &frame); level++) {
@@ -107,8 +112,9 @@ static int run_query(lua_State *L)
     return 1;
 }
 
-/* Answers the debugger's query and aborts the request. Lua disables hooks while a hook runs, so the
- * query runs in its own coroutine, where the instruction limit can still stop an endless loop. */
+/* Answers the debugger's query and aborts the request. The query runs in its own coroutine, because
+ * this function is called from a hook, during which Lua disables the hooks of `L`. In the new
+ * coroutine, the hook that limits instructions can still stop an endless loop. */
 static void stop_request(struct line_trace *t, lua_State *L)
 {
     struct sandbox *sb = &t->p->sb;
@@ -125,7 +131,7 @@ static void stop_request(struct line_trace *t, lua_State *L)
     } else {
         buf_put_str(&t->answer, "{\"error\":\"the expression used too much time or memory\"}");
     }
-    lua_pop(L, 1);
+    lua_pop(L, 1); /* Pops the coroutine. */
     /* Abort the request by pretending that it has run out of budget. */
     sb->running = L;
     sb->over = true;
@@ -160,9 +166,9 @@ static unsigned visible_depth(const struct line_trace *t, lua_State *L)
     return depth;
 }
 
-/* Records in the trace that a function was called. After a rejection, the engine runs the rules
- * again to find alternative seats. When that search starts, the last step so far is recorded as the
- * one that decided the request. */
+/* Records in the trace that a function was called. If the function is the engine's search for
+ * alternative seats, the request has already been rejected. The first such call therefore saves the
+ * current step number in `t->decided`, as the step that decided the request. */
 static void note_call(struct line_trace *t, lua_State *L, lua_Debug *frame)
 {
     (void)lua_getinfo(L, "f", frame); /* Pushes the called function. */
@@ -179,9 +185,12 @@ static void note_call(struct line_trace *t, lua_State *L, lua_Debug *frame)
 static void on_line(lua_State *L, lua_Debug *frame, void *arg)
 {
     struct line_trace *t = arg;
-    if (t->p->call == NULL) { /* A hold is expiring, or a plugin is loading. */
+    /* Skip Lua code that belongs to no request, such as the expiry of a hold or the loading of a
+     * plugin. */
+    if (t->p->call == NULL) {
         return;
     }
+    /* Tracing is slow, so allow the request more CPU time. */
     t->p->sb.cpu_ms_max = TRACED_CPU_MS_MAX;
     if (frame->event != LUA_HOOKLINE) {
         note_call(t, L, frame);

@@ -1,8 +1,8 @@
 /* Prefetches the data that the next calls will look up.
  *
- * In a large store, a booking has three cache misses: the seat label, the customer and the order
- * ID. The first two are arguments of the call. The ID is random, so it can be generated in advance.
- */
+ * In a large store, a booking causes three CPU cache misses, when it looks up the seat label, the
+ * customer and the new order's ID. The label and the customer are arguments of the call, so they
+ * are known in advance. The ID is random, so it can be generated in advance. */
 #include "base/prefetch.h"
 #include "policy/vm/vm.h"
 
@@ -10,8 +10,9 @@
  * of the other calls from the CPU cache. */
 #define VALUES_MAX 8
 
-/* Adds the lookups for one call's arguments to `list`. `*ev` caches the most recently named event,
- * because most calls are for the same one. */
+/* Adds to `list` the memory addresses that will be read to look up one call's customers, orders and
+ * seats. A seat is included only if it is a simple label such as A1 (`plain`). `*ev` caches the
+ * most recently named event, because most calls are for the same one. */
 static void add_values(const struct store *s, const struct call *call, const struct event **ev,
                        struct prefetch *list)
 {

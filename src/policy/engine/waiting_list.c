@@ -36,8 +36,11 @@ static bool set_found(void *arg, const struct kv *kv)
     return false;
 }
 
+/* Returns whether the event's waiting list has an entry, which is a key that starts with
+ * "wait:EVENT:". */
 static bool has_waiting_list(const struct policy *p, const struct event *ev)
 {
+    /* The 8 extra bytes are enough for "wait:", the final colon and the NUL. */
     char prefix[ID_BYTES_MAX + 8];
     bool any = false;
     int n = snprintf(prefix, sizeof(prefix), "wait:%.*s:", (int)ev->id.len, ev->id.data);
@@ -92,7 +95,9 @@ void waiting_serve(struct policy *p)
     }
     struct error e;
     error_clear(&e);
-    p->call = NULL; /* Hide the request's codes and user from the waiting list's rules. */
+    /* The rules that run for waiting customers must not see the user or the discount and presale
+     * codes of the request that freed the seats. */
+    p->call = NULL;
     p->user = NULL;
     tx_invalidate_user(p);
     size_t mark = store_tx_mark(p->store);
@@ -185,9 +190,9 @@ void waiting_continue_round(struct policy *p)
     if (e.code != 0) {
         save_error(p, &e);
     }
-    /* Delete the saved position in the waiting list, because the event is closed or no progress was
-     * made. Otherwise the list would be retried forever. If the event reopens, serving starts again
-     * at the top of the list. */
+    /* The event is closed, or no progress was made. Delete the saved position in the waiting list,
+     * so that the list is not retried forever. EFFECT_KV_SET without a value deletes the key. If
+     * the event reopens, serving starts again at the top of the list. */
     store_tx_undo_to(p->store, mark);
     struct effect f = { .kind = EFFECT_KV_SET, .id = round_key(p) };
     (void)store_do(p->store, &f, &e);

@@ -14,6 +14,8 @@ struct context {
     const struct order *order;
 };
 
+/* Raises NOTFOUND for the unknown ID of an event, order or chart, as specified by `what`. The
+ * message quotes at most 128 bytes of the ID. */
 static int reject_missing(lua_State *L, const char *what, struct span id)
 {
     return vm_rejectf(L, ERR_NOTFOUND, "there is no %s '%.*s'", what,
@@ -96,6 +98,7 @@ static bool same_type(lua_State *L, int list, uint32_t i, uint32_t k)
         lua_rawgeti(L, list, (lua_Integer)at[n] + 1);
         (void)lua_getiuservalue(L, -1, 1); /* The place object's ticket type. */
     }
+    /* The stack now ends with: place i, its ticket type, place k, its ticket type. */
     bool same = lua_rawequal(L, -3, -1) != 0;
     lua_pop(L, 4);
     return same;
@@ -120,10 +123,11 @@ static void reject_duplicate(lua_State *L, const struct object *o)
  * then appear once as a source and once as a destination, and an area any number of times. */
 static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
 {
-    const struct object *small_buffer[16];
+    enum { SMALL_LIST_MAX = 16 }; /* A longer list needs an allocated buffer. */
+    const struct object *small_buffer[SMALL_LIST_MAX];
     const struct object **seen = small_buffer;
     uint32_t step = pairs ? 2 : 1;
-    if (n > 16) {
+    if (n > SMALL_LIST_MAX) {
         seen = lua_newuserdatauv(L, n * sizeof(const struct object *), 0);
     }
     for (uint32_t i = 0; i < n; i++) {
@@ -134,8 +138,9 @@ static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
         if (is_area && pairs) {
             continue;
         }
-        /* Compare with the earlier places. With `pairs`, sources have even indexes and destinations
-         * odd ones, and each is compared only with its own kind. */
+        /* Compare this place with the earlier ones. With `pairs`, sources have even indexes and
+         * destinations have odd indexes. Sources are then compared only with sources, and
+         * destinations only with destinations. */
         uint32_t first = pairs ? i % 2 : 0;
         for (uint32_t k = first; k < i; k += step) {
             if (seen[k]->number == o->number && seen[k]->event == o->event &&
@@ -144,7 +149,7 @@ static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
             }
         }
     }
-    lua_settop(L, list);
+    lua_settop(L, list); /* Pops the allocated buffer, if there is one. */
 }
 
 /* Resolves the values [i, end) of one seat argument. Pushes a list of places, or a single place if
@@ -184,14 +189,15 @@ static void push_name(lua_State *L, const char *name)
 
 /* If the last positional argument is repeatable and was omitted, sets it to an empty list in the
  * `req` table on top of the stack. */
-static void push_empty_lists(lua_State *L, const struct call *call)
+static void set_omitted_list(lua_State *L, const struct call *call)
 {
-    /* Find the last positional argument, if it is repeatable (`many`). Then clear it if the call
-     * has a value for it. */
+    /* Set `omitted` to the last positional argument if that argument is repeatable (`many`), and
+     * otherwise to NULL. The positional arguments precede the options. */
     const struct arg_def *omitted = NULL;
     for (size_t i = 0; i < call->def->args_count && !call->def->args[i].option; i++) {
         omitted = call->def->args[i].many ? &call->def->args[i] : NULL;
     }
+    /* The argument was not omitted if the call has a value for it. */
     for (size_t i = 0; omitted != NULL && i < call->values_count; i++) {
         if (call->values[i].def == omitted) {
             omitted = NULL;
@@ -244,5 +250,6 @@ void request_table_push(lua_State *L)
         lua_rawset(L, -3);
         i = end;
     }
-    push_empty_lists(L, call);
+    /* A repeatable last argument without values becomes an empty list instead of nil. */
+    set_omitted_list(L, call);
 }

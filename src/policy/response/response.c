@@ -11,7 +11,8 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Copies the ID of an order in the response into the VM's storage, and points `*to` at the copy. */
+/* Copies an order ID into the VM's storage for the response, and points `*to` at the copy. `slot`
+ * is 0 for the response's first order and 1 for its second. */
 static void record_order_id(struct policy *p, struct span *to, int slot, struct span id)
 {
     memcpy(p->response_ids[slot], id.data, id.len);
@@ -66,7 +67,9 @@ static void put_list_facts(lua_State *L, int index, struct buf *facts)
 }
 
 /* Returns whether the JSON form of the Lua object at stack position `index` ends with the member
- * "index", the log index. Orders and events have that member unless `log_index` is 0. [-0, +0] */
+ * "index", which holds the log index. An order or event has that member unless `log_index` is 0. An
+ * object that holds ready-made JSON text (OBJECT_JSON) gives the answer in its field `number`.
+ * [-0, +0] */
 static bool ends_with_index(lua_State *L, int index, uint64_t log_index)
 {
     const struct object *json = object_test(L, index, OBJECT_JSON);
@@ -77,9 +80,10 @@ static bool ends_with_index(lua_State *L, int index, uint64_t log_index)
                              object_test(L, index, OBJECT_EVENT) != NULL);
 }
 
-/* Copies order IDs from a command's result table to out->order and out->order2, so that they can be
- * stored for a repeated request. It uses the table's member `order` or, if there is none, the first
- * two elements of the list `orders`. */
+/* Copies up to two order IDs from a command's result table to out->order and out->order2. The IDs
+ * are stored with the result, so that a retry of the request returns the same orders. The IDs come
+ * from the table's field "order" or, if there is none, from the first two elements of its field
+ * "orders". `index` is the table's stack position. */
 static void record_order_members(lua_State *L, int index, struct policy_response *out)
 {
     struct policy *p = vm_of(L);
@@ -118,10 +122,11 @@ static void reopen_object(struct buf *out)
 }
 
 /* Returns whether the command's result table already has a member "index", which is a log index.
- * `table` is the table's stack position. If that member is above `newest`, it is lowered to
- * `newest`, because the session's next read would otherwise wait for an entry that does not exist
- * yet. */
-static bool has_own_index(lua_State *L, int table, uint64_t newest)
+ * `table` is the table's stack position.
+ *
+ * If the member is greater than `newest`, this function also changes it to `newest`. A session's
+ * next read waits for that log index, and must not wait for an entry that does not exist yet. */
+static bool clamp_own_index(lua_State *L, int table, uint64_t newest)
 {
     lua_pushliteral(L, "index");
     bool has = lua_rawget(L, table) != LUA_TNIL;
@@ -165,6 +170,7 @@ static void put_codes(lua_State *L, const char *name, bool applied)
     struct buf *out = &p->out->json;
     json_put_key(out, name);
     buf_put(out, "[", 1);
+    /* Push the table whose keys are the codes that had an effect. */
     lua_rawgetp(L, LUA_REGISTRYINDEX, &p->code_effects.applied);
     for (size_t i = 0; i < p->call->values_count; i++) {
         const struct call_value *v = &p->call->values[i];
@@ -195,9 +201,10 @@ void response_put(lua_State *L, int index)
         response_put_order_facts(&out->facts, object_order(L, index));
     }
     bool is_table = lua_type(L, index) == LUA_TTABLE;
-    bool has_index = is_table && has_own_index(L, index, log_index);
-    /* The lists of applied and ignored discount codes must precede "index", which is always the
-     * last member of the response. */
+    bool has_index = is_table && clamp_own_index(L, index, log_index);
+    /* The member "index" (the log index) must come last, after the lists of applied and ignored
+     * discount codes. If those lists are needed, render_object_at() is passed 0 so that it omits
+     * "index", and the member is appended further down. */
     bool add_codes = has_code_effects(p) && (o != NULL || is_table);
     if (lua_isnil(L, index)) {
         buf_put(&out->json, "{}", 2);
@@ -215,7 +222,9 @@ void response_put(lua_State *L, int index)
         put_codes(L, "codes_ignored", false);
         buf_put(&out->json, "}", 1);
     }
-    /* Add the log index, unless the table has its own or the object's JSON form is complete. */
+    /* Append the log index, unless the result table has its own "index". For other values, such as
+     * orders and events, render_object_at() has already written the member if they need it, unless
+     * `add_codes` is set. */
     bool add_index = is_json_object && !has_index && (lua_isnil(L, index) || is_table || add_codes);
     if (add_index) {
         reopen_object(&out->json);
@@ -233,7 +242,8 @@ void response_put(lua_State *L, int index)
 void response_put_order(lua_State *L, struct span id)
 {
     struct policy *p = vm_of(L);
-    /* Only the general function adds the lists of applied and ignored discount codes. */
+    /* If the response must list the applied and ignored discount codes, use the slower
+     * response_put(), which adds those lists. */
     if (has_code_effects(p)) {
         object_push_order(L, id);
         response_put(L, -1);

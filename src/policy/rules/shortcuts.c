@@ -1,7 +1,9 @@
 /* Evaluates the usual cases of built-in rules, price lists and charges without running Lua.
- * Building the table `ask` and calling one Lua function cost about as much as the rest of a
- * booking. lua/engine/shortcuts.lua describes the rules and price lists. It also gets read-only
- * JSON values from here, so that the engine does not decode them again for every booking.
+ * Describing a request in a Lua table and calling one Lua function cost about as much as the rest
+ * of a booking. lua/engine/shortcuts.lua tells this file what the rules and price lists contain.
+ *
+ * This file also caches decoded, read-only JSON values for Lua code, so that the engine does not
+ * decode them again for every booking.
  *
  * A shortcut never rejects a request. If it does not apply, the Lua function runs.
  *
@@ -22,10 +24,12 @@
 
 /* ---- Shared JSON values ---- */
 
-/* Pushes the decoded JSON `text`, from a cache if possible, and may leave other values below it.
- * The cache is upvalue 1 of the running function: a table with weak values that maps the hash of a
- * text to {text, decoded value}. The text itself is compared too, so an entry is never out of
- * date. */
+/* Decodes the JSON `text` and pushes the result, possibly with temporary values below it. If the
+ * current call may use shortcuts, the result is cached.
+ *
+ * The cache is upvalue 1 of the running function. It is a table with weak values that maps the hash
+ * of a text to the pair {text, decoded value}. A lookup compares the text too, so it never returns
+ * the value of a different text. */
 static void push_shared(lua_State *L, struct span text)
 {
     if (!shortcuts_allowed(vm_of(L))) {
@@ -35,9 +39,10 @@ static void push_shared(lua_State *L, struct span text)
     lua_Integer key = (lua_Integer)hash64(text.data, text.len);
     if (lua_rawgeti(L, lua_upvalueindex(1), key) == LUA_TTABLE &&
         lua_rawgeti(L, -1, 1) == LUA_TSTRING && span_eq(vm_to_span(L, -1), text)) {
-        lua_rawgeti(L, -2, 2);
+        lua_rawgeti(L, -2, 2); /* A cache hit: push the pair's decoded value. */
         return;
     }
+    /* A cache miss: store a new pair, and leave the decoded value on top of the stack. */
     lua_json_decode(L, text);
     lua_createtable(L, 2, 0);
     vm_push_span(L, text);
@@ -81,7 +86,8 @@ void shortcuts_open(lua_State *L)
     static const luaL_Reg functions[] = { { "get", shared_get },
                                           { "attributes", shared_attributes },
                                           { NULL, NULL } };
-    /* Their shared upvalue is the cache of decoded JSON, a table with weak values. */
+    /* Create the cache of decoded JSON, a table with weak values. It becomes the upvalue that both
+     * functions share. */
     lua_newtable(L);
     lua_createtable(L, 0, 1);
     lua_pushliteral(L, "v");
@@ -132,8 +138,9 @@ void shortcuts_read(lua_State *L, int table, struct ruleset *set)
     int bounds_list = lua_gettop(L) + 1;
     vm_push_builtin_function(L, "engine.shortcuts", "of_ruleset");
     lua_pushvalue(L, table);
-    /* The results are a list of bounds, whether they cover all rules for new orders, and the price
-     * list or nil. */
+    /* of_ruleset() returns three values. The first is a list with the limits of each of the
+     * ruleset's first rules, such as a maximum order size. The second is true if that list covers
+     * all rules for new orders. The third is the price list, or nil. */
     lua_call(L, 1, 3);
     set->zones = lua_istable(L, -1) ? luaL_ref(L, LUA_REGISTRYINDEX) : LUA_NOREF;
     set->bounds = (struct take_bounds){ .complete = lua_toboolean(L, bounds_list + 1),
@@ -158,12 +165,12 @@ static bool is_within(const struct store *s, const struct take_bounds *bounds,
         (bounds->untyped && ask->seats->typed)) {
         return false;
     }
-    /* There is no limit per customer. */
+    /* Without a limit per customer, the customer need not be looked up. */
     if (bounds->customer_max == LUA_MAXINTEGER && bounds->held_max == LUA_MAXINTEGER) {
         return true;
     }
-    /* The customer's places in all categories (-1). `held_max` applies only if the order is a
-     * hold. */
+    /* Count the places that the customer already has at the event. The argument -1 selects all seat
+     * categories. `held_max` applies only to a hold, which has a nonzero `until_ms`. */
     struct customer_use use = store_customer(s, ev, ask->customer, -1);
     return size + use.held + use.booked <= bounds->customer_max &&
            (ask->until_ms == 0 || size + use.held <= bounds->held_max);
@@ -191,14 +198,16 @@ int shortcuts_passed_rules(lua_State *L, const struct ask *ask)
     if (bounds->rules == 0 || !is_within(p->store, bounds, ask, ev, size)) {
         return 0;
     }
+    /* No rule needs to run if the bounds cover all of the ruleset's rules for new orders
+     * (`complete`), and no plugin has a rule for new orders. */
     return bounds->complete && !p->plugins.rules.verbs[VERB_TAKE] ? ALL_RULES : bounds->rules;
 }
 
 /* ---- Prices ---- */
 
-/* Pushes the value of `key` in the table on top of the stack, or the table's first element if `key`
- * is empty, and returns its type. Returns LUA_TNONE if the table has a metatable, which could run
- * Lua code. [-0, +1] */
+/* Looks up `key` in the table on top of the stack, pushes the value, and returns its type. An empty
+ * `key` selects the table's first element. If the table has a metatable, a normal lookup could run
+ * Lua code, so this pushes the metatable instead and returns LUA_TNONE. [-0, +1] */
 static int push_entry(lua_State *L, struct span key)
 {
     if (lua_getmetatable(L, -1)) {
@@ -230,6 +239,8 @@ int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct pl
         found = lua_getfield(L, -1, "default");
     }
     if (found == LUA_TTABLE) {
+        /* The prices depend on the ticket type. A ticket without a type gets the table's first
+         * element. */
         found = push_entry(L, type);
     }
     int64_t price = found == LUA_TNUMBER && lua_isinteger(L, -1) ? lua_tointeger(L, -1) : -1;
@@ -248,24 +259,26 @@ int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct pl
 /* Flags that record whether a charge's table has the field `price` or `percent`. */
 enum { HAS_PRICE = 1, HAS_PERCENT = 2 };
 
-/* Stores the number on top of the stack in `c`, as the charge's field `key`. Returns HAS_PRICE or
- * HAS_PERCENT. Returns -1 if the field may be invalid, and Lua must then validate it. */
+/* Stores the number on top of the stack in the charge `c`. `key` is the name of the Lua field that
+ * holds the number. Returns HAS_PRICE for a valid "price", and HAS_PERCENT for a valid "percent".
+ * Returns -1 for anything else, and the caller then leaves the validation to Lua. */
 static int read_amount(lua_State *L, struct span key, struct charge *c)
 {
     if (span_is(key, "price") && lua_isinteger(L, -1)) {
         c->price = lua_tointeger(L, -1);
         return c->price >= -CHARGE_PRICE_MAX && c->price <= CHARGE_PRICE_MAX ? HAS_PRICE : -1;
     }
-    /* A percentage is stored as an integer rate, in units of 1/PERCENT percent. It is valid if that
-     * conversion loses nothing and the rate is not 0. */
+    /* A percentage is stored as an integer `rate` in thousandths of a percent. It must be between
+     * -100 and 100, must not be 0, and must have at most three decimal places. The tolerance of
+     * 1e-7 allows for floating-point error. */
     double percent = lua_tonumber(L, -1), rate = floor(percent * PERCENT + 0.5);
     bool valid = fabs(percent) <= 100 && fabs(rate - percent * PERCENT) < 1e-7 && rate != 0;
     c->rate = valid ? (int32_t)rate : 0;
     return valid && span_is(key, "percent") ? HAS_PERCENT : -1;
 }
 
-/* Reads the string on top of the stack as the member `key` of a charge. Returns whether it is
- * valid. */
+/* Stores the string on top of the stack in the charge `c`. `key` is the name of the Lua field that
+ * holds the string. Returns false unless the field is a valid "per" or "text". */
 static bool read_text(lua_State *L, struct span key, struct charge *c)
 {
     struct span text = vm_to_span(L, -1);
@@ -281,8 +294,10 @@ static bool read_text(lua_State *L, struct span key, struct charge *c)
     return true;
 }
 
-/* Reads the boolean on top of the stack as the member `key` of a charge. Returns whether it is
- * valid. `same_base` is left to Lua, because its validity depends on the previous charge. */
+/* Stores the boolean on top of the stack in the charge `c`. `key` is the name of the Lua field that
+ * holds the boolean. Returns false for any field that is not handled here, and the caller then
+ * leaves the validation to Lua. That includes "same_base", whose validity depends on the previous
+ * charge. */
 static bool read_flag(lua_State *L, struct span key, struct charge *c)
 {
     bool value = lua_toboolean(L, -1);
@@ -298,8 +313,9 @@ static bool read_flag(lua_State *L, struct span key, struct charge *c)
     return true;
 }
 
-/* Reads the charge on top of the stack into `c`. Returns false if the charge may be invalid, so
- * that Lua must validate it. In that case, extra values may remain on the stack. */
+/* Reads the charge table on top of the stack into `c`. Returns false if the table is invalid or too
+ * unusual to check here, and Lua code must then validate it. In that case, extra values may remain
+ * on the stack. */
 static bool read_charge(lua_State *L, struct charge *c)
 {
     int table = lua_gettop(L), amounts = 0;
@@ -310,16 +326,21 @@ static bool read_charge(lua_State *L, struct charge *c)
         struct span key = lua_type(L, -2) == LUA_TSTRING ? vm_to_span(L, -2) : SPAN_EMPTY;
         int type = lua_type(L, -1);
         if (type == LUA_TNUMBER) {
+            /* On failure, read_amount() returns -1. That sets all bits, so the check after the loop
+             * fails. */
             amounts |= read_amount(L, key, c);
-        } else if (type == LUA_TSTRING ? !read_text(L, key, c)
-                                       : type != LUA_TBOOLEAN || !read_flag(L, key, c)) {
+        } else if (type == LUA_TSTRING) {
+            if (!read_text(L, key, c)) {
+                return false;
+            }
+        } else if (type != LUA_TBOOLEAN || !read_flag(L, key, c)) {
             return false;
         }
     }
     /* A charge has either a price or a percentage. Only a price can use the per-ticket flags. */
     bool amount_is_valid =
         amounts == HAS_PRICE || (amounts == HAS_PERCENT && !c->per_ticket && !c->skip_free);
-    /* It also needs a text, and a charge that is included in the price cannot be negative. */
+    /* Every charge needs a text. A charge that is included in the price cannot be negative. */
     return amount_is_valid && c->text_len > 0 && !(c->included && (c->price < 0 || c->rate < 0));
 }
 
@@ -347,6 +368,7 @@ bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out)
     luaL_checkstack(L, LUA_MINSTACK, NULL);
     struct charge *list = out->list + out->count;
     uint32_t count = 0;
+    /* A list with a metatable is left to Lua, because reading it could run Lua code. */
     bool valid = !lua_getmetatable(L, table);
     for (lua_pushnil(L); valid && lua_next(L, table); lua_pop(L, 1)) {
         /* There must be space for the charge, and the keys must arrive as 1, 2, 3 and so on. */

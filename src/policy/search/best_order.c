@@ -10,7 +10,8 @@
  * to the row's middle get a lower, better rank. */
 uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
 {
-    /* The position of the row's middle, doubled so that it is an integer. */
+    /* The position of the row's middle, doubled so that it is an integer. The distances below are
+     * doubled too. */
     int64_t middle = (int64_t)row->count - 1;
     uint64_t sum = 0, nearest = UINT64_MAX;
     uint32_t central_position = 0;
@@ -23,9 +24,10 @@ uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
             central_position = start - row->first + i;
         }
     }
-    /* Pack three sort keys into one integer: the total distance from the middle, the position of
-     * the most central seat, and the start position, which is inverted so that blocks further right
-     * sort first. */
+    /* Pack three sort keys into one integer, the most significant first. The top 32 bits hold the
+     * sum of the seats' distances from the row's middle. The next 16 bits hold the position of the
+     * most central seat. The low 16 bits hold the block's start position, inverted so that blocks
+     * further right sort first. */
     uint64_t inverted_start = 0xffff - ((start - row->first) & 0xffff);
     return (sum < 0xffffffff ? sum : 0xffffffff) << 32 |
            (uint64_t)(central_position & 0xffff) << 16 | inverted_start;
@@ -75,7 +77,8 @@ void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uin
     switch (o->by) {
     case BEST_BACK: out->key = -(double)r; break;
     case BEST_FOCAL: out->key = focal_key(o, c, r, start, n); break;
-    /* Sort by the number of seats left over in the run, and then by row. */
+    /* Prefer the block that leaves the fewest seats of its stretch of free seats unused, and then
+     * the front row. The factor 2^20 makes one unused seat outweigh the row number. */
     case BEST_TIGHT: out->key = (double)(run_len - n) * (1 << 20) + r; break;
     default: out->key = r; break;
     }
@@ -127,7 +130,9 @@ static enum best_by read_by(lua_State *L)
     return BEST_FRONT;
 }
 
-/* Reads a built-in ranking of seats, {by=, x=, y=}, from the Lua table at `index`. */
+/* Reads a built-in ranking of seats from the Lua table {by=, x=, y=} at `index`. `by` names the
+ * ranking, and x and y are the point to which the ranking "focal" measures distances. Without x,
+ * `any_x` stays true, and the middle of each row is used. */
 void best_order_read(lua_State *L, int index, struct best_order *out)
 {
     enum { OPTION_BY, OPTION_X, OPTION_Y };

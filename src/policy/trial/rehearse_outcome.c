@@ -18,12 +18,14 @@ static int64_t seats_of(const struct place *places, uint32_t count)
     return n;
 }
 
-/* Adds an effect's places and ticket types to the outcome's hash, which does not depend on their
- * order. */
+/* Adds an effect's places and ticket types to the outcome's hash. The hashes of the places are
+ * summed, so the result is the same however the places are sorted. */
 static void hash_places(struct outcome *out, const struct effect *f)
 {
     for (uint32_t i = 0; i < f->places_count; i++) {
         const struct place *p = &f->places[i];
+        /* An effect gives its ticket types either as text in `types`, or as numbers in the
+         * places. */
         uint64_t type = f->types != NULL ? hash64(f->types[i].data, f->types[i].len) : p->type;
         out->places_hash += hash_mix(hash_mix(p->event, p->number), hash_mix(p->count, type));
     }
@@ -43,7 +45,9 @@ static struct order_totals *totals_of(struct outcome_reader *o, struct span id)
         }
     }
     const struct order *stored = store_order(o->s, id);
-    /* A new order starts at zero, so its changes add up to its whole seats and price. */
+    /* If the order is not live in the store, the transaction creates it. Its totals start at zero,
+     * so the changes that follow add all its seats and its full price to the outcome. It is marked
+     * `counted` so that a confirmation does not add them again. */
     struct order_totals initial = { .order = id_hash, .counted = true };
     if (stored != NULL && order_live(stored)) {
         initial = (struct order_totals){ .order = id_hash,
@@ -53,6 +57,7 @@ static struct order_totals *totals_of(struct outcome_reader *o, struct span id)
     }
     buf_put(&o->totals, &initial, sizeof initial);
     if (o->totals.failed) {
+        /* Memory ran out. Record that, and return a placeholder so that callers need no check. */
         o->no_memory = true;
         o->spare = initial;
         return &o->spare;
@@ -89,16 +94,18 @@ static void update_order_totals(struct outcome_reader *o, const struct effect *f
 {
     int64_t old_price = totals_of(o, f->id)->price;
     update_totals(o, f->id, seats_of(f->places, f->places_count), f->price, out);
-    if (f->id2.len > 0) { /* A swap preserves the combined price of both orders. */
+    /* The effect is a swap with the order `id2`. The sum of the two prices stays the same, so that
+     * order's price changes by the opposite amount. */
+    if (f->id2.len > 0) {
         struct order_totals other = *totals_of(o, f->id2);
         update_totals(o, f->id2, other.seats, other.price + old_price - f->price, out);
     }
 }
 
-/* Updates the tracked price of an order for an effect that splits or ends it. The request's outcome
- * is not touched, so this price change is not reported. The tracked price is only the baseline for
- * measuring a later price change by a hook. */
-static void apply_release(struct outcome_reader *o, const struct effect *f)
+/* Updates the running price of an order for an effect that splits or ends the order. This price
+ * change is deliberately not added to the request's outcome. The running price must still be right,
+ * because a hook may change the price later, and that change is measured from it. */
+static void track_split_or_finish(struct outcome_reader *o, const struct effect *f)
 {
     struct order_totals *totals = totals_of(o, f->id);
     if (f->kind == EFFECT_SPLIT) {
@@ -136,15 +143,17 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
         case EFFECT_EXTEND: out->hold_ms = f.until_ms; break;
         case EFFECT_FINISH:
         case EFFECT_SPLIT:
+            /* For these effects, the hash covers only the kind and the number of places. */
             out->places_hash += hash_mix((uint64_t)f.kind, f.places_count);
-            apply_release(o, &f);
+            track_split_or_finish(o, &f);
             break;
         default: break;
         }
     }
 }
 
-/* Records in `out` that a replayed request was rejected, and by which rule. */
+/* Records in `out` that a replayed request was rejected, and by which rule. `message` must point to
+ * ERROR_MESSAGE_BYTES bytes, because all of them are copied. */
 void outcome_set_rejection(struct outcome *out, int code, const char *message, struct span rule)
 {
     out->code = code;

@@ -9,7 +9,8 @@
 #include "command/command_secret.h"
 #include "store/effects/effect.h"
 
-/* Counts one request in a tally, with its seats and money. */
+/* Adds one request to the totals in `t`, including the request's number of seats and its amount of
+ * money. */
 static void add_decision(struct tally *t, int64_t seats, int64_t money)
 {
     t->count++;
@@ -37,7 +38,8 @@ static void count_rule(struct report *r, const struct outcome *now, const struct
 }
 
 /* Appends the JSON member "command" with the request as it would be typed. Secret arguments are
- * replaced with "***". A word is cut off after 100 bytes, and no word is added after 200 bytes. */
+ * replaced with "***". Each argument is cut off after 100 bytes. Once the text has reached 200
+ * bytes, the remaining arguments are left out. */
 static void put_command(struct span argv, struct buf *out)
 {
     struct reader r;
@@ -47,11 +49,13 @@ static void put_command(struct span argv, struct buf *out)
     struct masker masker = { 0 };
     for (uint64_t i = 0; i < n && !r.failed && text.len < 200; i++) {
         struct span word = reader_bytes(&r);
-        size_t shown = 0; /* The number of bytes of the word to show. */
+        /* The number of leading bytes of this argument to show. For a secret argument,
+         * masker_hides() sets it to the length of the harmless part, such as "--code=". */
+        size_t shown = 0;
         bool secret = i > 0 && masker_hides(&masker, word, &shown);
         if (i > 0) {
             buf_put_u8(&text, ' ');
-        } else {
+        } else { /* The first word is the command's name. */
             masker_init(&masker, NULL, word);
         }
         shown = secret ? shown : word.len;

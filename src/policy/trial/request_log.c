@@ -1,8 +1,9 @@
 /* Merges the log's transactions with the recorded rejections, and applies the recorded effects.
  *
- * The store's digest verifies the result. The state for a rejected request counts as rebuilt only
- * if the digest equals the digest recorded with the rejection. Before each log entry, it must equal
- * the digest that the entry expects. */
+ * The store's digest (a hash of its state) verifies that the state is rebuilt correctly. The state
+ * for a rejected request counts as rebuilt only if the store's digest equals the digest recorded
+ * with the rejection. Before a log entry is applied, the store's digest must equal the digest
+ * recorded in that entry. */
 #include "policy/trial/request_log.h"
 
 #include <stdlib.h>
@@ -94,13 +95,12 @@ static const struct rejection_record *due_rejection(const struct request_log *lo
         return NULL;
     }
     r += log->next_rejection;
+    /* The rejection happened just before transaction `r->position` of log entry `r->index`. */
     bool due = r->index < log->index || (r->index == log->index && r->position <= log->position);
     return due ? r : NULL;
 }
 
-/* Fills `out` with a recorded rejection. If the rejection happened between two log entries, this
- * opens a temporary transaction group in the store, in which the caller can evaluate the
- * request. */
+/* Fills `out` with the recorded rejection `r`, and advances the iterator past it. */
 static void yield_rejection(struct request_log *log, const struct rejection_record *r,
                             struct recorded_request *out)
 {
@@ -109,6 +109,9 @@ static void yield_rejection(struct request_log *log, const struct rejection_reco
     /* Number the rejections that have the same log index, starting from 1. */
     log->rejections_at_index = r->index == log->rejection_index ? log->rejections_at_index + 1 : 1;
     log->rejection_index = r->index;
+    /* The caller needs an open transaction group in the store to evaluate the request. Between two
+     * log entries there is none, so open a temporary one. That is possible only if the store's log
+     * index and time have not yet moved past the rejection. */
     if (s != NULL && log->group == NO_GROUP && r->index > store_index(s) &&
         r->time_ms >= store_time_ms(s)) {
         store_group_begin(s, r->time_ms, r->index);
@@ -148,7 +151,8 @@ static int read_entry(struct request_log *log, struct error *e)
 }
 
 /* Checks that the store has the state that the next log entry expects, and opens a transaction
- * group for that entry. Returns 0 or ERR_CORRUPT. */
+ * group for that entry. If the iterator has no store, it only marks the entry as begun. Returns 0
+ * or ERR_CORRUPT. */
 static int begin_entry(struct request_log *log, struct error *e)
 {
     if (log->o.store != NULL) {
@@ -162,7 +166,8 @@ static int begin_entry(struct request_log *log, struct error *e)
     return 0;
 }
 
-/* Commits the open entry, and reads the header of the next one. */
+/* Finishes the current log entry by committing its transaction group and calling the optional
+ * callback `entry_applied`. Then reads the header of the next entry. */
 static int end_entry(struct request_log *log, struct error *e)
 {
     log->group = NO_GROUP;
@@ -232,6 +237,7 @@ static void cancel_group(struct request_log *log)
 
 /* ---- The iterator ---- */
 
+/* Creates an iterator over the recorded requests. Returns NULL if memory runs out. */
 struct request_log *request_log_open(const struct request_log_options *o)
 {
     struct request_log *log = mem_zalloc(sizeof *log);
@@ -251,6 +257,8 @@ struct request_log *request_log_open(const struct request_log_options *o)
  * saw. Returns false at the end or after an error. */
 bool request_log_next(struct request_log *log, struct recorded_request *out, struct error *e)
 {
+    /* If the previous request was a rejection with its own temporary transaction group, discard
+     * that group. */
     if (log->group == REJECTION_GROUP) {
         cancel_group(log);
     }
@@ -277,6 +285,7 @@ bool request_log_next(struct request_log *log, struct recorded_request *out, str
     return false;
 }
 
+/* Undoes the store's open transaction group, if any, and frees the iterator. `log` may be NULL. */
 void request_log_close(struct request_log *log)
 {
     if (log != NULL) {

@@ -17,10 +17,11 @@
 void diagnostics_begin(struct policy *p)
 {
     struct diagnostics *d = &p->diagnostics;
-    /* An operator's dry run shows the diagnostics in its response. Of the real writes, one in
-     * SAMPLE_INTERVAL is measured for the metrics. */
+    /* If an operator makes a dry run, the response shows the diagnostics. In addition, one in every
+     * SAMPLE_INTERVAL real write requests is measured for the metrics. */
     d->in_response = p->dry_run && p->user != NULL && p->user->access >= ACCESS_OPERATOR;
     d->is_sample = !p->dry_run && !p->read_only && d->requests++ % SAMPLE_INTERVAL == 0;
+    /* Count every Lua instruction in both cases, and also if a profiler has set `on_count`. */
     p->sb.counts_exactly = d->in_response || d->is_sample || p->sb.on_count != NULL;
     buf_clear(&d->printed);
     buf_clear(&d->traceback);
@@ -67,8 +68,9 @@ void diagnostics_free(struct policy *p)
 
 /* ---- Printed text and tracebacks ---- */
 
-/* Handles one line that a policy prints. In a spec, the line goes to standard output. It is
- * collected, up to PRINTED_BYTES_MAX bytes, for the response of a dry run and for the debugger. */
+/* Handles one line that a policy prints. While a test (spec) runs outside the debugger, the line
+ * goes to standard output. In an operator's dry run and in the debugger, the line is appended to
+ * `printed`, until that buffer would exceed PRINTED_BYTES_MAX bytes. */
 void diagnostics_print(struct policy *p, struct span line)
 {
     struct diagnostics *d = &p->diagnostics;
@@ -89,8 +91,9 @@ int diagnostics_on_error(lua_State *L)
 {
     struct diagnostics *d = &vm_of(L)->diagnostics;
     const char *message = lua_type(L, 1) == LUA_TSTRING ? lua_tostring(L, 1) : NULL;
-    /* The engine rethrows caught errors, sometimes with a prefix added to the message. For such an
-     * error, keep the traceback of the original. */
+    /* The engine rethrows caught errors, sometimes with a prefix added to the message. If this
+     * message contains the previous one (`d->error`), treat it as rethrown and keep the traceback
+     * that is already recorded. An error that is not a string gets no traceback. */
     if (message == NULL || (d->error[0] != 0 && strstr(message, d->error) != NULL)) {
         return 1;
     }
@@ -100,6 +103,7 @@ int diagnostics_on_error(lua_State *L)
     for (int level = 1, recorded = 0; recorded < FRAMES_MAX && lua_getstack(L, level, &frame);
          level++) {
         (void)lua_getinfo(L, "Sl", &frame);
+        /* Leave out C functions, which have no line, and the engine's own Lua files. */
         if (frame.currentline > 0 && !vm_is_engine_file(frame.short_src)) {
             buf_printf(&d->traceback, "%s:%d\n", frame.short_src, frame.currentline);
             recorded++;
@@ -131,7 +135,8 @@ static struct span take_line(struct span *text)
     return line;
 }
 
-/* Appends the lines of a buffer as a JSON member with a list, unless there are none. */
+/* Appends a JSON member whose name is `key` and whose value is a list with one string per line of
+ * `lines`. Appends nothing if `lines` is empty or ran out of memory. */
 static void put_lines(struct buf *out, const char *key, const struct buf *lines)
 {
     if (lines->len == 0 || lines->failed) {
@@ -146,7 +151,8 @@ static void put_lines(struct buf *out, const char *key, const struct buf *lines)
     buf_put_u8(out, ']');
 }
 
-/* Appends a dry run's printed text and the instructions that each rule used as JSON members. */
+/* Appends up to two JSON members to the response of a dry run. "printed" lists the lines that the
+ * policy printed, and "costs" lists how many Lua instructions each rule used. */
 void diagnostics_put(const struct policy *p, struct buf *out)
 {
     const struct rule_costs *costs = &p->rule_state.costs;
@@ -172,6 +178,8 @@ static void add_to_hint(struct error *e, const char *label, struct span lines)
 {
     static const char more[] = " ...";
     size_t len = strlen(e->hint);
+    /* The format is "OLD HINT; LABEL: LINE | LINE ...". Each size check reserves space for `more`
+     * and its NUL, so that it always fits. */
     if (lines.len == 0 || len + strlen("; :") + strlen(label) + sizeof more > sizeof e->hint) {
         return;
     }

@@ -12,8 +12,11 @@
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 
-/* Implements command{...}. It validates the definition immediately, so that errors point to its
- * line, and returns it. */
+/* The `depth` for command_table_add() that allows one command or a flat list of commands. */
+#define COMMAND_LIST_DEPTH 2
+
+/* Implements command{...}, which returns its table argument unchanged. The table is validated here,
+ * so that an error message points to the line that defines the command. */
 static int define_command(lua_State *L)
 {
     struct command_def *def = NULL;
@@ -35,10 +38,11 @@ static int define_command(lua_State *L)
     return 1;
 }
 
-/* Wraps policy{...}, rule{...} and deny{...}. It calls the Lua function in upvalue 1 and prefixes
- * any error message with the caller's line. The wrapper must be written in C, because `return
- * policy{...}` is a tail call, after which a Lua function could no longer find the caller's
- * line. */
+/* Wraps policy{...}, rule{...} or deny{...}. Calls the Lua function in upvalue 1, and prefixes any
+ * error message with the caller's file and line.
+ *
+ * The wrapper must be written in C, because `return policy{...}` is a tail call. A tail call to a
+ * Lua function discards the caller's stack frame, and with it the line number. */
 static int call_constructor(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));
@@ -61,10 +65,11 @@ static int print_line(lua_State *L)
     if (!diagnostics_wanted(vm_of(L))) {
         return 0;
     }
-    /* Call format(field names, ...). The names let it show the fields of objects such as seats. */
+    /* Call format(fields, ...) with the arguments of print(). The keys of the table `fields` are
+     * the field names of objects such as seats, which format() needs in order to show them. */
     vm_push_builtin_function(L, "engine.print_line", "format");
     object_push_field_numbers(L);
-    lua_rotate(L, 1, 2);
+    lua_rotate(L, 1, 2); /* Move `format` and `fields` below the arguments. */
     lua_call(L, lua_gettop(L) - 1, 1);
     diagnostics_print(vm_of(L), vm_to_span(L, -1));
     return 0;
@@ -82,19 +87,23 @@ int builtins_where(lua_State *L)
 }
 
 /* Copies the `guest` declaration (what shop guests may do) from a built-in command to a policy's
- * copy of that command, if the copy has none. `copy` and `originals` are stack indexes. */
+ * copy of that command. This happens only if the copy has no declaration, and the built-in command
+ * is older than `guest` declarations. `copy` is the stack index of the copy, and `originals` is the
+ * stack index of a table of the built-in commands by name. */
 void builtins_inherit_guest(lua_State *L, int copy, int originals)
 {
     int top = lua_gettop(L);
     copy = lua_absindex(L, copy);
     originals = lua_absindex(L, originals);
-    /* The conditions are: the copy has no `guest`, a built-in command has the copy's name, that
-     * command's version (`since`) is one from which copies inherit, and it has a `guest`. */
+    /* Look up the built-in command by the copy's name. Its field `since` is the version of Usher
+     * that introduced it. If all conditions hold, its `guest` table is on top of the stack. */
     if (lua_getfield(L, copy, "guest") == LUA_TNIL &&
         lua_getfield(L, copy, "name") == LUA_TSTRING && lua_rawget(L, originals) == LUA_TTABLE &&
         lua_getfield(L, -1, "since") == LUA_TSTRING &&
         guest_declaration_is_inherited(lua_tostring(L, -1)) &&
         lua_getfield(L, -2, "guest") == LUA_TTABLE) {
+        /* An old copy may have other arguments than the built-in command. The flag `inherited`
+         * turns off the check that the declaration matches the arguments. */
         lua_pushboolean(L, 1);
         lua_setfield(L, -2, "inherited");
         lua_setfield(L, copy, "guest");
@@ -102,10 +111,11 @@ void builtins_inherit_guest(lua_State *L, int copy, int originals)
     lua_settop(L, top);
 }
 
-/* Copies the fields `since` and `guest` from the commands of the compiled-in `file` to their
- * overrides in the table at `to`. An override that was copied from a release before 0.3.0 lacks
- * these fields. Without `since`, the override would take precedence over a user's command with the
- * same name. [-0, +0] MAY_RAISE */
+/* Fills in missing fields of commands whose file in lua_dir overrides the compiled-in `file`. The
+ * overriding commands are in the table at stack index `to`. An override that was copied from a
+ * release before 0.3.0 lacks `since` (the version that introduced the command) and `guest` (what
+ * shop guests may do). Both are copied from the compiled-in command. Without `since`, the override
+ * would take precedence over a user's command with the same name. [-0, +0] MAY_RAISE */
 static void inherit_declarations(lua_State *L, int to, const struct embed_file *file)
 {
     struct error e;
@@ -116,14 +126,14 @@ static void inherit_declarations(lua_State *L, int to, const struct embed_file *
         luaL_error(L, "%s", e.message);
     }
     lua_call(L, 0, 1);
-    command_table_add(L, originals, file->name, 2);
+    command_table_add(L, originals, file->name, COMMAND_LIST_DEPTH);
     /* In the loop, the stack above `originals` holds a command's name (+1), the original command
      * (+2) and its override (+3). */
     for (lua_pushnil(L); lua_next(L, originals) != 0; lua_settop(L, originals + 1)) {
         lua_pushvalue(L, -2);
         if (lua_rawget(L, to) == LUA_TTABLE && lua_getfield(L, -1, "since") == LUA_TNIL) {
-            lua_getfield(L, -3, "since");
-            lua_setfield(L, -3, "since");
+            lua_getfield(L, -3, "since"); /* Read from the original. */
+            lua_setfield(L, -3, "since"); /* Write to the override. */
         }
         if (lua_istable(L, originals + 3)) {
             builtins_inherit_guest(L, originals + 3, originals);
@@ -138,11 +148,13 @@ static void open_commands(lua_State *L)
     lua_newtable(L);
     int commands = lua_gettop(L);
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
-        /* Only files directly in the folder "commands/", a prefix of 9 bytes. */
+        /* Load the files in "commands/", but not those in its subfolders. 9 is the length of that
+         * prefix. */
         if (strncmp(f->name, "commands/", 9) == 0 && strchr(f->name + 9, '/') == NULL) {
             modules_push_builtin(L, f->name);
             lua_call(L, 0, 1);
-            command_table_add(L, commands, f->name, 2);
+            command_table_add(L, commands, f->name, COMMAND_LIST_DEPTH);
+            /* A file in lua_dir may have replaced `f`, and its commands may lack newer fields. */
             if (engine_of(vm_of(L))->lua_dir != NULL) {
                 inherit_declarations(L, commands, f);
             }
@@ -179,7 +191,7 @@ void builtins_open(lua_State *L)
     modules_require(L, "engine.rule_runner");
     lua_pushcfunction(L, builtins_where);
     lua_setfield(L, -2, "where");
-    rules_open(L, engine_of(vm_of(L))->lua_dir == NULL);
+    rules_open(L, /* is_builtin: */ engine_of(vm_of(L))->lua_dir == NULL);
     modules_require(L, "engine.shortcuts");
     shortcuts_open(L);
     lua_pop(L, 1);

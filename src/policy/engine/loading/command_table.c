@@ -9,13 +9,14 @@
 #include "policy/objects/object.h"
 #include "policy/vm/vm_values.h"
 
-/* Pushes the Lua table of a command, looking in the policy, the plugins and the built-in
- * commands. */
+/* Pushes the Lua table of the command `name`, and leaves temporary values below it. It searches the
+ * policy first, then the plugins, and then the built-in commands. */
 void command_table_push(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
-    /* A request for usher:NAME (`shadowed`) calls the built-in command even if the policy or a
-     * plugin overrides it. The pointer comparison checks that `name` is that request's command. */
+    /* A client can write usher:NAME to call a built-in command even if the policy or a plugin
+     * overrides it. `call->shadowed` is then true. This applies only to the requested command
+     * itself, which is recognized by the address of its name. */
     bool builtin_only = p->call != NULL && p->call->shadowed && name == p->call->def->name;
     if (p->active.any_command && !builtin_only) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.commands);
@@ -49,13 +50,14 @@ bool command_is_unmodified(lua_State *L, const char *name)
     return !own && engine_of(p)->lua_dir == NULL;
 }
 
-/* Pops a command and adds it, under its name, to the table at index `to`. [-1, +0] */
+/* Pops a command and adds it, under its name, to the table at index `to`. `from` names the
+ * command's source in error messages. [-1, +0] */
 static void add_command(lua_State *L, int to, const char *from)
 {
     if (lua_type(L, -1) != LUA_TTABLE || lua_getfield(L, -1, "name") != LUA_TSTRING) {
         luaL_error(L, "%s: expected command{...} or a list of commands", from);
     }
-    lua_insert(L, -2);
+    lua_insert(L, -2); /* Move the name below the command, as its key. */
     lua_rawset(L, to);
 }
 
@@ -88,9 +90,13 @@ static bool push_completion(lua_State *L, int list, const char *name)
     lua_pushnil(L);
     for (; lua_next(L, list); lua_pop(L, 1)) {
         if (lua_type(L, -1) != LUA_TTABLE) {
-            continue; /* An argument declared as in note = "string" has no completion. */
+            /* A declaration that is only a type name, such as note = "string", has no completion
+             * function. */
+            continue;
         }
-        /* The argument's name is either the key or the first item of its declaration. */
+        /* The declaration is at index -1, and its key in `list` is at -2. In {name = {...}}, that
+         * key is the argument's name. In {{"name", ...}}, the name is the declaration's first item,
+         * which is pushed for the comparison. */
         bool key_is_name = lua_type(L, -2) == LUA_TSTRING;
         if (!key_is_name) {
             (void)lua_rawgeti(L, -1, 1);

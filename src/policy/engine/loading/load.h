@@ -1,4 +1,5 @@
-/* Loads Lua code into the policy VM: bundles, compiled-in modules and commands. */
+/* Loads Lua code into the policy VM: bundles (the packed source files of a policy), compiled-in
+ * modules and commands. */
 #ifndef USHER_POLICY_LOAD_H
 #define USHER_POLICY_LOAD_H
 
@@ -20,13 +21,14 @@ void load_rule_flags(lua_State *L, int list, struct rule_flags *out);
 /* Frees a loaded policy. Does not raise. */
 void load_free(struct policy *p, struct loaded_policy *a);
 
-/* load_defs() appends the definitions of all commands in the table with the registry reference
- * `commands`. The caller owns them, even after an error. [-0, +0] */
+/* The command definitions that load_defs() collects. */
 #define LOAD_DEFS_MAX (512 + PLUGINS_MAX * PLUGIN_COMMANDS_MAX)
 struct load_defs {
     struct command_def *def[LOAD_DEFS_MAX];
     size_t count;
 };
+/* Appends to `out` the definitions of all commands in a Lua table. `commands` is the registry
+ * reference of that table. The caller owns the definitions, even after an error. [-0, +0] */
 void load_defs(lua_State *L, int commands, struct load_defs *out);
 
 /* ---- Compiled-in Lua code (builtins.c) ------------------------------------------------------- */

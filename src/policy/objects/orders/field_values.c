@@ -8,7 +8,9 @@
 /* Pushes one column of an order field's record, or nil if it is absent. [-0, +1] */
 static void push_column(lua_State *L, enum order_column_type type, int64_t number, struct span text)
 {
-    if (type == COLUMN_INT || number != 0) { /* In an optional integer column, 0 means absent. */
+    /* `number` is 0 in text and JSON columns. In a COLUMN_OPTIONAL_INT, 0 means that the value is
+     * absent. `text` is then empty, so nil is pushed. */
+    if (type == COLUMN_INT || number != 0) {
         lua_pushinteger(L, number);
     } else if (text.len == 0) {
         lua_pushnil(L);
@@ -19,9 +21,9 @@ static void push_column(lua_State *L, enum order_column_type type, int64_t numbe
     }
 }
 
-/* Decodes and pushes the first record of `*value`, an encoded order field, and advances `*value`
- * past it. A record with only one column is pushed as a plain value, and any other as a table.
- * [-0, +1] */
+/* Decodes and pushes the first record in `*value`, and advances `*value` past that record. `*value`
+ * holds the encoded records of the order field `tag`. A record with only one column is pushed as a
+ * plain value, and any other record as a table. [-0, +1] */
 static void push_next_row(lua_State *L, enum order_field tag, struct span *value)
 {
     const struct order_column *columns = order_field_def(tag)->columns;
@@ -72,7 +74,7 @@ void field_push(lua_State *L, const struct order *o, enum order_field tag)
         lua_pushnil(L);
     } else if (shape == SHAPE_ROW) {
         push_next_row(L, tag, &value);
-    } else { /* The field has one row per ticket. */
+    } else { /* The field has one record per ticket. */
         push_ticket_rows(L, tag, value, places_tickets(o->places, o->places_count));
     }
 }

@@ -1,5 +1,6 @@
 /* Determines which of a request's discount and presale codes have an effect, so that the response
- * can report mistyped codes. It also applies the codes that are given when a hold is confirmed. */
+ * can report mistyped codes. This module also applies the codes that a customer enters when
+ * confirming a hold. */
 #ifndef USHER_POLICY_CODE_EFFECTS_H
 #define USHER_POLICY_CODE_EFFECTS_H
 
@@ -16,16 +17,17 @@ void code_effects_find(lua_State *L, const struct ask *ask, bool rules);
  * metadata, and may be empty. [-0, +0] */
 void code_effects_confirm(lua_State *L, struct span id, struct span metadata, bool rules);
 
-/* Returns which discount and presale codes tx:codes must currently omit. A value left over from an
- * earlier call is ignored, because a call that runs out of budget is aborted before it can reset
- * the value. */
+/* Returns which discount and presale codes tx:codes must currently omit. The field `hiding` counts
+ * only if the current call has set it. An earlier call may have been aborted for exceeding its
+ * budget before it could reset the field. */
 static inline enum hidden_codes code_effects_hiding(const struct policy *p)
 {
     return p->code_effects.epoch == p->epoch ? p->code_effects.hiding : HIDE_NO_CODES;
 }
 
-/* Hides from the policy the discount and presale codes whose effect is being tested, by removing
- * them from the table {code = true} on top of the stack. [-0, +0] */
+/* Removes the discount and presale codes that are being tested from the table {code = true} on top
+ * of the stack. The policy then runs without these codes, which shows whether they have an effect.
+ * [-0, +0] */
 void code_effects_hide(lua_State *L);
 
 /* tx:code_applied(code) records that this discount or presale code of the request had an effect. */

@@ -1,4 +1,4 @@
-/* Keeps the ledger in step with the `tx` methods that change orders.
+/* Updates the ledger of payments when a `tx` method changes an order.
  *
  * A method changes the order, runs its hooks, and then calls money_settle(). A hook therefore sees
  * a price change as a positive or negative balance, and may record a payment or refund for that
@@ -21,8 +21,8 @@ static inline bool money_has_ledger(const struct store *s)
 {
     return store_feature_level(s) >= LEVEL_ORDERS_AND_PLUGINS;
 }
-/* Raises CONFLICT if the cluster has no ledger of payments yet, which is the case below feature
- * level 3. */
+/* Raises CONFLICT if the cluster's feature level is below 3, because the ledger of payments exists
+ * only from that level on. */
 void money_need_ledger(lua_State *L);
 /* Returns the payment method on top of the stack. Copies the string to stack index `anchor` to keep
  * it alive. */
@@ -52,15 +52,16 @@ void money_record_sale(lua_State *L, struct span id, int64_t kept);
 /* If the order `id` is overpaid, transfers the surplus, but at most `most`, to the order `to`. */
 void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_t most);
 /* Divides the payments between the order `id` and the order `part` that was split off it. The
- * original order keeps up to its own price, and `part` gets the surplus. */
+ * original order keeps as much of the paid amount as it needs to cover its price. The rest goes to
+ * `part`. */
 void money_divide(lua_State *L, struct span id, struct span part);
 
-/* Records the order's new price in the ledger, and refunds whatever was paid beyond it. The refund
- * is recorded as completed if the payment was made outside Usher or was complimentary, and
- * otherwise as owed.
+/* Records the order's new price in the ledger. If the customer has paid more than that price, this
+ * also records a refund of the difference. The refund counts as completed if the payment was made
+ * outside Usher or was complimentary. Otherwise it counts as still owed to the customer.
  *
- * If the order is paid outside Usher, a price increase above `price_before` is also recorded as
- * paid. Pass PRICE_MAX to leave any increase as an unpaid balance. */
+ * If the order is paid outside Usher and now costs more than `price_before`, the increase is
+ * recorded as paid. Pass PRICE_MAX as `price_before` to leave any increase as an unpaid balance. */
 void money_settle(lua_State *L, struct span id, int64_t price_before);
 /* Refunds whatever was paid beyond the order's price. A refund of a payment that was made outside
  * Usher is recorded as completed, or as still owed if `always_owed` is true. */
@@ -78,15 +79,16 @@ struct payment_shares {
         struct payment_share share;
     } list[];
 };
-/* Returns the paid and owed amounts of each payment of an order. `newest` is the serial number of
- * the order's newest ledger entry. [-0, +1] */
+/* Returns, for each payment of an order, how much still counts as paid and how much is owed back to
+ * the customer. `newest` is the serial number of the order's newest ledger entry. [-0, +1] */
 struct payment_shares *money_shares(lua_State *L, uint32_t newest);
 
 /* Calls the `tx` method `f`, and undoes its effects if it raises an error. Unlike hooks_atomic(),
  * this function undoes them even if the policy has no hooks, because the ledger can reject a change
  * that has already been applied to the order. */
 int money_atomic(lua_State *L, lua_CFunction f);
-/* Pushes the ledger entry with this serial as a table (tx_ledger.c). [-0, +1] */
+/* Pushes the ledger entry with this serial number as a table. It is defined in tx_ledger.c.
+ * [-0, +1] */
 void money_push_entry(lua_State *L, uint32_t serial);
 
 #endif

@@ -5,9 +5,9 @@
  * becoming free. A rejection undoes the effects before it is raised, so a script that catches it
  * sees the orders unchanged.
  *
- * In the swap effect, each ticket type and price moves to the other order together with its seat.
- * That cannot change, because existing logs depend on it. Each order must keep its own ticket
- * types, however, so further effects restore them and reprice both orders for their new seats. */
+ * Each order must keep its own ticket types. However, the log record (effect) for a swap moves each
+ * ticket type and price to the other order together with its seat. Existing logs depend on that
+ * behavior. Further effects therefore restore the types and reprice both orders. */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -61,7 +61,7 @@ static void read_side(lua_State *L, int order, int seats, struct side *side)
     side->id_len = order_id(o).len;
     memcpy(side->id, order_id(o).data, side->id_len);
     side->seats = places_read(L, seats, ev);
-    o = object_order(L, order);
+    o = object_order(L, order); /* Do not rely on the pointer from before places_read(). */
     for (uint32_t i = 0; i < side->seats->count; i++) {
         if (side->seats->place[i].number & PLACE_AREA) {
             vm_rejectf(L, ERR_BADARG, "only numbered seats can be swapped");
@@ -100,7 +100,8 @@ static void quote_old_places(lua_State *L, struct side *side)
     struct places *old_places = places_of_order(L, object_order(L, side->order));
     int top = lua_gettop(L);
     party_quote(L, side->order, old_places, &side->old_quote);
-    /* Copy the quoted prices, because lua_settop() drops the quote's own list of places. */
+    /* party_quote() has left its list of priced places on the Lua stack, and lua_settop() is about
+     * to pop that list. Copy the prices to `old_places`, which stays on the stack. */
     if (side->old_quote.places != NULL) {
         memcpy(old_places->place, side->old_quote.places->place,
                old_places->count * sizeof(*old_places->place));
@@ -176,8 +177,8 @@ static void remove_discount(lua_State *L, const struct side *side)
     }
 }
 
-/* Applies the effect that exchanges the seats of the two orders. `unjudged` records that the rules
- * are skipped for this swap. [-0, +1] */
+/* Applies the effect that exchanges the seats of the two orders. `unjudged` is stored in the
+ * effect, and is true if the policy's rules are skipped for this swap. [-0, +1] */
 static void do_exchange(lua_State *L, const struct side *one, const struct side *two, bool unjudged)
 {
     remove_discount(L, one);
@@ -210,8 +211,8 @@ static void do_exchange(lua_State *L, const struct side *one, const struct side 
     do_effect(L, &f);
 }
 
-/* After a swap, gives the seats that the order received the ticket types and prices of the seats
- * that it gave up. [-0, +0] */
+/* Restores an order's own ticket types and prices after a swap. Each seat that the order received
+ * gets the type and price of the seat that it replaces. [-0, +0] */
 static void restore_tickets(lua_State *L, const struct side *side)
 {
     int top = lua_gettop(L);
@@ -222,7 +223,8 @@ static void restore_tickets(lua_State *L, const struct side *side)
     for (uint32_t i = 0; i < o->places_count; i++) {
         struct place *p = &all->place[i];
         *p = o->places[i];
-        /* Find the seat among those received. The list's count means that it is not one of them. */
+        /* Look for this place among the seats that the order received. `k` equals the length of
+         * that list if the place is not in it. Standing areas are never swapped. */
         uint32_t k = p->number & PLACE_AREA ? side->gains->count : find_seat(side->gains, p);
         if (k < side->gains->count) {
             *p = side->gains->place[k];
@@ -247,13 +249,14 @@ static void reprice_swapped(lua_State *L, const struct side *side)
     if (now.places == NULL && !lua_isnil(L, -1)) {
         lua_error(L);
     }
-    /* Move each old quoted price to the seat that replaces the old seat, so that party_reprice()
-     * can compare the two prices of each ticket. */
+    /* `old_quote` has today's prices of the old seats, and `now` has those of the new seats.
+     * party_reprice() matches the two lists by seat. So in `old_quote`, replace each seat that the
+     * order gave up with the seat that it received instead, and keep the price. */
     for (uint32_t i = 0; i < side->seats->count; i++) {
         uint32_t k = find_seat(side->old_quote.places, &side->seats->place[i]);
         move_ticket(&side->old_quote.places->place[k], &side->gains->place[i]);
     }
-    party_reprice(L, side_id(side), &side->old_quote, &now, side->adjustment, true);
+    party_reprice(L, side_id(side), &side->old_quote, &now, side->adjustment, /* strict: */ true);
     lua_settop(L, top);
 }
 
@@ -277,7 +280,7 @@ static bool push_rejection(lua_State *L, const struct side *side)
     rules_applicable(L, seats, VERB_RESEAT, &has_rules, &has_prices);
     if (has_rules) {
         rules_push_ask(L, &ask);
-        rules_try(L, -1, true);
+        rules_try(L, -1, /* traced: */ true); /* Pushes the rejection, or nil. */
         if (!lua_isnil(L, -1)) {
             return true;
         }
@@ -286,8 +289,9 @@ static bool push_rejection(lua_State *L, const struct side *side)
     return false;
 }
 
-/* Performs the steps of the swap that can fail, for use with pcall. Stack indexes 5 and 6 point to
- * the struct side of each order, and index 7 specifies whether to evaluate the rules. */
+/* Performs the steps of the swap that can fail. exchange() calls it with lua_pcall(). Arguments 1
+ * to 4 are the first four arguments of tx:swap. Arguments 5 and 6 are pointers to the `struct side`
+ * of each order. Argument 7 is true if the rules must be evaluated. */
 static int exchange_entry(lua_State *L)
 {
     struct side *one = lua_touserdata(L, 5), *two = lua_touserdata(L, 6);
@@ -305,13 +309,15 @@ static int exchange_entry(lua_State *L)
     return 0;
 }
 
-/* Swaps the seats of two orders, and undoes all of it on error. The policy's rules are evaluated if
- * `rules` is true. The protected call receives the first four arguments of tx:swap, so that the
- * orders stay at stack indexes 2 and 4. */
+/* Swaps the seats of two orders. On an error, undoes all changes and raises the error again. The
+ * policy's rules are evaluated if `rules` is true. */
 static void exchange(lua_State *L, struct side *one, struct side *two, bool rules)
 {
     size_t mark = store_tx_mark(vm_store(L));
     lua_pushcfunction(L, exchange_entry);
+    /* Pass on the first four arguments of tx:swap (tx, order, seats, order). `one` and `two` refer
+     * to the orders by stack index, so the orders must have the same indexes in
+     * exchange_entry(). */
     for (int i = 1; i <= 4; i++) {
         lua_pushvalue(L, i);
     }
@@ -324,7 +330,9 @@ static void exchange(lua_State *L, struct side *one, struct side *two, bool rule
     }
 }
 
-/* tx:swap(o1, seats1, o2, seats2[, {rules=}]) exchanges the seats and returns both orders. */
+/* tx:swap(o1, seats1, o2, seats2[, {rules=}]) exchanges the seats and returns both orders. `tx` is
+ * at stack index 1, the orders are at 2 and 4, their seats are at 3 and 5, and the options are at
+ * 6. */
 static int do_swap(lua_State *L)
 {
     struct side one = { 0 }, two = { 0 };
@@ -333,7 +341,7 @@ static int do_swap(lua_State *L)
     lua_settop(L, 6);
     if (!lua_isnil(L, 6)) {
         luaL_checktype(L, 6, LUA_TTABLE);
-        /* The default is true. */
+        /* The policy's rules are evaluated unless the option `rules` is false. */
         rules = lua_getfield(L, 6, "rules") == LUA_TNIL || lua_toboolean(L, -1);
         lua_settop(L, 6);
     }
