@@ -1,8 +1,9 @@
 /* Creates and frees a policy VM, and replaces its active policy.
  *
  * Loading a bundle first builds a struct loaded_policy and the definitions of all commands, and
- * then replaces the old ones with them. If the registry rejects a definition because a node command
- * (one that runs outside the policy VM) has that name, the old definitions are restored. */
+ * then replaces the old ones with them. A new command may have the same name as a node command,
+ * which is one that runs outside the policy VM. In that case the command registry rejects it, and
+ * the old definitions are restored. */
 #include <stdio.h>
 #include <string.h>
 
@@ -63,7 +64,7 @@ static int add_source_location(lua_State *L)
     sandbox_where(L, where);
     lua_pushfstring(L, "%s%s", where, where[0] != 0 ? ": " : "");
     if (!push_message(L)) {
-        lua_settop(L, 2);
+        lua_settop(L, 2); /* Keep only the error value and the location. */
         lua_pushliteral(L, "an error without a message");
     }
     lua_concat(L, 2);
@@ -95,12 +96,13 @@ static int load_entry(lua_State *L)
 {
     lua_pushcfunction(L, add_source_location); /* The message handler, at stack index 1. */
     lua_pushcfunction(L, read_bundle);
-    /* If the call yields, Lua calls record_load_status() as the continuation instead of
-     * returning. */
+    /* If the Lua code yields, lua_pcallk() does not return. Lua then calls record_load_status()
+     * itself, once the resumed code has finished. */
     return record_load_status(L, lua_pcallk(L, 0, 0, 1, 0, record_load_status), 0);
 }
 
-/* Frees the command definitions from position `first` on, and empties the list. */
+/* Frees the command definitions from position `first` on, and empties the list. The caller must
+ * have handed the earlier definitions to a new owner. */
 static void free_defs_from(struct load_defs *defs, size_t first)
 {
     for (size_t i = first; i < defs->count; i++) {
@@ -121,11 +123,12 @@ static int replace_defs(struct registry *registry, struct load_defs *defs, struc
             return rc;
         }
     }
-    defs->count = 0; /* The registry owns them now. */
+    defs->count = 0; /* The registry owns the definitions now. */
     return 0;
 }
 
-/* Reads the command definitions of the active policy and the loaded plugins. */
+/* Collects the command definitions of the built-ins, the active policy and the loaded plugins in
+ * the engine's `loading` state. */
 static int read_active_defs(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -186,7 +189,8 @@ static void combine_flags(struct policy *p)
         for (int v = 0; v < VERBS; v++) {
             set->has_rules[v] = set->own_rules.verbs[v] || plugins->rules.verbs[v];
         }
-        for (int h = 0; h < HOOK_TICK; h++) { /* Only the hooks that concern an order. */
+        /* The hooks that concern an order are those before HOOK_TICK in enum hook. */
+        for (int h = 0; h < HOOK_TICK; h++) {
             if (set->hooks[h] != LUA_NOREF || plugins->hooks_count[h] > 0) {
                 p->active.hooks |= 1U << h;
             }
@@ -226,7 +230,8 @@ bool policy_load_plugins(struct policy *p, const struct store *s, bool reload)
 {
     struct policy_engine *engine = engine_of(p);
     uint64_t generation = plugins_generation(s);
-    /* Generation 0 means that no plugin was ever installed, so there is nothing to reload. */
+    /* The generation is a hash that changes whenever a plugin is installed, changed or removed. It
+     * is 0 if no plugin was ever installed, and then there is nothing to reload. */
     if (generation == p->plugins.generation && (!reload || generation == 0)) {
         return false;
     }
@@ -234,6 +239,7 @@ bool policy_load_plugins(struct policy *p, const struct store *s, bool reload)
     memset(&l, 0, sizeof(l));
     p->sb.memory_max += LOAD_EXTRA_BYTES;
     if (plugins_load(p, s, &l.error) != 0) {
+        /* Loading failed as a whole, so report "(all)" in place of a plugin's name. */
         (void)snprintf(p->plugins.broken, sizeof p->plugins.broken, "(all)");
         p->plugins.load_error = l.error;
     }
@@ -278,7 +284,7 @@ bool policy_failed_plugin(struct policy *p, char out[PLUGIN_NAME_BYTES_MAX + 1])
 }
 
 /* Returns true if the policy has hit its memory limit since the last check, and live data still
- * fills more than half of its memory. */
+ * fills more than half of that limit. */
 bool policy_exhausted(struct policy *p)
 {
     struct policy_engine *engine = engine_of(p);
@@ -327,14 +333,15 @@ static int open_vm(lua_State *L)
     object_add_methods(L, plugin_version_methods);
     lua_pop(L, 2);
     (void)lua_json_open(L, render_object);
-    sandbox_lock(L);
+    sandbox_lock(L); /* Make the `json` table read-only. */
     sandbox_set_global(L, "json");
     modules_open(L);
     builtins_open(L);
-    sandbox_strict(L);
-    /* Almost everything that a call allocates is garbage afterwards. The generational collector
-     * reuses the same few hundred kilobytes while they are still in the CPU cache, whereas the
-     * incremental collector cycles through as much memory as the loaded policy occupies. */
+    sandbox_strict(L); /* Make reading an undefined global an error. */
+    /* Use the generational garbage collector, because almost everything that a call allocates is
+     * garbage afterwards. This collector reuses the same few hundred kilobytes while they are still
+     * in the CPU cache. The incremental collector would cycle through as much memory as the loaded
+     * policy occupies. */
     (void)lua_gc(L, LUA_GCGEN, 0, 0);
     return 0;
 }
@@ -343,8 +350,8 @@ static int open_vm(lua_State *L)
 static int open_entry(lua_State *L)
 {
     lua_pushcfunction(L, open_vm);
-    /* If the call yields, Lua calls record_load_status() as the continuation instead of
-     * returning. */
+    /* If the Lua code yields, lua_pcallk() does not return. Lua then calls record_load_status()
+     * itself, once the resumed code has finished. */
     return record_load_status(L, lua_pcallk(L, 0, 0, 0, 0, record_load_status), 0);
 }
 
@@ -354,6 +361,7 @@ static int set_up(struct policy *p, struct error *e)
     struct loading l;
     memset(&l, 0, sizeof(l));
     engine_of(p)->loading = &l;
+    /* Setting up the VM gets 100 times the default instruction budget of a call. */
     int rc = engine_run(p, open_entry, 100 * POLICY_INSTRUCTIONS, e);
     engine_of(p)->loading = NULL;
     if (rc != 0) {
@@ -363,6 +371,7 @@ static int set_up(struct policy *p, struct error *e)
         *e = l.error;
         return ERR_INTERNAL;
     }
+    /* A bundle whose data is NULL stands for the default policy. */
     return policy_load(p, 0, span_make(NULL, 0), e);
 }
 

@@ -1,9 +1,11 @@
 /* Runs Lua code for one call at a time.
  *
- * All Lua code runs in a single reusable coroutine. A run can end in three ways:
+ * All Lua code runs in a single reusable coroutine. engine_run() starts a C function in that
+ * coroutine, and the run can end in three ways:
  *
- * - The C function returns, and the coroutine is ready for the next run.
- * - The budget hook suspends the coroutine in the middle of a script. It is replaced, not resumed.
+ * - That function returns, and the coroutine is ready for the next run.
+ * - The script exceeds its instruction or CPU budget, and is suspended. The coroutine is replaced,
+ *   not resumed.
  * - An error escapes because memory or C stack ran out. The coroutine is dead and is replaced. */
 #include <lauxlib.h>
 #include <stdio.h>
@@ -22,7 +24,7 @@ static int make_coroutine(lua_State *L)
     struct policy_engine *engine = engine_of(vm_of(L));
     lua_State *co = sandbox_new_thread(L);
     luaL_unref(L, LUA_REGISTRYINDEX, engine->co_ref);
-    engine->co_ref = LUA_NOREF;
+    engine->co_ref = LUA_NOREF; /* In case luaL_ref() raises an out-of-memory error. */
     engine->co_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     engine->co = co;
     return 0;
@@ -43,7 +45,8 @@ static int replace_coroutine(struct policy_engine *engine, struct error *e)
 }
 
 /* Returns the CPU time limit of the current call. Client requests get a short limit so that they
- * cannot stall the node. Operators get more, because they upload entire seating charts. */
+ * cannot stall the node. Operators get more, because they upload entire seating charts. The
+ * operators' limit also applies while p->store is NULL, as when a policy is loading. */
 static uint64_t cpu_ms_max(struct policy *p)
 {
     bool is_operator_command = p->call != NULL && p->call->def->access > ACCESS_CLIENT;
@@ -63,6 +66,7 @@ static void set_budget_error(struct policy *p, uint64_t budget, struct error *e)
                        rule->name, (unsigned)(rule->instructions * 100 / sb->spent));
     }
     const char *where = sb->where[0] != 0 ? sb->where : "its start";
+    /* If the instruction budget is not used up, it was the CPU time limit that stopped the call. */
     if (sb->spent <= budget && sb->cpu_ms_max != 0) {
         (void)error_set(e, ERR_INTERNAL, "ran over its budget of %llu ms of CPU time at %s%s",
                         (unsigned long long)sb->cpu_ms_max, where, culprit);
@@ -73,8 +77,9 @@ static void set_budget_error(struct policy *p, uint64_t budget, struct error *e)
     error_hint(e, "check the policy or command for an infinite loop, or do less work per request");
 }
 
-/* If a plugin ran out of instructions or memory in this run, prefixes the message of `e` with that
- * plugin's name. `e` may be NULL. */
+/* If a plugin ran out of instructions or memory during the current engine_run(), prefixes the
+ * message of `e` with that plugin's name. Does nothing if `e` is NULL or is not an ERR_INTERNAL
+ * error. */
 static void name_exhausting_plugin(struct policy *p, struct error *e)
 {
     if (p->plugins.exhausted && e != NULL && e->code == ERR_INTERNAL) {
@@ -101,6 +106,8 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     int status = lua_resume(co, p->sb.L, 0, &results);
     sandbox_disarm(co);
     engine->no_memory = engine->no_memory || p->sb.no_memory;
+    /* `over` is set if the budget was exceeded. Even if `f` returned normally, it may have caught
+     * an error and stored it in the response. */
     if (status == LUA_OK && !p->sb.over) {
         name_exhausting_plugin(p, p->out != NULL ? &p->out->error : NULL);
         lua_settop(co, 0);
@@ -117,29 +124,31 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     return ERR_INTERNAL;
 }
 
-/* Runs `f`, which calls a policy's or plugin's hook outside of any client request. If it fails,
- * undoes its effects and saves the error for policy_failed(). */
+/* Runs `f`, which calls a policy's or plugin's hook outside of any client request. `turn` tells `f`
+ * whose hook to call: 0 for the policy's, or n for that of the nth plugin with this hook. If the
+ * hook fails, its changes to the store are undone, and the error is saved for policy_failed(). */
 void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn)
 {
     struct policy_engine *engine = engine_of(p);
     struct error e;
     error_clear(&e);
     size_t mark = store_tx_mark(p->store);
-    uint32_t freed = p->freed.count;
-    /* Save the name of a plugin that failed earlier, and restore it if this hook succeeds. */
-    char earlier[sizeof p->plugins.failed];
-    (void)policy_failed_plugin(p, earlier);
+    uint32_t freed_count_before = p->freed.count;
+    /* p->plugins.failed may still name a plugin that failed earlier. Clear the name, so that an
+     * error in this hook is not blamed on that plugin. Restore it if this hook succeeds. */
+    char earlier_failed[sizeof p->plugins.failed];
+    (void)policy_failed_plugin(p, earlier_failed);
     engine->hook_turn = turn;
     p->out->code = 0;
     int rc = engine_run(p, f, engine->budget, &e);
     if (rc == 0 && p->out->code == 0) {
-        memcpy(p->plugins.failed, earlier, sizeof earlier);
+        memcpy(p->plugins.failed, earlier_failed, sizeof earlier_failed);
         return;
     }
     engine->unreported_error = rc != 0 ? e : p->out->error;
     error_prefix(&engine->unreported_error, "the hook `%s`", hook_names[hook]);
     store_tx_undo_to(p->store, mark);
-    p->freed.count = freed;
+    p->freed.count = freed_count_before;
 }
 
 /* ---- Beginning and ending a call ------------------------------------------------------------- */
@@ -163,9 +172,9 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->rule_state.depth = 0;
     p->rule_state.hook_depth = 0;
     p->freed.count = 0;
-    /* p->plugins.failed names the plugin that caused the latest error. Clear the name only when a
-     * client's request begins. Background work, such as expiring holds, makes several calls and
-     * reads the name only afterwards. */
+    /* p->plugins.failed names the plugin that caused the latest error. Clear the name for a
+     * client's request, but not for background work such as expiring holds (`call` is NULL).
+     * Background work calls this function several times before it reads the name. */
     if (call != NULL) {
         p->plugins.failed[0] = 0;
     }
@@ -181,8 +190,9 @@ void engine_end(struct policy *p)
     engine_of(p)->repeated_result = NULL;
 }
 
-/* The continuation of engine_catch_errors(). If the function failed, it converts the error value on
- * top of the stack into the response. */
+/* Handles the `status` of the protected call in engine_catch_errors(). If that call failed,
+ * converts the error value on top of the stack into the response. For a dry run, it adds each
+ * rule's result. If diagnostics are being collected, it adds the traceback. */
 static int handle_status(lua_State *L, int status, lua_KContext k)
 {
     (void)k;

@@ -53,6 +53,7 @@ size_t trace_text(lua_State *L, char *out, size_t cap)
         lua_rawgeti(L, -1, i);
         lua_getfield(L, -1, "rule");
         lua_getfield(L, -2, "ok");
+        /* `exempt` is set if the rule was skipped because of a role that the user has. */
         bool exempt = lua_getfield(L, -3, "exempt") != LUA_TNIL;
         lua_pop(L, 1);
         const char *verdict = lua_toboolean(L, -1) ? " ok" : " no";

@@ -22,12 +22,13 @@ struct ask {
     const struct places *gains;  /* The places that the request adds. */
     const struct places *leaves; /* The places that the request releases, or NULL. */
     uint64_t until_ms;           /* The expiry time if the request is for a hold, or 0. */
-    uint32_t count;              /* The party size while tx:best has not chosen seats yet. */
+    /* The party size. It is set only until tx:best has chosen seats. */
+    uint32_t count;
     /* For a request to join a waiting list (VERB_WAIT): the event, and the number of places. */
     const struct event *wait_event;
     lua_Integer size;
-    /* The request is a swap between two orders. The swap has already been applied, and none of its
-     * seats becomes free. */
+    /* True if the request swaps seats between two orders. The rules run after the swap has been
+     * applied. The seats that one order gives up go to the other order, so no seat becomes free. */
     bool exchange;
 };
 
@@ -38,11 +39,12 @@ void rules_push_ask(lua_State *L, const struct ask *ask);
 
 /* The functions below evaluate a request against the rules and price functions of its events.
  *
- * Rules and price functions may only read; attempting an effect raises an error. In this section,
- * `ask` is always the stack index of the table that describes the request to the rules. */
+ * Rules and price functions may only read. An attempt to change the store raises an error. In this
+ * section, `ask` is always the stack index of the table that describes the request to the rules. */
 
-/* Stores references to the functions of engine/rule_runner.lua, whose table is on top. `is_builtin`
- * is true if no file in lua_dir can replace the built-in Lua code. [-0, +0] */
+/* Stores references to the functions of engine/rule_runner.lua, whose module table is on top of the
+ * stack. `is_builtin` is true if the built-in Lua code cannot be overridden by files in the
+ * directory `lua_dir`. Only then may C shortcuts be used in place of that code. [-0, +0] */
 void rules_open(lua_State *L, bool is_builtin);
 /* Adds the methods and the lazily computed fields to `ask`, unless it has them. [-0, +0] */
 void rules_complete_ask(lua_State *L, int ask);
@@ -54,8 +56,8 @@ static inline void rules_reset_costs(struct policy *p)
     p->rule_state.costs.count = 0;
     p->rule_state.costs.running = (struct rule_cost){ .instructions = 0 };
 }
-/* Returns the rule that has used the most instructions in this run, or NULL if no rule has used at
- * least a quarter of the run's instructions. */
+/* Returns the rule that has used the most instructions since the engine last started running Lua
+ * code. Returns NULL if no rule has used at least a quarter of all instructions since then. */
 const struct rule_cost *rules_costliest(struct policy *p);
 
 /* Sets `*has_rules` to whether any of the places' events has rules for requests of the kind `verb`.
@@ -67,7 +69,8 @@ void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, 
 bool rules_overbook(lua_State *L, const struct places *seats);
 
 /* Evaluates the rules and pushes the rejection, or nil. If `traced` is true, a dry run reports each
- * rule's result. Set it for the actual request, but not for the candidates of a search. [-0, +1] */
+ * rule's result. Set `traced` for the actual request, but not for the candidates of a search.
+ * [-0, +1] */
 void rules_try(lua_State *L, int ask, bool traced);
 /* Evaluates the rules. If one rejects the request, raises that rejection and includes alternative
  * seats if any are found. [-0, +0] */
@@ -75,8 +78,8 @@ void rules_enforce(lua_State *L, int ask);
 /* Like rules_enforce(), but skips the first `passed` rules, which shortcuts_passed_rules() has
  * found to allow the request. */
 void rules_enforce_after(lua_State *L, int ask, int passed);
-/* Evaluates the `seat` rules for one candidate seat of a search. Pushes whether the seat is allowed
- * and, if it is not, the name of the rule that rejects it. [-0, +2] */
+/* Evaluates the `seat` rules for one candidate seat of a search. Pushes true and nil if the seat is
+ * allowed. Otherwise pushes false and the name of the rule that rejects the seat. [-0, +2] */
 void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat);
 
 /* Returns whether any price function that applies to `seats` may read its argument `ask`. If none
@@ -96,8 +99,9 @@ void rules_call_nested(lua_State *L, int args, int results, int *depth);
 
 /* ---- Fees, taxes and discounts (party_charges.c) --------------------------------------------- */
 
-/* Appends to `out` the charges in the Lua list at `index`. engine/charges.lua must have normalized
- * the list. [-0, +0] */
+/* Appends to `out` the charges in the Lua list at `index`. They apply to the event with the number
+ * `event`, or to the whole order if `event` is 0. engine/charges.lua must have normalized the list.
+ * [-0, +0] */
 void charges_read(lua_State *L, int index, uint32_t event, struct charges *out);
 
 /* Pushes the charges as a Lua list in the form that charges_read() accepts. [-0, +1] */
@@ -110,10 +114,11 @@ int charges_order_total(lua_State *L);
 /* Returns whether any of the places belongs to an event that has charges (fees, taxes or
  * discounts). */
 bool charges_apply(lua_State *L, const struct places *seats);
-/* Finds the charges for a request whose seats are already priced. The charges apply to the whole
- * order if all of the request's events use the same ruleset and the same price list (if any).
- * Otherwise each event is charged like a separate order, so that a seat at one event cannot earn a
- * discount at another. A `charges` function may raise a rejection. [-0, +0] */
+/* Determines the charges (fees, taxes and discounts) of a request whose seats are already priced,
+ * and stores them in `out`. The charges apply to the whole order if all of the request's events use
+ * the same ruleset and the same price list (if any). Otherwise each event is charged like a
+ * separate order, so that a seat at one event cannot earn a discount at another. A `charges`
+ * function may raise a rejection. [-0, +0] */
 void charges_find(lua_State *L, const struct ask *ask, struct charges *out);
 /* Like charges_find(), but pushes the rejection, or nil, instead of raising it. [-0, +1] */
 void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
@@ -122,17 +127,20 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
 
 #define ALL_RULES (-1)
 
-/* Returns whether the current call may use C code in place of built-in Lua code. */
+/* Returns whether the current call may use faster C code in place of built-in Lua code. It may not
+ * if that Lua code can be overridden, in a dry run, while instructions are counted exactly, or in
+ * the debugger. */
 static inline bool shortcuts_allowed(const struct policy *p)
 {
     return p->rule_state.has_shortcuts && !p->dry_run && !p->sb.counts_exactly &&
            p->sb.on_line == NULL;
 }
-/* Adds the C functions to engine/shortcuts.lua, whose table is on top. [-0, +0] */
+/* Adds the functions `get` and `attributes`, which are written in C, to the module table of
+ * engine/shortcuts.lua. That table is on top of the stack. [-0, +0] */
 void shortcuts_open(lua_State *L);
-/* Reads the data for the C shortcuts from the ruleset's table at index `table`: the limits within
- * which the rules certainly allow an order (`set->bounds`), and the price list (`set->zones`).
- * [-0, +0] */
+/* Reads the data that lets C code skip a ruleset's Lua functions, from the ruleset's table at stack
+ * index `table`. `set->bounds` gets the limits within which the rules are known to allow an order.
+ * `set->zones` gets the price list. [-0, +0] */
 void shortcuts_read(lua_State *L, int table, struct ruleset *set);
 /* Returns how many rules at the start of the ruleset certainly allow the request, and so need not
  * run. Returns ALL_RULES if no rule needs to run. [-0, +0] */
@@ -141,8 +149,9 @@ int shortcuts_passed_rules(lua_State *L, const struct ask *ask);
  * price function must run instead. [-0, +0] */
 int64_t shortcuts_price(lua_State *L, const struct ruleset *set, const struct place *place,
                         struct span type);
-/* Appends to `out` the charges that a `charges` function has returned on top of the stack. Returns
- * false, with `out` unchanged, if engine/charges.lua must validate them instead. [-0, +0] */
+/* Validates the result of a policy's `charges` function, which is on top of the stack, and appends
+ * its charges to `out`. Returns false and appends nothing if the C code cannot accept the value.
+ * The caller must then let engine/charges.lua validate it. [-0, +0] */
 bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out);
 
 /* ---- Hooks that run after an order changes (order_hooks.c) ----------------------------------- */
@@ -151,10 +160,11 @@ bool shortcuts_charges(lua_State *L, uint32_t event, struct charges *out);
  * plugin. Errors propagate.
  *
  * `removed` lists the places that were removed from the order. NULL means all places if the order
- * has ended, and no places otherwise. `other` is the stack index of an extra argument for the hook
- * (the new order of a split, or the previous customer of a transferred order), or 0. For the
- * release and cancel hooks, `other` is ignored, and the extra argument is the order that has the
- * remaining places. [-0, +0] */
+ * has ended, and no places otherwise.
+ *
+ * `other` is the stack index of an extra argument for the hook, or 0. The argument is the new order
+ * of a split, or the previous customer of a transferred order. The release and cancel hooks ignore
+ * `other`. Their extra argument is always the order that has the remaining places. [-0, +0] */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other);
 /* Like hooks_run(), but runs only the policy's hook or only one plugin's hook. If `turn` is 0, the
  * policy's hook runs. If it is n > 0, the hook of the nth plugin that defines this hook runs.
@@ -163,9 +173,9 @@ void hooks_run_turn(lua_State *L, enum hook hook, int order, size_t turn);
 /* Like hooks_run(), but a failing hook cannot reject the request: its effects are undone and its
  * error is ignored. `order` must be a positive stack index. */
 void hooks_run_without_veto(lua_State *L, enum hook hook, int order, const struct places *removed);
-/* Pushes the function of a hook that belongs to no order, such as `tick`. `turn` selects the policy
- * or a plugin, as in hooks_run_turn(). Returns false and pushes nothing if there is no such
- * function. */
+/* Pushes the function of a hook that belongs to no order, such as `tick`. `turn` is 0 for the
+ * policy's function, or n for that of the nth plugin that defines the hook. Returns false and
+ * pushes nothing if there is no such function. */
 bool hooks_push_global(lua_State *L, enum hook hook, size_t turn);
 /* Returns whether the policy or a plugin has this order hook. Bookings use it to skip the work of
  * preparing a hook's arguments. */
@@ -177,14 +187,15 @@ static inline bool hooks_exist(const struct policy *p, enum hook hook)
  * not, the caller can skip all Lua code. Returns false if `o` is NULL. Does not raise. */
 bool hooks_apply(const struct policy *p, const struct store *s, enum hook hook,
                  const struct order *o);
-/* Makes the uses of limited discount and presale codes available again after an order has lost the
- * places that they were used for (lua/engine/code_uses.lua). Normally this happens as part of the
- * order's hook, and is undone if that hook fails. Call this function before the hook if the places
- * stay removed even when the hook fails. [-0, +0] */
+/* Gives back the uses of discount and presale codes after an order has lost the places that the
+ * codes were used for. This matters for codes with a usage limit (lua/engine/code_uses.lua).
+ *
+ * Running the order's hook normally does this too, but a failure of the hook undoes it. If the
+ * places stay removed even when the hook fails, call this function before the hook. [-0, +0] */
 void hooks_free_codes(lua_State *L, int order);
-/* Records that the order `to` was split off the order `from` without running the split hook. If the
- * same call then releases or cancels `to`, the release or cancel hook receives `from` as the order
- * that has the remaining places. Does not raise. */
+/* Records that the order `to` was split off the order `from`. Use it for a split that does not run
+ * the split hook. If the same call then releases or cancels `to`, the release or cancel hook
+ * receives `from` as the order that has the remaining places. Does not raise. */
 void hooks_skip_split(struct policy *p, struct span from, struct span to);
 /* Calls `f`, the body of a `tx` method, and returns its number of results. The call is atomic: if
  * it raises an error, the effects of the method and of any hooks that it ran are undone, even if
@@ -198,8 +209,8 @@ int hooks_atomic(lua_State *L, lua_CFunction f);
  * may move in memory. [-0, +0] */
 void do_effect(lua_State *L, const struct effect *f);
 
-/* Records the events at which the effect will release seats. Call it before applying the effect,
- * because afterwards a moved order no longer shows its old seats. */
+/* Records the events at which `f`, a change to the store, will release seats. Call this before
+ * applying `f`, because an order that has moved to other seats no longer lists its old seats. */
 void freed_record_effect(struct policy *p, const struct effect *f);
 /* Records that seats were released at each of the order's events, so that their waiting lists are
  * served. */

@@ -4,19 +4,19 @@
  * outwards. There are four tiers, and each is searched in the whole chart before the next:
  *
  * 1. One block of adjacent seats that leaves no single free seat next to it.
- * 2. One block that leaves a single seat. If there are rules, blocks that leave it at an aisle or
- *    row end come first, because the rules may allow only those.
+ * 2. One block that leaves a single free seat. If there are rules, blocks that leave that seat at
+ *    an aisle or row end come first, because a rule may forbid single seats anywhere else.
  * 3. With `split`: groups of at least two people in several rows of one section.
  * 4. With `split`: such groups in several sections.
  *
  * `orphans = false` skips tier 2, and `orphans = true` merges tiers 1 and 2. This matches seats.io
- * (see the oracle in tests/unit/policy/test_policy_best.c). Wheelchair and companion seats are used
- * only as a last resort.
+ * (see the reference implementation in tests/unit/policy/test_policy_best.c). Wheelchair and
+ * companion seats are used only as a last resort.
  *
  * A block never contains a seat that the `seat` rules reject, and it must pass all rules and price
  * functions. After BEST_CANDIDATES_MAX blocks, the search fails and names the rule that rejected
- * the most. With the option `order` or `leaves`, the rules evaluate the request as a move of an
- * existing order to other seats, and not as a new order.
+ * the most blocks. With the option `order` or `leaves`, the rules evaluate the request as a move of
+ * an existing order to other seats, and not as a new order.
  *
  * If `score` is a built-in ranking (best_order.c), the blocks of each tier are tried in that order.
  * If it is a function, up to BEST_CANDIDATES_MAX blocks in total are scored, and each tier is tried
@@ -95,6 +95,7 @@ static void read_seats(struct search *s, int64_t category)
     sandbox_charge(L, (uint64_t)n / 16 * s->events);
     for (uint32_t e = 0; e < s->events; e++) {
         store_seats(store, s->event[e], status);
+        /* Treat the seats that the request releases as free. Skip standing areas (PLACE_AREA). */
         for (uint32_t i = 0; s->leaves != NULL && i < s->leaves->count; i++) {
             const struct place *p = &s->leaves->place[i];
             if (p->event == s->event[e]->number && !(p->number & PLACE_AREA)) {
@@ -115,13 +116,15 @@ static void read_seats(struct search *s, int64_t category)
     }
 }
 
-/* Removes the seats in the option `avoid` from the search. They still count as free neighbors. */
+/* Excludes the seats in the option `avoid` of tx:best from being chosen. The check for isolated
+ * free seats still treats them as free. Standing areas (PLACE_AREA) in the list are ignored. */
 static void read_avoided(struct search *s)
 {
     lua_State *L = s->L;
     int top = lua_gettop(L);
     lua_pushliteral(L, "avoid");
-    /* Skip a missing option or an empty list, which places_read() would reject. */
+    /* The options table is at stack index 2. Do nothing if `avoid` is missing or an empty list,
+     * because places_read() raises an error for both. */
     if (lua_rawget(L, 2) != LUA_TNIL && (!lua_istable(L, -1) || lua_rawlen(L, -1) > 0)) {
         const struct places *avoided = places_read(L, top + 1, s->event[0]);
         for (uint32_t i = 0; i < avoided->count; i++) {
@@ -136,9 +139,9 @@ static void read_avoided(struct search *s)
     lua_settop(L, top);
 }
 
-/* Determines which kinds of rules apply to the search. If some rule has a `seat` function, which
- * filters single seats, this also pushes the `ask` table that describes the request to such
- * functions. */
+/* Records in `s` whether the search's events have rules, price functions and `seat` functions. A
+ * rule's `seat` function allows or rejects one seat at a time. If there is such a function, this
+ * also pushes the `ask` table, which describes the request to it. */
 static void read_rules(struct search *s)
 {
     lua_State *L = s->L;
@@ -210,6 +213,8 @@ static void read_types(struct search *s)
     if (lua_rawlen(L, SLOT_TYPES) != s->count) {
         vm_script_error(L, "tx:best: types must have one string per seat; use \"\" for no type");
     }
+    /* The spans point into Lua strings. To keep those strings alive, copy them to a new list, and
+     * attach that list to the userdata as its user value. */
     struct span *types = lua_newuserdatauv(L, s->count * sizeof(*types), 1);
     lua_createtable(L, (int)s->count, 0);
     for (uint32_t i = 0; i < s->count; i++) {
@@ -222,9 +227,10 @@ static void read_types(struct search *s)
     s->types = types;
 }
 
-/* Reads the argument table of tx:best, at stack index 2, into the search. Returns the option
- * `orphans` (whether single free seats may be left), or -1 if it is not set. A rule could modify
- * the table, so the options that are used later are copied to the SLOT_ stack indexes. */
+/* Reads the argument table of tx:best, at stack index 2, into the search. Options that are needed
+ * later are copied to fixed stack indexes (SLOT_EVENTS and so on), because a rule could modify the
+ * table. Returns the value of the option `orphans`: 1 if isolated free seats may be left, 0 if not,
+ * and -1 if the option is not set. */
 static int read_arguments(struct search *s)
 {
     static const char *const names[] = { "event", "customer", "count", "category", "leaves",
@@ -233,7 +239,7 @@ static int read_arguments(struct search *s)
     lua_State *L = s->L;
     lua_Integer count = 0;
     int orphans = -1;
-    bool counted = false;
+    bool has_count = false;
     luaL_checktype(L, 2, LUA_TTABLE);
     lua_settop(L, SLOT_LAST);
     lua_pushnil(L);
@@ -246,7 +252,7 @@ static int read_arguments(struct search *s)
             break;
         case BEST_COUNT:
             count = vm_check_integer(L, -1, "count");
-            counted = true;
+            has_count = true;
             break;
         case BEST_CATEGORY:
             (void)vm_check_span(L, -1, "category");
@@ -275,7 +281,7 @@ static int read_arguments(struct search *s)
             break;
         }
     }
-    if (!counted) {
+    if (!has_count) {
         vm_script_error(L, "tx:best: count is missing");
     }
     if (count < 1 || count > ORDER_SEATS_MAX) {
@@ -287,7 +293,7 @@ static int read_arguments(struct search *s)
 }
 
 /* Returns the order that owns one of the seats that the request releases (s->leaves), or NULL if
- * there is none. */
+ * there is none. Standing areas (PLACE_AREA) are skipped, because they have no single owner. */
 static const struct order *order_of_leaves(const struct search *s)
 {
     struct store *store = vm_store(s->L);
@@ -307,9 +313,11 @@ static const struct order *order_of_leaves(const struct search *s)
 static void read_order(struct search *s)
 {
     lua_State *L = s->L;
-    /* If the caller passed no order, use the order that owns the places to give up, if any. */
+    /* If the caller passed no order, use the order that owns the seats that the request releases,
+     * if there is one. */
     const struct order *o =
         lua_isnil(L, SLOT_ORDER) ? order_of_leaves(s) : object_order(L, SLOT_ORDER);
+    /* A request that releases places is a move, even if no order was found. */
     s->verb = s->leaves != NULL || o != NULL ? VERB_RESEAT : VERB_TAKE;
     if (o == NULL) {
         return;
@@ -324,8 +332,8 @@ static void read_order(struct search *s)
     s->kept_places = s->leaves != NULL ? places_minus(L, s->before, s->leaves) : s->before;
 }
 
-/* Pushes the name with the highest count in the table {name = count}, and returns that count, or 0
- * if the table is empty. [-0, +1] */
+/* Finds the highest count in the table {name = count} at stack index `table`. Pushes the name and
+ * returns the count. If the table is empty, pushes "" and returns 0. [-0, +1] */
 static lua_Integer push_most_frequent(lua_State *L, int table)
 {
     lua_Integer highest = 0;
@@ -355,9 +363,14 @@ static lua_Integer push_strictest_rule(const struct search *s)
     return rejections;
 }
 
-/* Pushes the results of a failed search: nil, reason[, {rule=, refused=, tried=[, denial=]}]. The
- * table is present if rules caused the failure. Its field `denial` holds the first rejection, and
- * is set only if the same rule rejected every block of seats. */
+/* Pushes the results of a failed search, and returns their number. The first two are nil and a
+ * message. If rules caused the failure, the third is a table:
+ *
+ * - `rule` is the name of the rule with the most rejections, and `refused` is their number.
+ * - `tried` is the number of blocks of seats that were tried.
+ * - `denial` is the first rejection. It is set only if all rejected blocks failed the same rule.
+ *
+ * `orphans` is 0 if the search was not allowed to leave isolated free seats. */
 static int push_failure(const struct search *s, int orphans)
 {
     lua_State *L = s->L;
@@ -390,7 +403,7 @@ static int push_failure(const struct search *s, int orphans)
         lua_pushvalue(L, s->denial);
         lua_setfield(L, -2, "denial");
     }
-    lua_remove(L, -3);
+    lua_remove(L, -3); /* The rule's name is not a result. */
     return 3;
 }
 
@@ -399,16 +412,17 @@ static int push_failure(const struct search *s, int orphans)
 static void add_ticket_types(const struct search *s)
 {
     /* The list has the party's s->count seats for each event in turn. */
-    for (uint32_t n = 0; s->types != NULL && n < s->count * s->returned_events; n++) {
-        uint32_t i = n % s->count;
-        if (s->types[i].len > 0) {
-            struct place p = { .event = s->event[n / s->count]->number,
-                               .number = s->block[i],
+    for (uint32_t position = 0; s->types != NULL && position < s->count * s->returned_events;
+         position++) {
+        uint32_t person = position % s->count;
+        if (s->types[person].len > 0) {
+            struct place p = { .event = s->event[position / s->count]->number,
+                               .number = s->block[person],
                                .count = 1,
                                .type = 0,
                                .price = 0 };
-            object_push_place(s->L, &p, s->types[i], SPAN_EMPTY);
-            lua_rawseti(s->L, -2, (lua_Integer)n + 1);
+            object_push_place(s->L, &p, s->types[person], SPAN_EMPTY);
+            lua_rawseti(s->L, -2, (lua_Integer)position + 1);
         }
     }
 }
@@ -426,7 +440,8 @@ int tx_best(lua_State *L)
     int orphans = read_arguments(&s);
     read_events(&s, SLOT_EVENTS);
     if (!lua_isnil(L, SLOT_ALSO)) {
-        /* The seats must also be free at the events in `also`, but are not returned for them. */
+        /* The option `also` lists further events at which the same seats must be free. The result
+         * does not include seats for these events. */
         uint32_t returned_events = s.returned_events;
         read_events(&s, SLOT_ALSO);
         s.returned_events = returned_events;
@@ -445,9 +460,12 @@ int tx_best(lua_State *L)
     read_seats(&s, category);
     read_avoided(&s);
     s.block = lua_newuserdatauv(L, s.count * sizeof(*s.block), 0);
-    if (s.order.by != BEST_FRONT) { /* The default ranking needs no heap. */
+    /* Rankings other than the default one sort the candidate blocks in a binary heap. */
+    if (s.order.by != BEST_FRONT) {
         s.heap = lua_newuserdatauv(L, (size_t)chart_seats(s.chart) * sizeof(*s.heap), 0);
     }
+    /* Reserve stack slots for two tables that count rejections per rule, and for the first
+     * rejection. */
     lua_newtable(L);
     s.block_rejections = lua_gettop(L);
     lua_newtable(L);

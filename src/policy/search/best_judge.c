@@ -65,8 +65,8 @@ struct ask best_ask(const struct search *s, const struct places *seats, const st
 static void count_name(lua_State *L, int table)
 {
     if (lua_type(L, -1) == LUA_TSTRING) {
-        lua_pushvalue(L, -1);
-        lua_pushvalue(L, -1);
+        lua_pushvalue(L, -1); /* The key for lua_rawset(). */
+        lua_pushvalue(L, -1); /* The key for lua_rawget(). */
         lua_rawget(L, table);
         lua_Integer n = lua_tointeger(L, -1);
         lua_pop(L, 1);
@@ -77,15 +77,16 @@ static void count_name(lua_State *L, int table)
 
 void best_count_rejected_seat(const struct search *s) { count_name(s->L, s->seat_rejections); }
 
-/* Pushes the member `name` of the rejection table that is on top of the stack. [-0, +1] */
-static void push_member(lua_State *L, const char *name)
+/* Pushes rejection[key], where `rejection` is the table on top of the stack. [-0, +1] */
+static void push_member(lua_State *L, const char *key)
 {
-    lua_pushstring(L, name);
+    lua_pushstring(L, key);
     lua_rawget(L, -2);
 }
 
 /* Counts the rejection on top of the stack under the name of the rule that raised it. The search's
- * first rejection is also saved. */
+ * first rejection is also saved at the stack index s->denial. Leaves one or two extra values on the
+ * stack. */
 static void count_rejection(struct search *s)
 {
     lua_State *L = s->L;
@@ -103,7 +104,7 @@ static void count_rejection(struct search *s)
 
 /* Returns whether the rejection on top of the stack has the code BADARG, which a price function
  * uses for an invalid ticket type. The search ignores such a rejection if the seats have no ticket
- * types, because the command may still assign them. */
+ * types, because the command may still assign types after the search. */
 static bool is_ticket_type_error(lua_State *L)
 {
     push_member(L, "code");
@@ -118,7 +119,8 @@ static void push_rejection(const struct search *s, struct places *seats)
 {
     lua_State *L = s->L;
     int ask = lua_gettop(L);
-    /* The top of the stack is always the result so far. */
+    /* Start with nil, which means no rejection. Each check below pushes its own rejection or nil,
+     * so the top of the stack always holds the latest outcome. */
     lua_pushnil(L);
     if (s->verb_has_rules) {
         rules_try(L, ask, false);
@@ -130,6 +132,7 @@ static void push_rejection(const struct search *s, struct places *seats)
             lua_pushnil(L);
         }
     }
+    /* Keep only the latest outcome. */
     lua_replace(L, ask + 1);
     lua_settop(L, ask + 1);
 }
@@ -194,7 +197,8 @@ static void score_block(struct search *s)
          * call, which is usually in a built-in command. */
         lua_error(L);
     }
-    /* Append {score, seats} to the list of scored blocks. */
+    /* The stack ends with the new table, the seats and the score. Fill in the table as {score,
+     * seats}, and append it to the list of scored blocks. */
     lua_rawseti(L, -3, 1);
     lua_rawseti(L, -2, 2);
     lua_rawseti(L, s->scored, (lua_Integer)lua_rawlen(L, s->scored) + 1);
@@ -202,7 +206,8 @@ static void score_block(struct search *s)
 
 /* Tries the current candidate block of seats. If the search has a score function, this records the
  * block's score for later. Otherwise it checks the block against the rules, and the search ends if
- * they allow it. Returns true if the search is over. */
+ * they allow it. Returns true if the search is over, because the block was accepted or the limit on
+ * tries was reached. */
 bool best_try(struct search *s)
 {
     if (s->tried >= s->tries_max) {
@@ -224,8 +229,9 @@ bool best_try(struct search *s)
  * sort is stable, so ties stay in search order. */
 static int by_score(lua_State *L)
 {
-    lua_rawgeti(L, 1, 1);
-    lua_rawgeti(L, 2, 1);
+    lua_rawgeti(L, 1, 1); /* The first candidate's score. */
+    lua_rawgeti(L, 2, 1); /* The second candidate's score. */
+    /* The first candidate sorts earlier if the second one's score is lower. */
     lua_pushboolean(L, lua_compare(L, -1, -2, LUA_OPLT));
     return 1;
 }

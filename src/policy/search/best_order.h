@@ -17,19 +17,25 @@ enum best_by {
 struct best_order {
     enum best_by by;
     double x, y;
-    bool any_x; /* For BEST_FOCAL, use the middle of each row instead of `x`. */
+    /* For BEST_FOCAL: ignore the field `x`, and use the middle of each row as the focal point's x
+     * coordinate. */
+    bool any_x;
 };
 
-/* A candidate block that starts at `seat`. Blocks are sorted by their keys in ascending order. */
+/* A candidate block of seats that starts at `seat`. Blocks are sorted in ascending order by `key`,
+ * and then by `tie_breaker`. */
 struct best_block {
     double key;
     uint64_t tie_breaker;
     uint32_t seat;
 };
 
-/* Returns the rank of a block within its row, where lower is better. Blocks are compared by their
- * total distance from the row's middle. In a tie, the block whose most central seat is further left
- * wins. If that is equal too, the block that starts further right wins. */
+/* Returns the rank, within its row, of the block of `n` seats that begins at `start`. Lower is
+ * better. Three criteria apply in turn:
+ *
+ * 1. The smaller sum of the seats' distances from the row's middle wins.
+ * 2. Take each block's seat that is nearest to the row's middle. The one further left wins.
+ * 3. The block that starts further right wins. */
 uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n);
 /* Computes the sort keys for the block of `n` seats that begins at `start` in row `r`. The block
  * lies in a run of `run_len` free seats. */
@@ -39,7 +45,8 @@ void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uin
 void best_heap_push(struct best_block *heap, size_t *n, const struct best_block *block);
 /* Removes the best block from a nonempty heap and returns its first seat. */
 uint32_t best_heap_pop(struct best_block *heap, size_t *n);
-/* Reads {by = "front|back|focal|tight", x =, y =} from the table at `index`. MAY_RAISE */
+/* Reads a ranking, {by = "front|back|focal|tight", x =, y =}, from the Lua table at stack index
+ * `index`. Raises a Lua error if the table is invalid. MAY_RAISE */
 void best_order_read(lua_State *L, int index, struct best_order *out);
 
 /* Gets a seat's coordinates. If the chart has none, x is the position in the row and y is the row

@@ -5,8 +5,8 @@
 
 /* ---- Eligible seats -------------------------------------------------------------------------- */
 
-/* Returns true if seat `i` may be part of a block. It records when an accessible seat had to be
- * skipped. */
+/* Returns true if seat `i` may be part of a block of seats. Wheelchair and companion seats are
+ * usable only if s->use_accessible is set. Skipping such a seat sets s->accessible_seen. */
 static bool is_usable(struct search *s, uint32_t i)
 {
     if (!(s->seat[i] & SEAT_OK)) {
@@ -38,7 +38,8 @@ static bool check_seat_rules(struct search *s, uint32_t first, uint32_t end)
             all_allowed = false;
         }
         for (uint32_t e = 0; e < s->events && (s->seat[i] & SEAT_OK); e++) {
-            /* Pushes `allowed` and a rule's name. */
+            /* This pushes two values: whether the seat is allowed, and the name of the rule that
+             * rejects it (or nil). */
             rules_try_seat(L, s->ask, s->event[e]->number, i);
             if (!lua_toboolean(L, -2)) {
                 s->seat[i] &= (uint8_t)~SEAT_OK;
@@ -90,13 +91,18 @@ static bool is_open(const void *arg, uint32_t seat)
     return (((const struct search *)arg)->seat[seat] & SEAT_OPEN) != 0;
 }
 
-/* Filters blocks of seats by whether, and where, taking them would leave an isolated free seat.
- * SINGLES_ANYWHERE selects the blocks that leave such a seat, in whatever position. SINGLES_EITHER
- * selects every block, whether or not it leaves one. */
+/* Selects blocks of seats by the isolated free seat that taking the block would leave next to it:
+ *
+ * - SINGLES_NEVER: blocks that leave no such seat.
+ * - SINGLES_AT_ENDS: blocks that leave such seats only at an aisle or row end.
+ * - SINGLES_INSIDE: blocks that leave one between two taken seats.
+ * - SINGLES_ANYWHERE: blocks that leave one in any position.
+ * - SINGLES_EITHER: all blocks. */
 enum singles { SINGLES_NEVER, SINGLES_AT_ENDS, SINGLES_INSIDE, SINGLES_ANYWHERE, SINGLES_EITHER };
 
 /* Returns whether the block of seats [first, end) passes the filter `singles`. The filter specifies
- * whether, and where, a block may leave an isolated free seat next to it. */
+ * whether, and where, a block may leave an isolated free seat next to it. Sets s->single_seen if
+ * the block would leave one, unless the filter accepts all blocks. */
 static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t first, uint32_t end,
                        enum singles singles)
 {
@@ -113,11 +119,12 @@ static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t f
     }
 }
 
-/* Finds the row's next best block of seats. A lower rank is better, so this is the block with the
- * lowest rank that is greater than `*after`. Sets `*best` to the block's first seat and `*after` to
- * its rank. Returns false if there are no more blocks. */
+/* Finds the best block of seats in the row that has not been returned yet. A lower rank is better.
+ * `*last_rank` is the rank of the block that the previous call returned, or 0 at first. Sets
+ * `*best` to the block's first seat and `*last_rank` to its rank. Returns false if there are no
+ * more blocks. */
 static bool next_block(struct search *s, const struct chart_row *row, enum singles singles,
-                       uint64_t *after, uint32_t *best)
+                       uint64_t *last_rank, uint32_t *best)
 {
     uint64_t best_rank = UINT64_MAX;
     uint32_t at = row->first, end;
@@ -126,16 +133,16 @@ static bool next_block(struct search *s, const struct chart_row *row, enum singl
             if (!is_in_tier(s, row, first, first + s->count, singles)) {
                 continue;
             }
-            /* Ranks start at 1, so that an `*after` of 0 excludes no block. */
+            /* Ranks start at 1, so that a `*last_rank` of 0 excludes no block. */
             uint64_t rank = best_row_key(row, first, s->count) + 1;
-            if (rank > *after && rank < best_rank) {
+            if (rank > *last_rank && rank < best_rank) {
                 best_rank = rank;
                 *best = first;
             }
         }
         at = end;
     }
-    *after = best_rank;
+    *last_rank = best_rank;
     return best_rank != UINT64_MAX;
 }
 
@@ -149,9 +156,9 @@ static bool try_block_at(struct search *s, uint32_t first)
     return best_try(s);
 }
 
-/* Collects all blocks of adjacent free seats that pass the filter `singles`, which selects blocks
- * by the isolated free seats that they would leave. Tries them in the ranking s->order. Returns
- * true if the search is over. */
+/* Collects the blocks of adjacent free seats in the whole chart, and tries them from best to worst
+ * according to s->order. `singles` filters the blocks by whether they would leave an isolated free
+ * seat. Returns true if the search is over. */
 static bool try_ordered_blocks(struct search *s, enum singles singles)
 {
     size_t heap_size = 0;
@@ -188,7 +195,8 @@ static bool try_blocks(struct search *s, enum singles singles)
     if (s->heap != NULL) {
         return try_ordered_blocks(s, singles);
     }
-    /* The default ranking needs no heap: go from the front row to the back, best blocks first. */
+    /* The default ranking does not need to sort all blocks. Go from the front row to the back, and
+     * try the best blocks of each row first. */
     for (uint32_t r = 0; r < rows; r++) {
         struct chart_row row = chart_row(s->chart, r);
         uint64_t last_rank = 0;
@@ -230,9 +238,10 @@ static uint32_t part_size(uint32_t run_len, uint32_t unseated, bool avoid_single
     return n >= 2 ? n : 0;
 }
 
-/* Assigns the row's free seats to groups of the party. `seated` is the number of people who already
- * have seats, and the result is the new number. If `avoid_single` is true, no single free seat is
- * left. */
+/* Seats as much of the party as possible in this row, in groups of two or more, and appends the
+ * chosen seats to s->block. `seated` is the number of people who already have seats. Returns the
+ * new number. If `avoid_single` is true, a group may not leave exactly one seat of a run of
+ * adjacent seats free. */
 static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t seated,
                          bool avoid_single)
 {
@@ -250,14 +259,15 @@ static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t
 }
 
 /* Tries to split a party of four or more people over consecutive rows, and returns true if the
- * search is over. If `across_sections` is true, the rows may be in different sections. If
- * `avoid_single` is true, no isolated free seat may be left. */
+ * search is over. A smaller party cannot be split, because nobody may sit alone. If
+ * `across_sections` is true, the rows may be in different sections. If `avoid_single` is true, no
+ * isolated free seat may be left. */
 static bool try_parts(struct search *s, bool across_sections, bool avoid_single)
 {
     uint32_t rows = chart_rows(s->chart);
-    for (uint32_t first = 0; s->count >= 4 && first < rows; first++) {
-        uint32_t section = chart_row(s->chart, first).section, seated = 0;
-        for (uint32_t r = first; r < rows && seated < s->count; r++) {
+    for (uint32_t start_row = 0; s->count >= 4 && start_row < rows; start_row++) {
+        uint32_t section = chart_row(s->chart, start_row).section, seated = 0;
+        for (uint32_t r = start_row; r < rows && seated < s->count; r++) {
             struct chart_row row = chart_row(s->chart, r);
             if (row.section != section && !across_sections) {
                 break;
@@ -265,8 +275,8 @@ static bool try_parts(struct search *s, bool across_sections, bool avoid_single)
             /* Count the estimated work toward the script's instruction budget. */
             sandbox_charge(s->L, row.count / 8 + 1);
             seated = fill_row(s, &row, seated, avoid_single);
-            if (r == first && seated == 0) {
-                break; /* Nobody fits in the first row, so start over at the next row. */
+            if (r == start_row && seated == 0) {
+                break; /* Nobody fits in `start_row`, so start from the next row instead. */
             }
         }
         if (seated == s->count && best_try(s)) {
@@ -281,6 +291,7 @@ static bool try_parts(struct search *s, bool across_sections, bool avoid_single)
  * forbid them, or 1 to ignore them. */
 static bool try_all_parts(struct search *s, int orphans)
 {
+    /* Pass 0 keeps all groups in one section, and pass 1 allows several sections. */
     for (int across_sections = 0; across_sections < 2; across_sections++) {
         /* First try without leaving single free seats, and then try allowing them. */
         if ((orphans != 1 && best_finish_tier(s, try_parts(s, across_sections == 1, true))) ||
@@ -292,9 +303,9 @@ static bool try_all_parts(struct search *s, int orphans)
 }
 
 /* Tries the blocks that would leave an isolated free seat, and returns true if the search is over.
- * If there are rules, blocks whose isolated seat is at an aisle or row end are tried first. A rule
- * may reject all the other blocks, and trying those first would use up the limited number of
- * tries. */
+ * If there are rules, blocks whose isolated seat is at an aisle or row end are tried first. The
+ * reason is that a rule may forbid isolated seats anywhere else. Blocks that such a rule rejects
+ * could otherwise use up the limited number of tries. */
 static bool try_with_singles(struct search *s)
 {
     if (!s->verb_has_rules) {
@@ -303,13 +314,13 @@ static bool try_with_singles(struct search *s)
     return try_blocks(s, SINGLES_AT_ENDS) || try_blocks(s, SINGLES_INSIDE);
 }
 
-/* Runs the stages of the search for the best seats, and returns true if the search is over.
- * `orphans` determines whether the result may leave isolated free seats: 1 allows them, 0 forbids
- * them, and -1 avoids them if possible. */
+/* Runs the stages of the search for the best seats. Returns true if seats were found or the limit
+ * on tries was reached. `orphans` determines whether the result may leave isolated free seats: 1
+ * allows them, 0 forbids them, and -1 avoids them if possible. */
 bool best_search(struct search *s, int orphans)
 {
-    /* A tier is a stage of the search. Later tiers accept worse seats, and the last ones split the
-     * party into groups. */
+    /* Each best_finish_tier() call ends one stage of the search. Later stages accept worse seats,
+     * and the last ones split the party into groups. */
     bool done;
     if (orphans == 1) {
         done = best_finish_tier(s, try_blocks(s, SINGLES_EITHER));

@@ -1,5 +1,5 @@
-/* Finds the permissions of the user who sent a recorded request. The debugger looks users up in the
- * same way, in lua/console/debugger/window.lua. */
+/* Finds the permissions of the user who sent a recorded request. The debugger has a Lua version of
+ * this lookup in lua/console/debugger/window.lua. */
 #include "policy/trial/recorded_user.h"
 
 #include <string.h>
@@ -16,8 +16,9 @@ static bool has_prefix(struct span name, const char *prefix)
     return name.len >= strlen(prefix) && memcmp(name.data, prefix, strlen(prefix)) == 0;
 }
 
-/* Replaces the user's access level with the staff role `role`. Does nothing if `role` is not a
- * staff role that a user can have. */
+/* Gives the user the staff role `role`, and lowers the user's access level to public, because a
+ * role replaces the level. Does nothing if `role` is unknown (-1), STAFF_UNSET, or STAFF_NONE,
+ * which only commands and routes can have. */
 static void set_staff_role(struct policy_user *user, int role)
 {
     if (role > STAFF_UNSET && role != STAFF_NONE) {
@@ -26,8 +27,9 @@ static void set_staff_role(struct policy_user *user, int role)
     }
 }
 
-/* A callback for a scan of the stored API keys. If the record `kv` has the same name as the user
- * `arg`, copies its permissions to that user and returns false to stop the scan. */
+/* A callback for a scan of the stored API keys. `arg` is a user whose name is KEY_USER_PREFIX
+ * followed by a key's name. If the record `kv` describes that key, this copies the key's
+ * permissions to the user, and returns false to stop the scan. */
 static bool visit_key(void *arg, const struct kv *kv)
 {
     struct policy_user *user = arg;
@@ -47,8 +49,9 @@ static bool visit_key(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Returns the permissions with which to replay a request of the user `name`, because the log stores
- * only the name. */
+/* Returns the permissions with which to replay a request of the user `name`. The log stores only
+ * the user's name, so the permissions are looked up again. A user who is not in o->users may be a
+ * guest, an API key, a plugin or the node itself. Anyone else gets o->other_access. */
 struct policy_user recorded_user(const struct rehearse_options *o, const struct store *s,
                                  struct span name)
 {
@@ -70,7 +73,7 @@ struct policy_user recorded_user(const struct rehearse_options *o, const struct 
         user.access = ACCESS_OPERATOR;
         user.roles = plugin_roles;
     } else if (span_is(name, "jobs") || span_is(name, "script") || span_is(name, "webhooks")) {
-        user.access = ACCESS_ADMIN; /* These names stand for the node itself. */
+        user.access = ACCESS_ADMIN; /* The node uses these three user names for its own requests. */
     }
     return user;
 }

@@ -10,12 +10,12 @@
 #define REHEARSE_EXAMPLES 20 /* Maximum number of changed decisions listed individually. */
 #define REHEARSE_RULES    64 /* Maximum number of rules counted separately. */
 
-/* A user's permissions, taken from the current profile. A replay needs them because the log stores
- * only the user's name. */
+/* A user's permissions, as they are configured now. A replay needs them because the log stores only
+ * the user's name. */
 struct rehearse_user {
     struct span name;
     int access;
-    int staff_role; /* An enum staff_role. If it is set, `access` does not apply. */
+    int staff_role; /* An enum staff_role. Unless it is STAFF_UNSET, it replaces `access`. */
     const char *const *roles;
 };
 
@@ -26,7 +26,7 @@ struct rehearse_options {
     bool profile;       /* Add the member `lines` to the report (see line_profile_put()). */
     const struct rehearse_user *users;
     size_t users_count;
-    int other_access;       /* Access level of users who are not in the list. */
+    int other_access;       /* Access level of users who are not in `users`. */
     struct span refusals;   /* Recorded rejections, in any order. */
     const char *venue_zone; /* See policy_options. */
     const atomic_bool *stop;

@@ -1,7 +1,8 @@
 /* Iterates over recorded requests in their original order, and rebuilds the state that each saw.
  *
- * Accepted requests, and rejected ones with a request ID, come from the log. Other rejections come
- * from the leaders' files (rejection_record.h). The iterator does no I/O. */
+ * Accepted requests, and rejected ones with a request ID, come from the Raft log. Other rejected
+ * requests come from separate files that each node writes while it is the leader
+ * (rejection_record.h). The iterator does no I/O. */
 #ifndef USHER_POLICY_REQUEST_LOG_H
 #define USHER_POLICY_REQUEST_LOG_H
 
@@ -11,8 +12,8 @@
 /* One recorded request. Its spans point into the data that request_log_open() received. */
 struct recorded_request {
     uint64_t index, time_ms;
-    /* True if the request is a transaction of log entry `index`. False if it is a rejected request,
-     * which was recorded in a separate file. */
+    /* True if the request is stored in the log entry with the number `index`. False if it is a
+     * rejected request that was recorded in a separate file instead. */
     bool logged;
     /* The request's position, counted from 1, among the requests that have the same log `index` and
      * the same value of `logged`. */
@@ -20,8 +21,9 @@ struct recorded_request {
     int code; /* 0 if the request was accepted. */
     /* `argv` is encoded as in struct entry_tx. It is empty for internal work such as an expiry. */
     struct span user, argv, effects;
-    /* True if the store is now in the state in which the request originally ran. The store then has
-     * an open transaction group in which the request can be evaluated. */
+    /* True if the store is now in the state in which the request originally ran.
+     * store_group_begin() has then been called, so the caller can evaluate the request in a
+     * transaction. */
     bool rebuilt;
 };
 
@@ -32,8 +34,8 @@ struct request_log_options {
      * already applied are skipped. */
     struct span entries;
     struct span rejections; /* The recorded rejections, in any order. */
-    /* An optional callback that runs after each log entry has been applied. This is when a leader
-     * would load a new policy or new plugins. */
+    /* An optional callback that runs after each log entry has been applied. Use it to load a new
+     * policy or new plugins at the same point as the leader did. */
     void (*entry_applied)(void *arg);
     void *arg;
 };
@@ -43,9 +45,10 @@ struct request_log;
 /* Creates an iterator, or returns NULL if memory runs out. The store and the data must outlive the
  * iterator. */
 struct request_log *request_log_open(const struct request_log_options *o);
-/* Moves to the next request and returns true. The caller may evaluate it, but must undo its
- * effects. Returns false at the end, or with ERR_CORRUPT in `e` if the log does not match the
- * state. When it returns false, the store has no open transaction group. */
+/* Stores the next request in `out` and returns true. The caller may evaluate the request, but must
+ * undo the resulting changes to the store. Returns false after the last request. Also returns
+ * false, with ERR_CORRUPT in `e`, if the log does not match the state. After a false result, no
+ * store_group_begin() is still open. */
 bool request_log_next(struct request_log *log, struct recorded_request *out, struct error *e);
 /* Undoes the store's open transaction group, if there is one, and frees the iterator, which may be
  * NULL. */

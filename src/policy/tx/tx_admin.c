@@ -27,8 +27,9 @@ enum event_field {
 static const char *const event_names[] = { "id",       "chart", "attributes", "ruleset",
                                            "currency", "open",  NULL };
 
-/* Reads an event's description, the table {id=, chart=, ...} at `index`, into the effect `f`. The
- * bits of f->set record which fields were present. */
+/* Reads an event's description, the table {id=, chart=, ...} at stack index `index`, into `f`,
+ * which describes a change to the store. The chart's ID goes into f->id2. The bits of f->set record
+ * which fields were present. `what` is the calling method's name, for error messages. */
 static void read_event(lua_State *L, int index, struct effect *f, const char *what)
 {
     luaL_checktype(L, index, LUA_TTABLE);
@@ -60,6 +61,7 @@ static void read_event(lua_State *L, int index, struct effect *f, const char *wh
     }
 }
 
+/* Raises NOTFOUND if the active policy has no ruleset with this name. */
 static void check_ruleset(lua_State *L, struct span name)
 {
     const struct loaded_policy *a = &vm_of(L)->active;
@@ -70,7 +72,7 @@ static void check_ruleset(lua_State *L, struct span name)
 }
 
 /* tx:event_put{id=, chart=, ...} creates an event with the next unused event number, and returns
- * it. */
+ * the event. */
 static int tx_event_put(lua_State *L)
 {
     object_check_tx(L);
@@ -78,8 +80,10 @@ static int tx_event_put(lua_State *L)
     struct effect f = { .kind = EFFECT_EVENT_PUT, .open = true };
     read_event(L, 2, &f, "tx:event_put");
     check_ruleset(L, f.ruleset);
-    f.set = 0;
+    f.set = 0; /* These bits matter only when an existing event is changed. */
     f.number = store_next_event(s);
+    /* Start recording which chart each Lua seat object refers to. If the creation is undone, an
+     * event with another chart may get the same event number. */
     object_charts_track(L, NULL);
     do_effect(L, &f);
     object_push_event(L, store_event(s, f.id));
@@ -97,9 +101,11 @@ static int tx_event_set(lua_State *L)
         check_ruleset(L, f.ruleset);
     }
     if (f.set & SET_CHART) {
+        /* Record that existing Lua seat objects refer to the old chart. */
         object_charts_track(L, ev);
     }
-    vm_push_span(L, ev->id); /* Copy the ID, because the effect can move the event in memory. */
+    /* Copy the ID, because changing the store can move the event in memory. */
+    vm_push_span(L, ev->id);
     f.id = vm_to_span(L, -1);
     do_effect(L, &f);
     object_push_event(L, store_event(vm_store(L), f.id));
@@ -110,7 +116,9 @@ static int tx_event_set(lua_State *L)
 static int tx_event_remove(lua_State *L)
 {
     object_check_tx(L);
+    /* With `typed`, the store saves the names of the event's seats in its orders. */
     struct effect f = { .kind = EFFECT_EVENT_REMOVE, .typed = fields_are_typed(L) };
+    /* Copy the ID to a Lua string, so that it stays valid while the event is removed. */
     vm_push_span(L, vm_check_event(L, 2)->id);
     f.id = vm_to_span(L, -1);
     do_effect(L, &f);
@@ -119,12 +127,13 @@ static int tx_event_remove(lua_State *L)
 
 /* ---- Orders and customers ----------------------------------------------------------------- */
 
-/* Implements tx:order_drop(order), which deletes an order, including the separate key that holds
- * its fields below feature level 3. */
+/* Implements tx:order_drop(order), which deletes an order. If the order's fields are in a separate
+ * key-value entry, as at feature levels less than 3, that entry is deleted too. */
 static int tx_order_drop(lua_State *L)
 {
     object_check_tx(L);
     struct effect f = { .kind = EFFECT_ORDER_DROP };
+    /* Copy the ID to a Lua string, so that it stays valid after the order is deleted. */
     vm_push_span(L, order_id(object_order(L, 2)));
     f.id = vm_to_span(L, -1);
     do_effect(L, &f);
@@ -141,8 +150,9 @@ static bool count_one(void *arg, const struct order *o)
     return true;
 }
 
-/* tx:forget(customer[, replacement]) anonymizes a customer. Returns the replacement ID and the
- * number of orders affected. */
+/* tx:forget(customer[, replacement]) anonymizes a customer by replacing the customer's ID with
+ * `replacement`, or with a random ID. Returns the replacement ID and the number of orders
+ * affected. */
 static int tx_forget(lua_State *L)
 {
     object_check_tx(L);
@@ -155,9 +165,10 @@ static int tx_forget(lua_State *L)
     } else {
         f.id2 = vm_check_span(L, 3, "replacement");
     }
+    /* Count the customer's orders. A status of -1 matches any status. */
     struct order_filter filter = { .customer = f.id, .status = -1 };
-    lua_Integer n = 0;
-    store_orders(s, &filter, count_one, &n);
+    lua_Integer orders_count = 0;
+    store_orders(s, &filter, count_one, &orders_count);
     do_effect(L, &f);
     /* Record the erasure here instead of in the calling command, so that it is also recorded when a
      * policy's own command or a plugin calls this method. */
@@ -166,7 +177,7 @@ static int tx_forget(lua_State *L)
     lua_pushvalue(L, 2);
     lua_call(L, 2, 0);
     vm_push_span(L, f.id2);
-    lua_pushinteger(L, n);
+    lua_pushinteger(L, orders_count);
     return 2;
 }
 
@@ -194,6 +205,8 @@ static int tx_forget_kept(lua_State *L)
     bool found = false;
     object_check_tx(L);
     lua_settop(L, 3);
+    /* Turn 0 is the policy's hook, and the following turns are the plugins' hooks. Each hook
+     * receives this method's three arguments: tx, customer and replacement. */
     for (size_t turn = 0; turn <= vm_of(L)->plugins.hooks_count[HOOK_FORGET]; turn++) {
         if (hooks_push_global(L, HOOK_FORGET, turn)) {
             for (int i = 1; i <= 3; i++) {
@@ -210,14 +223,16 @@ static int tx_forget_kept(lua_State *L)
 
 /* ---- Secrets --------------------------------------------------------------------------------- */
 
-/* An API key is shown once, and only its hash is stored. Other nodes apply effects instead of
- * rerunning the command, so the key never enters the log. */
+/* An API key is shown once, and only its hash is stored. The log records the changes that a command
+ * made, and other nodes apply those changes instead of rerunning the command. The key itself
+ * therefore never enters the log. */
 
 /* The size of an API key's random secret. 192 bits cannot be guessed, so the key can be stored with
  * a fast hash function. */
 #define SECRET_BYTES 24
 
-/* Implements tx:new_secret(), which returns a random API key and its SHA-256 hash. */
+/* Implements tx:new_secret(), which returns a random API key and its SHA-256 hash. The key is
+ * "usher_" followed by two hex digits for each random byte. */
 static int tx_new_secret(lua_State *L)
 {
     unsigned char bytes[SECRET_BYTES];

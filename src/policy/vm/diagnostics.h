@@ -1,6 +1,6 @@
 /* Collects what helps the author of a policy: the output of `print`, tracebacks, and the cost of
  * each rule. Printed text and tracebacks can reveal a policy's internals, so they are collected
- * only in specs, in an operator's dry runs and in the debugger. */
+ * only in specs (Lua tests), in an operator's dry runs and in the debugger. */
 #ifndef USHER_POLICY_DIAGNOSTICS_H
 #define USHER_POLICY_DIAGNOSTICS_H
 
@@ -29,9 +29,9 @@ int diagnostics_pcall(lua_State *L, int args, int results);
 
 /* Appends the JSON members `printed` and `costs` of a dry run, unless they are empty. */
 void diagnostics_put(const struct policy *p, struct buf *out);
-/* Adds the member `traceback` to a failed response. In a dry run, it also adds as much of the
- * traceback and the printed text as fits to the hint, because RESP clients do not receive an
- * error's JSON members. */
+/* Adds the JSON member `traceback` to a failed response. In a dry run, it also appends the
+ * traceback and the printed text to the error's hint text, as far as they fit. The reason is that
+ * clients of the Redis protocol (RESP) do not receive an error's JSON members. */
 void diagnostics_explain(const struct policy *p, struct policy_response *out);
 
 #endif

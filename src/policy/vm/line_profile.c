@@ -18,10 +18,11 @@ struct line_count {
 struct line_profile {
     struct line_count slots[SLOTS], other;
     size_t used;
-    /* The counter of the line that was running at the previous on_count(). */
+    /* The counter of the source line that was running at the previous sample. on_count() takes the
+     * samples. */
     struct line_count *running;
-    /* The call that was running at the previous on_count() (`epoch`), and the number of
-     * instructions that it had used by then (`spent`). */
+    /* The state at the previous sample: `epoch` identifies the call that was running, and `spent`
+     * is the number of instructions that the call had used. */
     uint64_t epoch, spent;
 };
 
@@ -34,6 +35,7 @@ static struct line_count *find_line(struct line_profile *profile, const lua_Debu
         hash = hash * 31 + (unsigned char)*c;
     }
     struct line_count *slot = &profile->slots[hash % SLOTS];
+    /* Probe linearly until the line or an empty slot is found. */
     while (slot->line != 0 &&
            (slot->line != frame->currentline || strcmp(slot->file, frame->short_src) != 0)) {
         slot = &profile->slots[++hash % SLOTS];
@@ -49,16 +51,19 @@ static struct line_count *find_line(struct line_profile *profile, const lua_Debu
     return slot;
 }
 
-/* The sandbox calls this hook periodically during profiling. The instructions executed since the
- * hook last ran are attributed to the source line that was running at that time. */
+/* Takes one sample. The sandbox calls this hook periodically during profiling. The instructions
+ * executed since the previous sample are attributed to the source line that the previous sample
+ * found. */
 static void on_count(lua_State *L, void *arg)
 {
     struct line_profile *profile = arg;
     const struct policy *p = vm_of(L);
-    if (p->call == NULL) { /* A plugin is loading, or a waiting list is being served. */
+    /* Do not count work outside a request, such as loading a plugin or serving a waiting list. */
+    if (p->call == NULL) {
         return;
     }
-    /* Start counting afresh if a new call or Lua run has begun. */
+    /* Forget the previous sample if a new call has begun (the epoch differs), or if the sandbox has
+     * restarted its instruction count within the same call. */
     if (profile->epoch != p->epoch || profile->spent > p->sb.spent) {
         profile->epoch = p->epoch;
         profile->spent = 0;
@@ -90,8 +95,9 @@ struct line_profile *line_profile_start(struct policy *p)
     return profile;
 }
 
-/* Appends the instruction count of one source line as a JSON object, unless the count is 0. The
- * counter for all other code has no file and line. */
+/* Appends the instruction count of one source line as a JSON object, unless the count is 0. If
+ * `count` is the catch-all counter, whose line is 0, the object has no members "file" and
+ * "line". */
 static void put_line(const struct line_count *count, struct buf *json)
 {
     if (count->instructions == 0) {

@@ -39,7 +39,8 @@ enum hook {
     /* Runs when an order has been booked: after HOOK_TAKE or HOOK_CONFIRM, and after the
      * payment. */
     HOOK_BOOKED,
-    /* Runs once a minute. This hook and the ones below it are not about a particular order. */
+    /* Runs once a minute. This hook and the later ones in this enum are not about a particular
+     * order. */
     HOOK_TICK,
     HOOK_FORGET,
     HOOKS
@@ -57,11 +58,12 @@ struct rule_flags {
     bool overbook;     /* Some rule lets areas exceed their capacity. */
 };
 
-/* Conditions under which the first rules of a ruleset certainly allow a new order. The class Bounds
- * in lua/engine/shortcuts.lua describes them. */
+/* Limits, such as a maximum order size, within which a ruleset's first `rules` rules are known to
+ * allow a new order. Those rules need not run for an order within the limits. The class Bounds in
+ * lua/engine/shortcuts.lua describes the fields. */
 struct take_bounds {
     int rules;     /* The number of rules that these bounds cover. */
-    bool complete; /* The ruleset has no further rule for new orders. */
+    bool complete; /* The bounds cover all of the ruleset's rules for new orders. */
     bool untyped;
     lua_Integer size_min, size_max, customer_max, held_max;
 };
@@ -97,18 +99,20 @@ struct ruleset {
 struct loaded_policy {
     uint32_t version;
     char *name;
-    unsigned hooks; /* Bit h is set if some ruleset or plugin has the order hook h. */
+    /* A bit mask indexed by enum hook. A bit is set if some ruleset or plugin defines that hook.
+     * Only the hooks that concern an order are included. */
+    unsigned hooks;
     int commands; /* Registry reference to {name = command table} for the bundle's own commands. */
     bool any_command;     /* The bundle defines at least one command. */
     struct ruleset *sets; /* The policy's rulesets. The first is the default ruleset. */
     size_t sets_count;    /* At least 1. */
 };
 
-/* The enabled plugins, which run after the policy in the order of their names. */
+/* The enabled plugins. They run after the policy, sorted by name. */
 struct loaded_plugins {
     uint64_t generation; /* See plugins_generation(). */
-    /* For each hook, a registry reference to the list of the plugins' functions. It is valid only
-     * if the hook's `hooks_count` is not 0. */
+    /* hooks[h] is a Lua registry reference to the list of functions that the plugins define for
+     * hook h. It is valid only if hooks_count[h] is not 0. */
     int hooks[HOOKS];
     size_t hooks_count[HOOKS];
     struct rule_flags rules;
@@ -118,7 +122,8 @@ struct loaded_plugins {
     char broken[PLUGIN_NAME_BYTES_MAX + 1]; /* The first plugin that failed to load, or "". */
     struct error load_error;                /* Why it failed. */
     char failed[PLUGIN_NAME_BYTES_MAX + 1]; /* See policy_failed_plugin(). */
-    /* True if the plugin named in `failed` ran out of instructions or memory in the current run. */
+    /* True if the plugin named in `failed` ran out of instructions or memory during the current
+     * engine_run(). */
     bool exhausted;
 };
 

@@ -11,8 +11,9 @@
  * policy.lua, together with the modules in the same folder that it requires. The same files produce
  * the same bytes on every machine. A BADARG error names the path and the problem. */
 int policy_files_read(const char *path, struct buf *bundle, struct error *e);
-/* Reads the plugin in the folder `path`: its .lua files except *_spec.lua, and all files below
- * page/. Errors are as for policy_files_read(). */
+/* Reads the plugin in the folder `path` into `bundle`. This includes every file in the subfolder
+ * page/, and every .lua file that is not named *_spec.lua. Errors are as for
+ * policy_files_read(). */
 int plugin_files_read(const char *path, struct buf *bundle, struct error *e);
 /* Reads into `bundle` the modules that a script loads with `require` from its own folder. `path`
  * and `text` are the script's path and source code. `bundle` stays empty if there are no such

@@ -12,7 +12,8 @@ uint32_t charge_tickets(const struct charge *c, const struct place *places, uint
 {
     uint32_t n = 0;
     for (uint32_t i = 0; i < count; i++) {
-        /* Event 0 means all events, and `skip_free` exempts tickets that cost nothing. */
+        /* A charge whose `event` is 0 applies to all events. A charge with `skip_free` does not
+         * apply to tickets that cost nothing. */
         if ((c->event == 0 || places[i].event == c->event) &&
             !(c->skip_free && places[i].price == 0)) {
             n += places[i].count;
@@ -25,19 +26,21 @@ uint32_t charge_tickets(const struct charge *c, const struct place *places, uint
 static int64_t share_of(int64_t price, int64_t rate, int64_t whole)
 {
     int64_t magnitude = rate < 0 ? -rate : rate;
-    /* Divide the price first, so that the product cannot overflow. Only the remainder needs
-     * rounding. */
+    /* Divide the price first, so that the product cannot overflow. Only the share of the remainder
+     * needs rounding, and (2 * x + whole) / (2 * whole) is x / whole with halves rounded up. */
     int64_t share =
         price / whole * magnitude + (price % whole * magnitude * 2 + whole) / (whole * 2);
     return rate < 0 ? -share : share;
 }
 
-/* Returns the sum of the rates of charge `i`, which is included in the price, and of the adjacent
- * included charges of the same event. An example is several taxes on one net amount. */
+/* Charge `i` must be an included charge, which is already part of the price, like VAT. Returns the
+ * sum of its rate and the rates of the included charges of the same event that are next to it in
+ * the list. Such a group is, for example, several taxes on one net amount. */
 static int64_t included_rate(const struct charges *c, uint32_t i)
 {
     uint32_t event = c->list[i].event;
     int64_t rate = 0;
+    /* Go back to the first charge of the group. */
     while (i > 0 && c->list[i - 1].included && c->list[i - 1].event == event) {
         i--;
     }
@@ -57,8 +60,8 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
     int64_t sum = 0, base = 0, percent_base = 0;
     for (uint32_t i = 0; i < c->count; i++) {
         const struct charge *charge = &c->list[i];
-        /* The charges are grouped by event. Each group starts from the price of that event's
-         * places. */
+        /* The list is grouped by event. For the first charge of each group, reset `base` to the
+         * price of that event's places. Event 0 stands for all events. */
         if (i == 0 || charge->event != charge[-1].event) {
             base = 0;
             for (uint32_t k = 0; k < count; k++) {
@@ -68,12 +71,14 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
             base = base < 0 ? 0 : base; /* Older releases could leave negative prices. */
             percent_base = base;
         }
+        /* With `same_base`, a percentage applies to the same amount as the preceding charge. */
         percent_base = charge->same_base ? percent_base : base;
         uint32_t tickets = charge_tickets(charge, places, count);
         /* A fixed charge is due per ticket, or once if it applies to any ticket. */
         int64_t amount = charge->price * (charge->per_ticket ? tickets : tickets > 0);
         if (charge->rate != 0) {
-            /* An included percentage, such as VAT, is extracted from an amount that contains it. */
+            /* For an included percentage, such as VAT, `percent_base` is the gross amount: 100%
+             * plus all included rates. For example, 20% VAT is 20/120 of the gross amount. */
             amount = share_of(percent_base, charge->rate,
                               FULL_RATE + (charge->included ? included_rate(c, i) : 0));
         }
@@ -123,6 +128,8 @@ void charges_of_order(const struct store *s, const struct order *o, struct charg
     struct span rows = store_order_field(s, o, ORDER_CHARGES);
     struct order_row row;
     out->count = 0;
+    /* Each row of the field is one charge. Stop early if `out` is full, or if a row is malformed or
+     * its text is too long. */
     while (rows.len > 0 && out->count < ORDER_CHARGES_MAX &&
            order_row_next(ORDER_CHARGES, &rows, &row) &&
            row.text[CHARGE_TEXT].len <= CHARGE_TEXT_BYTES_MAX) {
@@ -151,14 +158,16 @@ static bool have_same_text(const struct charge *a, const struct charge *b)
     return span_eq(span_make(a->text, a->text_len), span_make(b->text, b->text_len));
 }
 
-/* Prevents charging a fixed per-order fee again for an order that was split off another order. If a
- * charge has the flag `split_off` in the list `stored`, the matching charge in the list `computed`
- * gets the same flag and a price of 0. */
+/* Prevents charging a fixed per-order fee again for an order that was split off another order.
+ * `stored` has the charges saved in the order, and `computed` has newly computed ones. If a stored
+ * charge has the flag `split_off`, the computed charge with the same text gets that flag too, and a
+ * price of 0. */
 void charges_keep_split_off(struct charges *computed, const struct charges *stored)
 {
     for (uint32_t i = 0; i < computed->count; i++) {
         struct charge *charge = &computed->list[i];
-        /* Only a fixed per-order charge can be marked. */
+        /* Skip percentages and per-ticket charges, because `split_off` applies only to fixed
+         * per-order charges. */
         for (uint32_t k = 0; k < stored->count && charge->rate == 0 && !charge->per_ticket; k++) {
             if (stored->list[k].split_off && have_same_text(charge, &stored->list[k])) {
                 charge->split_off = true;
@@ -180,24 +189,26 @@ static uint32_t find_charge(const struct charges *c, const struct charge *like)
     return i;
 }
 
-/* Inserts charge `i` of the list `after` into the list `stored`, keeping it in front of the charges
- * that follow it in `after`. The position matters, because a tax applies only to the discounts and
- * fees before it. */
-static void insert_charge(struct charges *stored, const struct charges *after, uint32_t i)
+/* Inserts source->list[i] into the list `stored`. The new charge is placed before the charges that
+ * follow it in `source`. The position matters, because a tax applies only to the discounts and fees
+ * that precede the tax. */
+static void insert_charge(struct charges *stored, const struct charges *source, uint32_t i)
 {
     uint32_t at = stored->count;
-    /* Find the first of the following charges that `stored` has. If there is none, append. */
-    for (uint32_t k = i + 1; k < after->count && at == stored->count; k++) {
-        at = find_charge(stored, &after->list[k]);
+    /* Find the first charge after source->list[i] that is also in `stored`, and insert before that
+     * one. If there is none, append. */
+    for (uint32_t k = i + 1; k < source->count && at == stored->count; k++) {
+        at = find_charge(stored, &source->list[k]);
     }
     memmove(&stored->list[at + 1], &stored->list[at],
             (stored->count - at) * sizeof stored->list[at]);
-    stored->list[at] = after->list[i];
+    stored->list[at] = source->list[i];
     stored->count++;
 }
 
-/* Applies the difference between the charges `previous` and `after` to an order's `stored` charges.
- * Returns whether they changed. */
+/* Updates `stored`, the charges of an order, after the order's seats have changed. `previous` and
+ * `after` are the charges that the policy computes for the old and the new seats. The change from
+ * `previous` to `after` is applied to `stored`. Returns whether `stored` changed. */
 bool charges_apply_difference(struct charges *stored, const struct charges *previous,
                               const struct charges *after)
 {
@@ -213,17 +224,19 @@ bool charges_apply_difference(struct charges *stored, const struct charges *prev
                     (stored->count - k) * sizeof stored->list[k]);
         }
     }
-    /* Adjust the charges that are in all three lists, and add those that are only in `after`. */
+    /* For each charge in `after`: if it is also in both `previous` and `stored`, adjust the stored
+     * price and rate. If it is in neither, add it to `stored`, unless that list is full. */
     for (uint32_t i = 0; i < after->count; i++) {
         const struct charge *now = &after->list[i];
-        uint32_t before = find_charge(previous, now), k = find_charge(stored, now);
-        if (before < previous->count && k < stored->count) {
-            int64_t price = now->price - previous->list[before].price;
-            int32_t rate = now->rate - previous->list[before].rate;
-            stored->list[k].price += price;
-            stored->list[k].rate += rate;
-            changed = changed || price != 0 || rate != 0;
-        } else if (before == previous->count && k == stored->count && k < ORDER_CHARGES_MAX) {
+        uint32_t previous_index = find_charge(previous, now), k = find_charge(stored, now);
+        if (previous_index < previous->count && k < stored->count) {
+            int64_t price_change = now->price - previous->list[previous_index].price;
+            int32_t rate_change = now->rate - previous->list[previous_index].rate;
+            stored->list[k].price += price_change;
+            stored->list[k].rate += rate_change;
+            changed = changed || price_change != 0 || rate_change != 0;
+        } else if (previous_index == previous->count && k == stored->count &&
+                   k < ORDER_CHARGES_MAX) {
             insert_charge(stored, after, i);
             changed = true;
         }

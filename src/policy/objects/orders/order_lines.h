@@ -8,10 +8,12 @@
 #define ORDER_LINES_MAX (PLACE_LINES_MAX + ORDER_CHARGES_MAX + 1)
 struct order_line {
     uint32_t event, type, count;
-    /* The event's ID and, for tickets, the category. They are empty if they are unknown. */
+    /* The event's ID and, in a line for tickets, their seat category. Each is empty if it is
+     * unknown. */
     struct span event_id, category;
     int64_t each, total;
-    /* The description of a charge or manual adjustment. For such a line, `event` may be 0. */
+    /* The description, if the line is for a charge or a manual price adjustment. In these lines,
+     * `event` may be 0. */
     struct span text;
     /* The amount of a charge that is already part of the price, such as VAT. The `total` of such a
      * line is 0. */

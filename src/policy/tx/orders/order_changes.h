@@ -13,22 +13,23 @@
  * copied. This is needed only below feature level 3, where the fields are stored as a separate JSON
  * value, called the order's note. From level 3 on, the store copies the fields itself. [-0, +0] */
 void notes_copy(lua_State *L, struct span from, struct span to);
-/* Deletes an order's note, if it has one. The note is the key-value entry in which the order's
- * fields are stored below feature level 3. [-0, +0] */
+/* Deletes an order's note, if it has one. The note is a separate key-value entry. It holds the
+ * order's fields while the cluster's feature level is less than 3. [-0, +0] */
 void notes_drop(lua_State *L, struct span id);
 
 /* Replaces the order's charges. [-0, +0] */
 void charges_save(lua_State *L, struct span id, const struct charges *c);
 /* Encodes the request's discount and presale codes, together with those already stored in the order
  * `o`, as a value of the field ORDER_CODES. `o` may be NULL. The result is empty if the request has
- * no codes. It points into a value that is left on the stack. [-0, +n] */
+ * no codes. The result points into a Lua value, which this function leaves on the stack.
+ * [-0, +n] */
 struct span codes_encode(lua_State *L, const struct order *o);
 
 /* ---- Booking time and refunds (purchase.c) --------------------------------------------------- */
 
-/* Stores an order's booking time explicitly, if the feature level is below 3. At those levels, the
- * time of the order's last change serves as its booking time, so call this before changing the
- * order. [-0, +0] */
+/* Stores an order's booking time explicitly, if the cluster's feature level is less than 3. At
+ * those levels, an order without a stored booking time uses the time of its last change instead.
+ * Call this before changing the order, because the change would overwrite that time. [-0, +0] */
 void purchase_save_booking_time(lua_State *L, struct span id);
 
 /* An order's state just before a cancellation. The refund is computed from it. */
@@ -38,28 +39,34 @@ struct refundable {
     struct ledger_account account;
 };
 struct refundable purchase_value(lua_State *L, const struct order *o);
-/* Appends a cancellation to the order's field `refunds`. The refund is what has been paid beyond
- * the new price, minus two deductions: the non-refundable charges of the cancelled places (unless
- * `refund_fees` is true), and an extra fee of up to `keep`. `removed` lists the cancelled places,
- * or is NULL if all were cancelled. Returns the change in the amount that the venue keeps.
- * [-0, +0] */
+/* Computes the refund for a cancellation, and appends it to the order's field `refunds`. `before`
+ * is the order's state before the cancellation. `removed` lists the cancelled places, or is NULL if
+ * all were cancelled.
+ *
+ * The refund is what the customer has paid beyond the order's new price, minus two deductions:
+ *
+ * - The non-refundable charges of the cancelled places, unless `refund_fees` is true.
+ * - An extra fee of up to `keep`.
+ *
+ * Returns the change in the amount that the venue keeps. [-0, +0] */
 int64_t purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
                              const struct places *removed, bool refund_fees, int64_t keep);
 
 /* ---- Partial releases and splits (order_parts.c) --------------------------------------------- */
 
-/* Reorders the order's list of places so that a partial release or split removes exactly the places
- * listed in `want`, with the right ticket types. Returns the total price of those places. Raises
- * NOTFOUND for a ticket type that the order lacks. [-0, +0] */
+/* Moves the places listed in `want` to the front of the order's list of places. A partial release
+ * or split that follows then removes exactly these places, with the right ticket types. Returns
+ * their total price. Raises NOTFOUND for a ticket type that the order lacks. [-0, +0] */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want);
 /* Replaces the order's list of places with `all`, and sets its price. `all` must have the same
- * seats, but their sequence, ticket types and prices may differ. The change is applied as a reseat
- * without rules or pricing. The ticket types in `all` are given by number. [-0, +0] */
+ * seats, but their sequence, ticket types and prices may differ. The change is recorded as a change
+ * of seats (EFFECT_RESEAT), but no rules or price functions run. `all` must specify ticket types by
+ * their numbers, not by their names. [-0, +0] */
 void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price);
 
 /* ---- Repricing after a change of seats (party_price.c) --------------------------------------- */
 
-/* Sets the order's price. Records no effect if the price is unchanged. */
+/* Sets the order's price. Does nothing if the price is unchanged. */
 void price_set(lua_State *L, struct span id, int64_t price);
 /* Returns the order's price minus the prices of its places. The result equals the order's charges
  * plus any manual adjustment. */
@@ -83,28 +90,33 @@ struct quote {
  * places, and then the policy's rejection or nil. [-0, +2] */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *out);
 
-/* Adjusts the price of each place and charge of the order by the difference between `old_quote` and
- * `new_quote`. Both quotes use today's prices, so changes due to time, demand or a new policy
- * cancel out.
+/* Reprices an order after a change of seats. `old_quote` and `new_quote` are what the old and the
+ * new seats would cost in a new sale now. Each place and charge of the order changes by the
+ * difference between the two quotes. Price changes since the purchase, due to time, demand or a new
+ * policy, affect both quotes and so cancel out.
  *
  * `adjustment` is the order's price_adjustment() before the change. If the new total is below
- * lowest_price(), the request is rejected if `strict` is true. Otherwise the total is raised to
- * lowest_price(). [-0, +0] */
+ * lowest_price(), the request is rejected when `strict` is true, and the total is raised to
+ * lowest_price() when `strict` is false. [-0, +0] */
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
                    const struct quote *new_quote, int64_t adjustment, bool strict);
 
-/* Reprices a live order after some of its places were removed. If the price function fails, the
- * remaining places keep their prices, because releasing seats must never fail. [-0, +0] */
+/* Reprices a held or booked order after some of its places were removed. `before` has the order's
+ * previous places, and `adjustment` is its previous price_adjustment(). If the price function
+ * fails, the remaining places keep their prices, because releasing seats must never fail.
+ * [-0, +0] */
 void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
                              int64_t adjustment);
 
-/* Divides `total`, the price of an order before a split, between that order and the new order
- * `part`. Fixed charges for the whole order and the manual `adjustment` stay with the original. The
- * new order's price is the remainder, so the two prices add up exactly. [-0, +0] */
+/* Divides `total`, the price of the order `id` before a split, between that order and the new order
+ * `part`. The order `id` costs what its remaining places and charges cost, including fixed
+ * per-order charges, plus its manual price `adjustment`. The order `part` costs the rest of
+ * `total`, so the two prices add up exactly. [-0, +0] */
 void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
                         int64_t adjustment);
 
-/* Divides a total evenly among the tickets of these places. Raises BADARG if it is out of range. */
+/* Divides the price `total` evenly among the tickets of these places. Raises BADARG if `total` is
+ * negative or greater than PRICE_MAX. */
 void party_spread_price(lua_State *L, struct places *places, int64_t total);
 
 /* When an order moves to other seats, copies the prices that the customer paid from the old places

@@ -47,6 +47,7 @@ static struct places *read_waiting(lua_State *L, struct ask *ask, const struct e
         luaL_error(L, "tx:judge: \"%s\" takes no seats, leaves or order", verb);
     }
     ask->wait_event = ev;
+    /* The rules see a request to wait as a request for a hold. */
     ask->after = "held";
     return places_new(L, 0);
 }
@@ -108,9 +109,14 @@ static void read_judge_arguments(lua_State *L, struct judge_call *j)
     }
 }
 
-/* Fills in the three lists of places in `ask`, the description of a request, from the arguments of
- * tx:judge. ask->seats gets all seats of the order, ask->gains the added seats, and ask->leaves the
- * released seats. Returns ask->seats. [-0, +n] */
+/* Fills in the lists of places in `ask`, the description of a request, from the arguments of
+ * tx:judge:
+ *
+ * - ask->seats gets all places that the order would have. This list is also returned.
+ * - ask->gains gets the places that the request adds.
+ * - ask->leaves gets the places that the request releases.
+ *
+ * The lists are Lua values that stay on the stack. [-0, +n] */
 static struct places *read_judge_places(lua_State *L, struct ask *ask)
 {
     const struct event *ev = lua_isnil(L, JUDGE_EVENT) ? NULL : vm_check_event(L, JUDGE_EVENT);
@@ -155,7 +161,8 @@ int tx_judge(lua_State *L)
     struct places *seats = read_judge_places(L, &j.ask);
     rules_push_ask(L, &j.ask);
     int ask = lua_gettop(L);
-    /* Each step pushes a rejection or nil, and runs only if there is no rejection yet. */
+    /* Evaluate the rules, the prices and the charges in turn. Each of these steps pushes a
+     * rejection or nil, and is skipped if the top of the stack is already a rejection. */
     lua_pushnil(L);
     if (j.rules) {
         rules_try(L, ask, j.trace);
