@@ -17,7 +17,8 @@ function M.remove_from_text(text, is_erased)
     -- Test the whole text first, because it may be one address with characters that the pattern ADDRESS excludes.
     if is_erased(text) then return REMOVED, true, false end
     local found, others = false, false
-    local rest = text:gsub(ADDRESS, function(before, word) -- `before` is any dots or apostrophes before the address.
+    -- `before` holds the dots and apostrophes, if any, that precede the address.
+    local redacted = text:gsub(ADDRESS, function(before, word)
         local address, after = word:match "^(.-)(%.*)$" -- Final dots end a sentence, and are not part of the address.
         if not address:find "@.*%." then return nil end -- The domain has no dot, so this is not an address.
         if is_erased(address) then
@@ -26,14 +27,15 @@ function M.remove_from_text(text, is_erased)
         end
         others = true
     end)
-    return rest, found, others
+    return redacted, found, others
 end
 
 --- Returns whether `text` contains an email address.
 ---@param text string
 ---@return boolean
 function M.is_in(text)
-    local _, _, has_address = M.remove_from_text(text, function() return false end) -- Removes nothing.
+    -- Redact no address. The third result then says whether the text has any address.
+    local _, _, has_address = M.remove_from_text(text, function() return false end)
     return has_address
 end
 
@@ -51,9 +53,10 @@ local function without_removed(copy, original)
     return list
 end
 
---- Removes erased email addresses from a JSON value. The function `is_erased` tests an address. If `whole` is true, any
---- part of the value that has an erased address and no other address is removed entirely, because that part is about
---- the erased person. The result is nil if the whole value is removed.
+--- Removes the email addresses for which `is_erased` returns true from a JSON value. Such an address is redacted within
+--- a string. A table entry whose key contains such an address is dropped. If `whole` is true, every string, list or
+--- object that contains an erased address and no other address is dropped, because it is about the erased person. The
+--- result is nil if `value` itself is dropped.
 ---@param value any
 ---@param is_erased AddressTest
 ---@param whole? boolean
@@ -67,11 +70,11 @@ function M.remove(value, is_erased, whole)
     elseif type(value) == "table" then
         rest = {}
         for key, member in pairs(value) do
-            local _, in_key, other_in_key = M.remove(key, is_erased)
-            local kept, in_member, other_in_member = M.remove(member, is_erased, whole)
-            found = found or in_key or in_member
+            local _, erased_in_key, other_in_key = M.remove(key, is_erased)
+            local kept, erased_in_member, other_in_member = M.remove(member, is_erased, whole)
+            found = found or erased_in_key or erased_in_member
             others = others or other_in_key or other_in_member
-            if not in_key then rest[key] = kept end
+            if not erased_in_key then rest[key] = kept end
         end
         if found and json.is_list(value) then rest = without_removed(rest, value) end
     end
@@ -80,14 +83,15 @@ function M.remove(value, is_erased, whole)
     return rest, true, others
 end
 
---- Returns whether two email addresses are equal. Both must have matched the same search, which has already compared
---- their decoded domain names. A domain label in Punycode (xn--) therefore counts as equal to any non-ASCII label.
+--- Returns whether two email addresses are equal, ignoring case. This function does not decode Punycode: a part of the
+--- domain that starts with "xn--" counts as equal to any non-ASCII part. So use it only to compare an address with a
+--- result of searching for that address. The search has already compared the decoded domains.
 ---@param a string
 ---@param b string
 ---@return boolean
 function M.is_same(a, b)
-    -- Replaces each dot-separated part of the address that matches the pattern `label` with "*".
-    local function masked(address, label) return (address:lower():gsub("%f[^@.]" .. label .. "%f[.\0]", "*")) end
+    -- Returns the address in lower case, with "*" in place of each dot-separated part that matches `pattern`.
+    local function masked(address, pattern) return (address:lower():gsub("%f[^@.]" .. pattern .. "%f[.\0]", "*")) end
     local ASCII_FORM, UNICODE_FORM = "xn%-%-[%w-]+", "[^@.]*[\128-\255][^@.]*"
     return a:lower() == b:lower() or masked(a, ASCII_FORM) == masked(b, UNICODE_FORM)
         or masked(a, UNICODE_FORM) == masked(b, ASCII_FORM)

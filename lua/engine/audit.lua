@@ -31,9 +31,11 @@ for _, kind in ipairs(M.KINDS) do IS_KIND[kind] = true end
 ---@field subject string The ID or name of what was changed.
 ---@field details? table
 
---- Returns a copy of `value` with long texts and lists truncated, so that an audit entry always stays small.
+--- Returns a copy of `value` with long strings, large tables and deeply nested tables truncated, so that an audit entry
+--- stays small. "…" marks what was removed. `depth` is the nesting depth of `value`, and is needed only for a table.
 local function shortened(value, depth)
     if type(value) == "string" then
+        -- `cut` is the byte position of the first character over the limit. Invalid UTF-8 is not truncated.
         local cut = utf8.len(value) and utf8.offset(value, TEXT_CHARACTERS_MAX + 1)
         return cut and cut <= #value and value:sub(1, cut - 1) .. "…" or value
     end
@@ -67,14 +69,15 @@ local function position_of(time, number) return ("%015d%012d"):format(TIME_MAX -
 ---@return boolean
 function M.is_cursor(text) return #text == #position_of(0, 0) and not text:find "%D" end
 
---- Adds an audit entry for a change that the current user has made. It does nothing if the cluster's feature level is
---- below 3.
+--- Adds an audit entry for a change that the current user has made. It does nothing while the cluster's feature level
+--- is below 3, which is the level that the audit trail requires.
 ---@param tx Tx
 ---@param kind string One of KINDS.
 ---@param action string A past participle, such as "created", "changed" or "removed".
 ---@param subject string The ID or name of what was changed.
----@param details? table Values by name, where a changed value is `{ from =, to = }`. Every manager can read them and
---- nothing erases them, so they must hold no secret and no customer's personal data.
+---@param details? table A map from names to values. A changed value is given as `{ from = OLD, to = NEW }`. The
+--- details must not contain secrets or customers' personal data, because every manager can read them and erasing a
+--- customer does not remove them.
 function M.record(tx, kind, action, subject, details)
     assert(IS_KIND[kind], "unknown kind of audit entry")
     if tx.feature_level < 3 then return end
@@ -82,28 +85,30 @@ function M.record(tx, kind, action, subject, details)
     tx:set(COUNT, number)
     tx:set(prefix .. position_of(tx.now, number), { number = number, time = tx.now, user = tx.user.name, kind = kind,
         action = action, subject = shortened(subject), details = stored_details(details) })
-    -- Each kind keeps at most ENTRIES_MAX entries. Its keys sort from the newest to the oldest.
+    -- Delete the oldest entry of this kind if there are now more than ENTRIES_MAX. The keys sort from newest to oldest.
     local oldest = number > M.ENTRIES_MAX and tx:key_at(prefix, M.ENTRIES_MAX + 1)
     if oldest then tx:set(oldest, nil) end
 end
 
 --- Returns one page of entries, newest first, and the cursor of the next page if there is one.
 ---@param tx Tx
----@param query { kind?: string, from?: integer, to?: integer, after?: string, limit: integer } `from` is inclusive and
---- `to` is exclusive. `after` is a cursor.
+---@param query { kind?: string, from?: integer, to?: integer, after?: string, limit: integer } `from` and `to` are
+--- the time range, which includes `from` and excludes `to`. `after` is the cursor that the previous page returned.
 ---@return AuditEntry[] entries
 ---@return string? cursor
 function M.page(tx, query)
-    -- Positions sort newest first. `before(time)` is the position after which all entries are older than `time`.
-    local function before(time) return position_of(math.max(0, math.min(time, TIME_MAX)), 0) end
-    local first, last = query.after or "", query.from and before(query.from)
-    if query.to and before(query.to) > first then first = before(query.to) end
+    -- A position is the sortable part of an entry's key, and newer entries sort first. `boundary(time)` is a position
+    -- that sorts before all entries that are older than `time`, and after all other entries.
+    local function boundary(time) return position_of(math.max(0, math.min(time, TIME_MAX)), 0) end
+    local start_after, stop_at = query.after or "", query.from and boundary(query.from)
+    if query.to and boundary(query.to) > start_after then start_after = boundary(query.to) end
     local positions, keys = {}, {}
-    for _, kind in ipairs(query.kind and { query.kind } or M.KINDS) do -- Read a page of each kind, then merge them.
+    -- Read up to one page of entries of each kind, plus one entry to detect a next page. Sorting merges the kinds.
+    for _, kind in ipairs(query.kind and { query.kind } or M.KINDS) do
         local prefix = PREFIX .. kind .. ":"
-        for _, key in ipairs(tx:keys(prefix, prefix .. first, query.limit + 1)) do
+        for _, key in ipairs(tx:keys(prefix, prefix .. start_after, query.limit + 1)) do
             local position = key:sub(#prefix + 1)
-            if last and position > last then break end
+            if stop_at and position > stop_at then break end
             positions[#positions + 1], keys[position] = position, key
         end
     end

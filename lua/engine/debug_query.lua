@@ -8,8 +8,8 @@ local M = {}
 local SUMMARY_BYTES = 80
 local MEMBERS_MAX = 1000
 
---- A debugger query. Without `frame`, its result is the stack. With `frame`, its result is a `DebugValue` or `{ error =
---- message }`.
+--- A query from the debugger. If `frame` is nil, the answer is the call stack. Otherwise the answer is a `DebugValue`,
+--- or `{ error = message }` on failure.
 ---@class DebugQuery
 ---@field frame? integer The frame's position in the stack, where 1 is the innermost.
 ---@field scope? "locals"|"upvalues" The variables to list, unless there is an expression.
@@ -26,7 +26,7 @@ local MEMBERS_MAX = 1000
 ---@field text? string
 ---@field members? DebugValue[]
 
---- A list of `{ name, value }` pairs.
+--- Variables or table members, as a list of `{ name, value }` pairs.
 ---@alias Variables [string, any][]
 
 --- Returns the members of a table or a userdata object, as { name, value } pairs. Userdata cannot be iterated, so each
@@ -49,9 +49,10 @@ local function members_of(value, field_names)
     return list
 end
 
---- Shortens UTF-8 text to about SUMMARY_BYTES.
+--- Truncates UTF-8 text that is longer than SUMMARY_BYTES, and appends "...".
 local function shortened(text)
     if #text <= SUMMARY_BYTES then return text end
+    -- utf8.offset(text, 0, n) is the start of the character that contains byte n, so no character is split.
     return text:sub(1, utf8.offset(text, 0, SUMMARY_BYTES) - 1) .. "..."
 end
 
@@ -65,7 +66,7 @@ local function summary_of(value)
         local text = type(item) == "table" and "{...}" or inspect(item)
         local is_list_item = name == "[" .. i .. "]"
         parts[i] = is_list_item and text or name .. " = " .. text
-        bytes = bytes + #parts[i] + 2
+        bytes = bytes + #parts[i] + 2 -- 2 is for the separator ", ".
     end
     return parts[1] and shortened("{ " .. table.concat(parts, ", ") .. " }") or "{}"
 end
@@ -77,11 +78,13 @@ local function describe(name, value)
     return { name = name, summary = summary_of(value), type = kind, expandable = kind == "table" or kind == "userdata" }
 end
 
---- Returns the variables that are visible to the debugged code. Lua's temporaries and shadowed variables are left out.
+--- Returns the variables that are visible to the debugged code. It leaves out shadowed variables, _ENV, and Lua's
+--- internal variables, which have names such as "(for state)".
 ---@param variables Variables
 ---@return Variables
 local function named_variables(variables)
-    local last, list = {}, {} -- `last` has the innermost { name, value } pair for each name.
+    -- `last` maps each name to the last variable with that name, which shadows the earlier ones.
+    local last, list = {}, {}
     for _, variable in ipairs(variables) do last[variable[1]] = variable end
     for _, variable in ipairs(variables) do
         local name = variable[1]
@@ -104,8 +107,8 @@ local function evaluate(frame, expression, chunks)
     return chunks.compile("return " .. expression, "expression", environment)()
 end
 
---- Evaluates a debugger query about one stack frame, and returns the result. Raises an error if the query's expression
---- fails.
+--- Answers a debugger query about one stack frame. The query either evaluates an expression or lists the frame's locals
+--- or upvalues. Raises an error if the expression fails. `field_names` and `chunks` are described at M.answer.
 ---@param query DebugQuery
 ---@return DebugValue
 local function inspect_frame(query, frame, field_names, chunks)
@@ -115,7 +118,9 @@ local function inspect_frame(query, frame, field_names, chunks)
         local values = table.pack(evaluate(frame, query.expression, chunks))
         answer, members = describe(nil, values[1]), members_of(values[1], field_names)
         answer.truthy = not not values[1]
-        if query.text then -- A single string is shown in quotes. Anything else is shown as `print` would show it.
+        if query.text then
+            -- If the expression's only result is a string, show it in quotes. Otherwise format the results as `print`
+            -- does.
             answer.text = type(values[1]) == "string" and values.n == 1 and inspect(values[1])
                 or print_line.format(field_names, table.unpack(values, 1, math.max(values.n, 1)))
         end
@@ -123,7 +128,8 @@ local function inspect_frame(query, frame, field_names, chunks)
         members = named_variables(frame[query.scope])
     end
     if query.path then
-        -- Each member is a { name, value } pair. Each step of the path descends into the value of one member.
+        -- `members` is a list of { name, value } pairs. Each number in the path selects one pair, and the members of
+        -- that pair's value become the new list.
         for _, position in ipairs(query.path) do members = members_of(members[position][2], field_names) end
         answer.members = json.list()
         for i, member in ipairs(members) do answer.members[i] = describe(member[1], member[2]) end
@@ -131,7 +137,8 @@ local function inspect_frame(query, frame, field_names, chunks)
     return answer
 end
 
---- Returns the name, file and line of each frame.
+--- Returns the function name, file and line of each frame. A function whose name is missing or is not an identifier is
+--- described by the line on which it is defined.
 local function stack_of(frames)
     local stack = json.list()
     for i, frame in ipairs(frames) do
@@ -156,6 +163,7 @@ function M.answer(query_text, frames, field_names, chunks)
     if ok then return json.encode(result) end
     -- `result` is the error here. JSON can hold only valid UTF-8, so any other value is formatted first.
     local message = type(result) == "string" and utf8.len(result) and result or inspect(result)
+    -- Remove the position that Lua puts before an error in the user's expression.
     return json.encode { error = (message:gsub("^expression:1: ", "")) }
 end
 

@@ -8,7 +8,7 @@ local plugin = require "engine.plugin"
 
 local M = {}
 
---- The functions of src/policy/engine/loading/plugin_load.c. The VM sets this field.
+--- The C functions that src/policy/engine/loading/plugin_load.c provides to this module. The VM sets this field.
 ---@type table
 M.native = nil
 
@@ -49,8 +49,9 @@ end
 local OUTSIDE = "%s is not available in hooks, rules and transaction commands, which run inside a transaction: "
     .. "use it in a job, which tx:enqueue starts"
 
---- Returns a placeholder for a global that exists only in the script VM, such as `http`. plugin.lua may refer to the
---- placeholder, but calling it raises an error.
+--- Returns a placeholder for a global, such as `http`, that exists in the script VM but not in the policy VM. A plugin
+--- may refer to the placeholder, but calling it raises an error. Each field, such as `http.get`, is another
+--- placeholder.
 local function script_global(name)
     return setmetatable({}, { __metatable = false,
         __call = function() error(OUTSIDE:format(name), 2) end,
@@ -59,7 +60,8 @@ end
 
 local SCRIPT_GLOBALS = { "usher", "http", "mail", "now", "time", "date", "sleep", "log", "show", "append" }
 
---- Runs a plugin's files with the policy VM's globals, and returns its validated definition.
+--- Runs a plugin's files, and returns its validated definition. The files get the policy's globals `rule`, `deny` and
+--- `print`, and placeholders for the globals that only scripts may call.
 local function load_definition(name, files)
     ---@type table<string, any>
     local globals = { rule = rule, deny = deny, print = print }
@@ -68,9 +70,12 @@ local function load_definition(name, files)
         builtin = M.native.new_require() }
 end
 
---- Adds `get`, `set` and `keys` to `own`, the methods of a plugin's `tx`. They reach only that plugin's keys.
+--- Adds the methods `get`, `set` and `keys` to `own`, the table behind the `tx` of the plugin `name`. They add the
+--- plugin's prefix to each key and call the real `tx`, so a plugin can reach only its own data.
 local function add_data_methods(own, name, tx)
     local prefix = DATA_PREFIX .. name .. "/"
+    -- Validates a key and adds the prefix. `min_bytes` is 0 if the key may be empty. Error level 3 points to the
+    -- plugin's call of the method.
     local function full_key(key, min_bytes)
         if type(key) == "number" then key = tostring(key) end
         if type(key) ~= "string" or #key < min_bytes or #key > KEY_BYTES_MAX then
@@ -89,8 +94,8 @@ end
 
 local SHARED_FIELDS = { now = true, index = true, dry_run = true, policy = true, feature_level = true }
 
---- Creates a plugin's restricted `tx`. It has the methods that all plugins get, and those that the manifest in `record`
---- declares.
+--- Creates a plugin's restricted `tx`. It has the methods that all plugins get (`methods.granted`). It also has each
+--- optional method (`methods.declared`) that the plugin's manifest lists in `needs.tx`.
 local function new_tx(record)
     local tx, name = M.native.tx, record.name
     local members = {}
@@ -100,6 +105,7 @@ local function new_tx(record)
     end
     add_data_methods(members, name, tx)
     function members.settings(_, event) return copy(tx:settings(event)) end
+    -- `tx.plugin` has the plugin's name and settings. Reading any other field of it raises an error.
     members.plugin = M.native.chunks.lock(setmetatable({ name = name, settings = record.settings },
         { __index = function(_, key)
             error(key == "secrets" and OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)
@@ -128,8 +134,8 @@ local function copy_field(value)
     return seat and setmetatable(out, { __index = function(_, key) return seat[key] end }) or out
 end
 
---- Returns a proxy for the booking request `ask` that copies each field on first use. A plugin therefore cannot change
---- the request that other rules see.
+--- Returns a proxy for the booking request `ask`. The proxy copies each field when it is first read, so a plugin cannot
+--- change the request that other rules see. pairs() on the proxy iterates over a new copy of the request.
 local function view_of(ask)
     local function all_fields() return pairs(copy_field(ask)) end
     return setmetatable({}, { __metatable = false, __pairs = all_fields, __index = function(view, key)
@@ -147,10 +153,11 @@ local function prepare_rule(original, name, guard)
     local what = ("rule '%s'"):format(original.name)
     local out = copy(original) ---@type any
     out.name, out.plugin, out.where = name .. "/" .. original.name, name, {}
-    -- The rule runner calls `fail` to report a bug in the rule as an error of this plugin.
+    -- If engine/rule_runner.lua finds a bug in this rule, it calls `fail`, which raises an error in the plugin's name.
     out.fail = guard(what, function(message) error(message, 0) end)
-    -- The proxy `view` is reused while the request stays the same, because tx:best calls `seat` many times, and a rule
-    -- may cache values in the request.
+    -- The rule receives `view`, a proxy for the request, instead of the request itself. The proxy is reused until the
+    -- request or its event changes. tx:best calls the rule's `seat` function many times, and the rule may cache values
+    -- in the proxy between these calls.
     local last_ask, last_event, view
     for _, member in ipairs { "check", "seat" } do
         local f = original[member]
@@ -195,12 +202,13 @@ end
 local function prepare_command(original, guard)
     local what = ("command %s"):format(original.name)
     local out = copy(original, function(f) return guard(what, f) end)
-    out.since = nil -- A command that has `since` would be treated as a built-in command.
+    out.since = nil -- The field `since` marks a command as built-in, so a plugin must not set it.
     return out
 end
 
---- Returns a plugin's hooks, rules, commands and questions, with each function wrapped so that it receives the plugin's
---- restricted `tx`.
+--- Returns a plugin's hooks, rules, commands, questions, shop section and price function. Each function is wrapped so
+--- that it receives the plugin's restricted `tx`. `record` is the stored plugin, and `definition` is what its code
+--- defines.
 local function prepare(record, definition)
     local tx = new_tx(record)
     local function guard(what, f, is_hook) return M.native.guard(f, tx, what, is_hook) end
@@ -223,7 +231,7 @@ end
 local records, prepared, reschedule_hooks = {}, {}, {}
 
 --- Starts reloading the plugins by discarding the loaded ones. Returns the number of enabled plugins in `installed`.
----@param installed table[] The result of plugins_push().
+---@param installed table[] The records of all installed plugins, from the C function plugins_push().
 ---@return integer
 function M.begin(installed)
     records, prepared, M.rules, M.seat_rules, M.questions, M.shop = {}, {}, nil, false, {}, {}
@@ -241,14 +249,14 @@ function M.load(i)
     prepared[i] = prepare(record, load_definition(record.name, record.files))
 end
 
---- Replaces a plugin that failed to load with a stub whose hooks and rules always raise an error, so that no sale
---- bypasses them.
+--- Replaces a plugin that failed to load with a stub, so that no sale bypasses the plugin. The stub has the hooks,
+--- rules and price function that the manifest lists, and each of them always raises an error.
 ---@param i integer The plugin's position among the enabled plugins.
 ---@param message string The error that M.load raised.
 ---@return string name The plugin's name.
 function M.replace_broken(i, message)
     local record = records[i]
-    record.files = nil
+    record.files = nil -- The stub does not need the source files.
     local function fail() error("the plugin failed to load: " .. message, 0) end
     local definition = { hooks = {}, rules = {}, commands = {}, questions = {},
         price = record.manifest.price and fail }
@@ -275,13 +283,15 @@ function M.finish()
         table.move(loaded.questions, 1, #loaded.questions, #M.questions + 1, M.questions)
         if next(loaded.shop) then table.insert(M.shop, { plugin = loaded.name, section = loaded.shop }) end
         for _, definition in ipairs(loaded.commands) do
+            -- If two plugins define the same command, the earlier plugin wins.
             commands[definition.name] = commands[definition.name] or definition
         end
     end
     for _, rule in ipairs(rules) do
         M.seat_rules = M.seat_rules or rule.seat ~= nil
         for verb in pairs(rule.on) do
-            -- `after` is the cache of M.add_rules. It maps a ruleset's rules to those rules followed by the plugins'.
+            -- M.add_rules caches its results in `after`. Each key is a ruleset's list of rules, and is weak. Its value
+            -- is that list with the plugins' rules appended.
             by_verb[verb] = by_verb[verb] or { after = setmetatable({}, { __mode = "k" }) }
             table.insert(by_verb[verb], rule)
         end
@@ -300,19 +310,19 @@ function M.run_reschedule_hooks(tx, event, previous)
     for _, hook in ipairs(reschedule_hooks) do hook(tx, event, previous) end
 end
 
---- Returns the ruleset's rules `own`, followed by the plugins' rules for the same kind of request (`verb`). Call it
---- only if M.rules is set.
----@param own Rule[]
+--- Returns a list of `ruleset_rules` followed by the plugins' rules for this kind of request (`verb`). Call it only if
+--- M.rules is set.
+---@param ruleset_rules Rule[]
 ---@param verb string
 ---@return Rule[]
-function M.add_rules(own, verb)
+function M.add_rules(ruleset_rules, verb)
     local added = M.rules[verb] ---@type table?
-    if not added then return own end
-    local all = added.after[own] -- The combined list is cached for each `own`.
+    if not added then return ruleset_rules end
+    local all = added.after[ruleset_rules] -- `after` caches the combined list for each ruleset.
     if not all then
-        all = table.move(own, 1, #own, 1, {})
-        table.move(added, 1, #added, #own + 1, all)
-        added.after[own] = all
+        all = table.move(ruleset_rules, 1, #ruleset_rules, 1, {})
+        table.move(added, 1, #added, #ruleset_rules + 1, all)
+        added.after[ruleset_rules] = all
     end
     return all
 end
@@ -325,9 +335,11 @@ function M.inspect(files)
     for kind, list in pairs { transaction = definition.commands, node = definition.node_commands } do
         for _, one in ipairs(list) do
             local with_functions = copy(one, function(f) return f end)
-            M.native.check_command(with_functions, kind, true) -- `true` also rejects reserved names.
+            -- The last argument makes the check reject reserved names.
+            M.native.check_command(with_functions, kind, true)
         end
     end
+    -- Check that the plugin does not try to share variables between the policy VM and the script VM.
     require("engine.plugin_sharing").check(definition, files["plugin.lua"], M.native)
     return json.decode(json.encode(plugin.manifest(definition))), definition -- The round trip leaves only plain data.
 end

@@ -1,8 +1,9 @@
---- Stores price lists, and prices the events of productions from them (docs/guides/price-lists.md).
+--- Stores price lists, and uses them to price the events of productions (docs/guides/price-lists.md). A production is a
+--- show with several dates, each of which is an event.
 ---
---- A list is stored under the key \1price-list:ID, which `get`, `set` and `keys` cannot reach. The events of
---- productions use the ruleset M.RULESET, which engine/policy.lua adds to every policy. Other events never run this
---- code.
+--- A list is stored under the key \1price-list:ID. The commands `get`, `set` and `keys` cannot access such keys. The
+--- events of productions use the ruleset M.RULESET, which engine/policy.lua adds to every policy. Other events never
+--- run this code.
 local policy = require "engine.policy"
 local productions = require "engine.productions"
 local shortcuts = require "engine.shortcuts"
@@ -17,7 +18,8 @@ M.PREFIX = "\1price-list:"
 M.RULESET = policy.PRODUCTIONS_RULESET
 local RULE_NAME = "price_list"
 
---- Returns the stored price list with this ID, or nil. No ID is longer than 128 bytes.
+--- Returns the stored price list with this ID, or nil. A valid ID has at most 128 bytes, so a longer one is not looked
+--- up.
 ---@param tx Tx
 ---@param id string
 ---@return StoredPriceList|nil
@@ -32,7 +34,7 @@ function M.id_of_event(tx, event)
     return production and production.price_list or nil
 end
 
---- Returns the price list of an event's production, or nil.
+--- Returns the price list of the production (the show) that an event belongs to, or nil.
 ---@param tx Tx
 ---@param event Event
 ---@return StoredPriceList|nil
@@ -53,13 +55,15 @@ function M.find_type(list, kind)
     end
 end
 
---- Returns the price of one ticket, or nil if the list has no such ticket.
+--- Returns the price of one ticket of the given seat category and ticket type. A category without its own price gets
+--- the type's `default` price. Returns nil if the list has no such type, or has neither price.
 ---@param list StoredPriceList
 ---@param category string
 ---@param kind? string The ticket type, or nil for the standard ticket.
 ---@return integer|nil
 function M.ticket_price(list, category, kind)
-    local entry = kind == nil and list or M.find_type(list, kind) -- The standard prices are in the list itself.
+    -- The prices of standard tickets are in `list.prices`. Each other ticket type has its own entry with `prices`.
+    local entry = kind == nil and list or M.find_type(list, kind)
     return entry and (entry.prices[category] or entry.prices.default)
 end
 
@@ -70,7 +74,8 @@ end
 ---@return Charge[]
 function M.charges_of(list)
     local out, fees, taxes = {}, list.fees, list.taxes
-    -- `same_base` makes a percentage apply to the same amount as the one before it. `skip_free` exempts free tickets.
+    -- Appends the percentage fees if `percentages` is true, and the fixed fees otherwise. A charge with `same_base` is
+    -- computed from the same amount as the previous charge. A charge with `skip_free` does not apply to free tickets.
     local function add_fees(percentages)
         for i = 1, #fees do
             local fee = fees[i]
@@ -81,20 +86,21 @@ function M.charges_of(list)
             end
         end
     end
+    -- Appends the taxes that are added to the prices if `added` is true, and those included in the prices otherwise.
     local function add_taxes(added)
-        local before = #out
+        local count_before = #out
         for i = 1, #taxes do
             local tax = taxes[i]
             if (not tax.included) == added then
                 out[#out + 1] = { text = tax.text, percent = tax.percent, included = tax.included,
-                    same_base = added and #out > before or nil }
+                    same_base = added and #out > count_before or nil }
             end
         end
     end
     add_fees(true) -- Percentages.
     add_fees(false) -- Fixed amounts.
-    add_taxes(false) -- Taxes that the prices include.
-    add_taxes(true) -- Taxes that are added.
+    add_taxes(false) -- Taxes that are already included in the prices.
+    add_taxes(true) -- Taxes that are added on top of the prices.
     return out
 end
 
@@ -104,8 +110,8 @@ end
 -- cache cannot become stale, because the state does not change while a request is evaluated.
 local last_ask, last_event, last_list
 
---- Returns an event's price list, which the caller must not change. Rejects the request if there is none, so that
---- tickets are never free by mistake.
+--- Returns an event's price list, which the caller must not change. Rejects the request if the event has no price list,
+--- so that tickets are never free by mistake. It also rejects the request if the list's currency is not the event's.
 local function list_for_sale(tx, ask, event)
     if ask == last_ask and event == last_event then return last_list end
     local id = M.id_of_event(tx, event)
@@ -126,6 +132,7 @@ end
 ---@return boolean
 function M.is_staff(user) return not user.guest and user.access ~= "public" end
 
+--- Returns the number of tickets of the type `kind` in a list of seats and standing areas.
 local function count_of_type(places, kind)
     local count = 0
     for _, place in ipairs(places) do count = count + (place.type == kind and place.count or 0) end
@@ -141,8 +148,8 @@ local function may_use_staff_type(ask, kind)
     return ask.order ~= nil and count_of_type(ask.all, kind) <= count_of_type(ask.order.seats, kind)
 end
 
---- Returns the price of one seat or standing ticket. A guest gets the same rejection for a staff-only type as for an
---- unknown one.
+--- Returns the price of one seat or standing ticket, or rejects the request if the list has no such price. If the buyer
+--- may not use a staff-only ticket type, the rejection is the same as for a type that does not exist.
 ---@param tx Tx
 ---@param ask Ask
 ---@param place Place
@@ -150,7 +157,7 @@ end
 function M.price(tx, ask, place)
     local list, kind = list_for_sale(tx, ask, place.event), place.type
     local price = M.ticket_price(list, place.category, kind)
-    -- In the messages, the engine replaces SEAT with the seat's label.
+    -- The engine replaces the word SEAT in the two messages below with the seat's label.
     if kind and (not price or M.find_type(list, kind).staff_only and not may_use_staff_type(ask, kind)) then
         deny { code = "BADARG", rule = RULE_NAME, seat = place,
             message = ("there is no ticket type '%s' for SEAT"):format(kind) }
@@ -196,8 +203,9 @@ function M.unpriced_categories(tx, list, chart_id)
     return out
 end
 
---- Returns an error message if a production with this price list, chart and currency could not sell all of its seats,
---- and nil otherwise. It always returns nil if the policy has its own price function for productions.
+--- Checks that a price list exists, is in `currency` (if given), and has a price for every category of the chart.
+--- Returns an error message if not, and nil otherwise. The check is skipped if the policy has its own price function
+--- for productions.
 ---@param tx Tx
 ---@param id string The price list's ID.
 ---@param chart_id string

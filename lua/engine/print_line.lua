@@ -3,7 +3,8 @@ local inspect = require "engine.inspect"
 
 local function field_of(object, name) return object[name] end
 
---- Returns an object's description and its fields. Objects within those fields appear only with their names.
+--- Formats a userdata object as its tostring() text followed by its fields. Userdata cannot be iterated, so each key of
+--- `field_names` is tried. Nested objects are shown without their fields.
 local function object_text(object, field_names)
     local fields = {}
     for name in pairs(field_names) do

@@ -43,7 +43,9 @@ local Ask = {}
 -- Fields of the booking request (`ask`) that few rules read. Each is computed on first access.
 local LAZY = {
     user = function(tx) return tx.user end,
-    codes = function(tx, ask) -- An expired order's earlier codes are ignored, because confirming it is a new sale.
+    codes = function(tx, ask)
+        -- The codes are those of the request, plus those stored in a held or booked order. The codes stored in an
+        -- expired order are ignored, because confirming that order is a new sale.
         local status = ask.order and ask.order.status
         return tx:codes((status == "held" or status == "booked") and ask.order or nil)
     end,
@@ -60,7 +62,8 @@ local OPTIONAL = { order = true, metadata = true, expires_at = true, count = tru
     event = true, size = true, events = true, plan = true, price = true, given_answers = true }
 local ALWAYS = { verb = true, command = true, customer = true, after = true }
 
---- Raises the error for a rule that reads an unknown field of its request, suggesting a similar name.
+--- Raises the error for a rule that reads an unknown field of its request, and suggests a similar name. Error level 3
+--- skips this function and the request's __index, so that the error points to the rule's line.
 local function raise_unknown_field(key)
     local names = {}
     for _, set in ipairs { LAZY, Ask, OPTIONAL, ALWAYS } do
@@ -91,7 +94,8 @@ local function planned_statuses(ask)
     local plan = rawget(ask, "plan")
     if plan then return plan end
     plan = {}
-    -- In a swap, vacated seats go to the other order and do not become free.
+    -- The seats that the order gives up (`ask.leaves`) become free. The exception is a swap (`ask.exchange`), in which
+    -- they go to the other order.
     for _, place in ipairs(ask.exchange and {} or ask.leaves) do
         if place.seat then plan[place.seat] = "free" end
     end
@@ -107,7 +111,8 @@ end
 ---@param seat Seat|Place The seat.
 ---@return "free"|"held"|"booked"|"blocked" status The seat's status after the request.
 function Ask:status(seat)
-    return planned_statuses(self)[seat.seat] or seat.status -- For a Seat, the field `seat` is the seat itself.
+    -- `seat.seat` is the Seat object, whether the argument is a Place or already a Seat.
+    return planned_statuses(self)[seat.seat] or seat.status
 end
 
 ---@class (partial) Ask
@@ -158,7 +163,8 @@ end
 local function ask_for_event(ask, event)
     local copy = {}
     for key, value in next, ask do copy[key] = value end
-    copy.event, copy.plan, copy.all = event, nil, ask.seats -- `plan` is a cache, and `all` keeps every event's places.
+    -- Clear the cached seat statuses (`plan`). The field `all` lists the places at all of the request's events.
+    copy.event, copy.plan, copy.all = event, nil, ask.seats
     copy.seats, copy.size = at_event(ask.seats, event)
     copy.gains = at_event(ask.gains, event)
     copy.leaves = at_event(ask.leaves, event)
@@ -173,8 +179,8 @@ local function any_at(places, event)
     return false
 end
 
--- Returns whether two lists have the same places, ticket types and counts, in the same order. A place's `data` is
--- compared only if the place in `after` has some.
+-- Returns whether two lists have the same seats and standing areas, ticket types and counts, in the same order. An
+-- entry's custom `data` is compared too, unless the entry in `after` has no `data`.
 local function same_places(before, after)
     if #before ~= #after then return false end
     for i, place in ipairs(after) do
@@ -186,24 +192,24 @@ local function same_places(before, after)
     return true
 end
 
---- Returns true if the booking request `ask` adds (`gains`), releases (`leaves`) or alters any of its order's tickets
---- at `event`.
+--- Returns true if the booking request `ask` adds, releases or alters any of the order's tickets at `event`.
+--- `ask.gains` lists the added tickets, and `ask.leaves` the released ones.
 local function changes_event(ask, event)
     if any_at(ask.gains, event) or any_at(ask.leaves, event) then return true end
     local before, after = at_event(ask.order.seats, event), at_event(ask.seats, event)
     return not same_places(before, after)
 end
 
--- Returns the events whose rules must run for a request. For a move, the events whose seats stay the same are left
--- out. Their rules could wrongly reject it, for example because the first leg of a journey has already started. If that
--- would leave no event, all events are returned.
+-- Returns the events whose rules must run for a request. If the request moves an order to other seats ("reseat"), the
+-- events at which nothing changes are left out. Their rules could wrongly reject the move, for example because the
+-- first leg of a journey has already started. If nothing changes at any event, all events are returned.
 local function events_to_evaluate(ask, events)
     if ask.verb ~= "reseat" or not ask.order then return events end
-    local some = {}
+    local changed = {}
     for _, event in ipairs(events) do
-        if changes_event(ask, event) then some[#some + 1] = event end
+        if changes_event(ask, event) then changed[#changed + 1] = event end
     end
-    return some[1] and some or events
+    return changed[1] and changed or events
 end
 
 --- Returns true if the user of the request `ask` has a role that the rule exempts.
@@ -225,6 +231,7 @@ local function exempting_role(rule, ask)
     return first
 end
 
+-- Returns the label of a seat object. A string or nil is returned unchanged.
 local function label_of(seat)
     if type(seat) == "string" or seat == nil then return seat end
     return seat.label
@@ -247,16 +254,18 @@ M.protected_call = pcall
 
 local CHECK_ADVICE = "end it with `return true`, or reject with `return nil, { message = ... }` or deny{}"
 
--- Raises an error about a bug in a rule's function, with its location. `member` is "check" or "seat".
+-- Raises an error about a bug in one of a rule's functions. `member` is the function's name, "check" or "seat". The
+-- message says where that function is defined, and ends with text:format(...).
 local function raise_rule_error(rule, member, text, ...)
     local where = rule.plugin and rule.where[member] or M.where(rule[member])
     local message = ("the %s of the rule '%s' (%s) "):format(member, rule.name, where) .. text:format(...)
-    if rule.plugin then rule.fail(message) end
+    if rule.plugin then rule.fail(message) end -- Raises the error on behalf of the plugin.
     error(message, 0)
 end
 
--- Validates the error value that a rule's function raised, and returns it if it is a rejection. Any other value is a
--- bug in the rule, and this function then raises an error. `member` is "check" or "seat".
+-- Handles `value`, which a rule's function has raised as an error. Returns `value` if it is a valid rejection.
+-- Otherwise the rule has a bug, and this function raises an error. `member` is the name of the rule's function, "check"
+-- or "seat".
 local function raised_denial(rule, member, value)
     if type(value) ~= "table" then error(value, 0) end
     if value.code == nil and value.message == nil then
@@ -272,7 +281,8 @@ end
 -- rejection.
 local function returned_denial(rule, count, granted, denial)
     if count == 0 then raise_rule_error(rule, "check", "returned nothing: %s", CHECK_ADVICE) end
-    -- A true value gets here only if it is a table or a string, which was probably meant as a rejection.
+    -- The caller has already handled the results that allow the request. If `granted` is truthy here, it is a table or
+    -- a string, which the rule's author probably meant as a rejection.
     if granted then raise_rule_error(rule, "check", "returned a %s: %s", type(granted), CHECK_ADVICE) end
     if denial == nil then return { message = rule.message } end
     if type(denial) == "string" then return { message = denial } end
@@ -284,12 +294,13 @@ local function returned_denial(rule, count, granted, denial)
     return denial
 end
 
--- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. The results nil and
--- false reject it. So does a table or a string, which the rule's author probably meant as a rejection.
+-- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. The rule rejects the
+-- request by returning nil or false, or by raising a rejection. If the rule's first result is a table or a string, this
+-- function raises an error, because the author probably meant to reject. Any other first result allows the request.
 local function check_result(rule, ok, ...)
     local result = ... -- The function's first result, or the error if it failed.
     if not ok then return raised_denial(rule, "check", result) end
-    if result == true then return nil end -- The usual case needs no call of type().
+    if result == true then return nil end -- A shortcut for the usual case, to avoid the type() calls below.
     if result and type(result) ~= "table" and type(result) ~= "string" then return nil end
     return returned_denial(rule, select("#", ...), ...)
 end
@@ -312,14 +323,15 @@ local function judge_seats(tx, ask, rule)
     for _, place in ipairs(places) do
         local seat = place.seat
         if seat then
-            local ok, result = M.protected_call(rule.seat, tx, ask, seat, place)
-            if not ok then return with_seat(seat, raised_denial(rule, "seat", result)) end -- It raised `result`.
+            local ok, result = M.protected_call(rule.seat, tx, ask, seat, place) -- On failure, `result` is the error.
+            if not ok then return with_seat(seat, raised_denial(rule, "seat", result)) end
             if not result then return { seat = seat, message = rule.message } end
         end
     end
 end
 
--- Returns a copy of the rejection with the rule's defaults, the rule's name and the policy version filled in.
+-- Returns a copy of the rejection, with missing fields filled in from the rule. The copy names its seat by label. It
+-- also has the policy's version, unless the rule belongs to a plugin.
 local function with_defaults(tx, rule, denial)
     local out = {}
     for key, value in next, denial do out[key] = value end
@@ -333,7 +345,8 @@ local function with_defaults(tx, rule, denial)
 end
 
 --- Appends a rule's outcome to a dry run's `trace`. `denial` is nil if the rule passed. The word SEAT in the
---- rejection's message is replaced by the seat's label. `exempt` is the user's role that skipped the rule, if any.
+--- rejection's message is replaced by the seat's label. If the rule was skipped because the user has an exempt role,
+--- `exempt` is that role.
 local function add_trace(trace, rule, event, denial, exempt)
     local message = denial and denial.message
     if message then
@@ -345,10 +358,11 @@ local function add_trace(trace, rule, event, denial, exempt)
 end
 
 -- Runs the rules for one event and returns the first rejection, or nil. If `trace` is given, it runs all rules and
--- records each result there. It skips the first `passed` rules, which C has found to allow the request.
+-- records each result there. It skips the first `passed` rules, because the C engine has already run them and they
+-- allowed the request.
 local function judge_at(tx, ask, event, trace, passed)
     local first
-    local rules = tx:settings(event).judges[ask.verb]
+    local rules = tx:settings(event).judges[ask.verb] -- The policy's rules for this kind of request.
     if plugins.rules then rules = plugins.add_rules(rules, ask.verb) end
     for i = passed + 1, #rules do
         local rule = rules[i]
@@ -359,7 +373,7 @@ local function judge_at(tx, ask, event, trace, passed)
             if not denial and rule.check then
                 denial = check_result(rule, M.protected_call(rule.check, tx, ask))
             end
-            -- A manager's --override can cancel the rejection.
+            -- Drop the rejection if a manager has overridden this rule with --override. Otherwise fill in its defaults.
             if denial then denial = not overrides.skips(tx, rule) and with_defaults(tx, rule, denial) end
             if trace then
                 add_trace(trace, rule, event, denial or nil)
@@ -385,11 +399,13 @@ function M.denial_of(tx, rule, ...)
     return denial and not overrides.skips(tx, rule) and with_defaults(tx, rule, denial) or nil
 end
 
---- Evaluates a request. In a dry run, `trace` is a list that receives the result of every rule.
+--- Runs the rules on a booking request, once for each event that the request affects. In a dry run, `trace` is a list
+--- that receives the result of every rule.
 ---@param tx Tx
 ---@param ask table The request to evaluate, as the engine built it. It has `event`, or `events` if there are several.
 ---@param trace? table[]
----@param passed? integer The number of leading rules to skip. It is 0 if the request has several events.
+---@param passed? integer The number of leading rules to skip, because the C engine has already run them. It is 0 if
+--- the request has several events.
 ---@return table|nil denial The first rejection, or nil if the request is allowed.
 function M.judge(tx, ask, trace, passed)
     M.complete(tx, ask)
@@ -404,8 +420,9 @@ function M.judge(tx, ask, trace, passed)
     return first
 end
 
---- Returns `result`, which a policy's `charges` function `f` has returned, in the form that C reads. Raises an error if
---- it is invalid.
+--- Validates the fees and taxes (`result`) that a policy's `charges` function has returned, and converts them to the
+--- form that the C engine reads. Raises an error if they are invalid. `f` is that function, and is used only in the
+--- error message.
 ---@param f function
 ---@param result any
 ---@return table[]
@@ -417,7 +434,7 @@ function M.read_charges(f, result)
     return list
 end
 
---- Calls a policy's `charges` function and returns its result in the form that C reads.
+--- Calls `f`, a policy's `charges` function, and returns its fees and taxes in the form that the C engine reads.
 ---@param f fun(tx: Tx, ask: Ask, event: Event): Charge[]|nil
 ---@param price integer The total price of the tickets.
 ---@return table[]
@@ -431,21 +448,21 @@ end
 
 local TRIES = 8
 
--- Returns the ticket type for seats[i], where `seats` is a block to suggest instead of the rejected seats. `ask.gains`
--- lists the seats that the buyer requested, and seats[i] gets the type of the i-th of them. If the two lists differ in
--- length, every seat gets the type of the first requested seat.
+-- Returns the ticket type for seats[i], where `seats` are suggested instead of the requested seats (`ask.gains`). If
+-- both lists have the same length, seats[i] gets the type of the i-th requested seat. Otherwise it gets the type of the
+-- first requested seat.
 local function type_of(ask, seats, i)
     local gained = ask.gains[#seats == #ask.gains and i or 1]
     return gained and gained.type
 end
 
--- Formats the suggested alternative `seats` as command arguments, with the ticket types from the rejected request
--- `ask`.
+-- Formats the suggested `seats` as command arguments of the form [EVENT:]LABEL[=TYPE]. The ticket types come from the
+-- rejected request `ask`.
 local function seat_arguments(ask, seats)
-    local out, several = json.list {}, rawget(ask, "events") ~= nil
+    local out, has_several_events = json.list {}, rawget(ask, "events") ~= nil
     for i, seat in ipairs(seats) do
         local kind = type_of(ask, seats, i)
-        local label = several and seat.event.id .. ":" .. seat.label or seat.label
+        local label = has_several_events and seat.event.id .. ":" .. seat.label or seat.label
         out[i] = kind and label .. "=" .. kind or label
     end
     return out
@@ -491,8 +508,8 @@ local function resolve_seats(ask, list)
     return out
 end
 
--- Returns whether `seats`, which a rule has suggested, have a wheelchair space at each position where the requested
--- seats (`ask.gains`) have one.
+-- Returns whether seats[i] is a wheelchair space whenever the i-th requested seat (in `ask.gains`) is one. `seats` is a
+-- rule's suggestion, so an entry may be missing or may not be a Seat object (a userdata).
 local function keeps_access(ask, seats)
     for i, place in ipairs(ask.gains) do
         if place.seat.accessible and not (type(seats[i]) == "userdata" and seats[i].accessible) then return false end
@@ -501,12 +518,14 @@ local function keeps_access(ask, seats)
 end
 
 -- Returns the blocks of seats to try instead of the requested seats (`ask.gains`). The rejecting rule's own suggestion
--- comes first, followed by free blocks nearby. Each block has as many wheelchair spaces as the request, unless the
--- request was rejected because the buyer may not book a wheelchair space.
+-- comes first, followed by free blocks nearby. Each block has as many wheelchair spaces as the request. The exception
+-- is a buyer who may not book a wheelchair space, who gets only nearby blocks of ordinary seats.
 local function candidates(tx, ask, denial)
+    -- `singles` says whether a block may leave a single free seat beside it. `leaves` are the seats that the order
+    -- gives up.
     local options = { most = TRIES, singles = denial.singles, leaves = ask.leaves }
     local rejected_seat = denial.rule == "accessible" and denial.seat and ask.event:seat(denial.seat)
-    -- The buyer may not book this wheelchair space, so look for ordinary seats.
+    -- If the rule "accessible" has denied the buyer a wheelchair space, look for ordinary seats.
     if rejected_seat and rejected_seat.accessible then return tx:near(ask.gains[1].seat, #ask.gains, options) end
     local list = alternatives.near(tx, ask.gains, options)
     local suggested = type(denial.alternative) == "table" and resolve_seats(ask, denial.alternative)
@@ -520,7 +539,9 @@ local function has_price(tx, ask)
         local price = tx:settings(place.event).price
         if price then
             local ok, result = pcall(price, tx, ask, place)
-            if not ok and type(result) ~= "table" then error(result, 0) end -- A raised table is a rejection, not a bug.
+            -- If the price function raises a table, it rejects the request. Any other error is a bug, and is raised
+            -- again.
+            if not ok and type(result) ~= "table" then error(result, 0) end
             local amount = ok and math.tointeger(result)
             if not amount or amount < 0 then return false end
         end
@@ -532,6 +553,7 @@ end
 -- the requested seats, pass all rules, and have a price.
 local function allowed(tx, ask, seats)
     for _, seat in ipairs(seats) do
+        -- A rule's suggestion may contain values other than Seat objects, which are userdata.
         if type(seat) ~= "userdata" or seat --[[@as Seat]].status ~= "free" then return false end
     end
     if #seats == 0 or same_seats(seats, ask.gains) then return false end
@@ -545,6 +567,8 @@ local function propose(denial, words)
     denial.alternative = words
     local own_hint = denial.hint
     denial.hint = (own_hint and own_hint .. "; " or "") .. "possible: " .. table.concat(words, " ")
+    -- The C engine builds the response field `possible` from `offered`. It uses the two hints to see whether the policy
+    -- has replaced the hint or has named seats itself (src/policy/response/rejection.c).
     denial.offered = { possible = words, hint = denial.hint, own_hint = own_hint }
 end
 
@@ -564,6 +588,7 @@ end
 -- Suggests another standing area for the booking request `ask`, which was rejected because of the area `label`. Returns
 -- the suggestion as command arguments, or nil.
 local function other_area(tx, ask, label)
+    -- Places at the event `home` are written without an "EVENT:" prefix.
     return alternatives.area(tx, { verb = ask.verb, customer = ask.customer, seats = ask.seats, gains = ask.gains,
         leaves = ask.leaves, order = ask.order, hold = hold_duration(tx, ask), metadata = ask.metadata,
         home = rawget(ask, "event") }, label)
@@ -576,8 +601,9 @@ end
 ---@param ask table The ask that was rejected.
 ---@param denial table
 function M.alternative(tx, ask, denial)
-    -- `denial.otherwise` is the hint to use if nothing can be suggested.
-    if not denial.seat and not denial.alternative then -- The rejection is not about particular seats.
+    -- If the rejection is not about particular seats, there is nothing to suggest. `denial.otherwise` is the rule's
+    -- fallback hint for when nothing is suggested.
+    if not denial.seat and not denial.alternative then
         denial.hint = denial.hint or denial.otherwise
         return
     end
@@ -598,12 +624,15 @@ function M.alternative(tx, ask, denial)
         if numbered and not rawget(ask, "events") then tries = candidates(tx, ask, denial) end
     end
     denial.alternative = nil
+    -- Try the rule's own suggestion and the nearby blocks first. The whole venue is searched only if they all fail.
     for _, seats in ipairs(tries) do
         if allowed(tx, ask, seats) then return propose(denial, seat_arguments(ask, seats)) end
     end
     denial.hint = denial.hint or denial.otherwise
-    -- Do not search for other seats in three cases: the request adds no seats (`ask.gains` is empty), it is a swap, or
-    -- it confirms an expired hold ("take" with an existing order), which can only get its original seats back.
+    -- Do not search for other seats if the request:
+    -- - adds no seats (`ask.gains` is empty),
+    -- - is a swap, or
+    -- - confirms an expired hold ("take" with an existing order). Such a hold can only get its original seats back.
     if #ask.gains == 0 or ask.exchange or ask.verb == "take" and ask.order then return end
     if numbered then
         local seats = search_venue(tx, ask)
@@ -623,7 +652,8 @@ end
 function M.filter(tx, ask, seat)
     local event = seat.event
     if rawget(ask, "event") ~= event then
-        ask.event, ask.plan = event, nil -- `plan` caches the seats' statuses at the previous event.
+        -- Switch the request to this seat's event, and clear the seat statuses that were cached in `plan`.
+        ask.event, ask.plan = event, nil
         M.complete(tx, ask)
     end
     local rules = tx:settings(event).judges[ask.verb]
@@ -632,7 +662,7 @@ function M.filter(tx, ask, seat)
         if rule.seat and not (rule.exempts and is_exempt(rule, ask)) then
             M.begin_rule(rule.name)
             local ok, result = M.protected_call(rule.seat, tx, ask, seat)
-            if not ok then raised_denial(rule, "seat", result) end -- This raises again unless it was a rejection.
+            if not ok then raised_denial(rule, "seat", result) end -- Raises an error unless `result` is a rejection.
             if not ok or not result then return false, rule.name end
         end
     end
@@ -646,7 +676,7 @@ end
 ---@return boolean
 function M.has_rules(tx, event, verb)
     if plugins.rules and plugins.rules[verb] then return true end
-    return tx:settings(event).judges[verb][1] ~= nil
+    return tx:settings(event).judges[verb][1] ~= nil -- `judges` lists the ruleset's rules by kind of request.
 end
 
 return M

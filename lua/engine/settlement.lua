@@ -25,18 +25,20 @@ local function book_late(tx, order, payment)
     tx:with_codes(codes)
     local booked_at_same_price = tx:attempt(function()
         tx:take { late = order, method = payment.method, reference = payment.reference }
-        assert(order.price == price) -- A failure undoes this attempt.
+        assert(order.price == price) -- If the price differs, this error makes tx:attempt undo the booking.
     end)
-    if not booked_at_same_price then -- Book it unpaid, restore the original price, and then record the payment.
+    if not booked_at_same_price then
+        -- Book the order without a payment, restore the original price, and then record the payment.
         tx:take { late = order, unpaid = true }
         tx:amend(order, { price = price })
         tx:pay(order, payment)
     end
-    tx:with_codes(nil)
+    tx:with_codes(nil) -- Restore the request's own user and codes.
 end
 
---- Records the payment of `part`, which is one order's share of a payment attempt, and books the order if it is a hold.
---- Rejects the request if the order was released, cancelled or already paid, or if its balance has changed.
+--- Records the payment of `part`, which is one order's share of a payment attempt. If the order is a hold, it is
+--- booked, even if it has expired. Rejects the request if the order was released, cancelled or already paid, or if the
+--- amount due is no longer `part.amount`.
 local function pay_part(tx, part, payment)
     local order = order_of(tx, part)
     local status = order.status == "held" and order.expires_at <= tx.now and "expired" or order.status
@@ -53,8 +55,8 @@ local function pay_part(tx, part, payment)
     else
         tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
     end
-    -- Confirming an order records a payment of the balance that remains after the hooks have run. Check that the
-    -- recorded amount equals the amount received.
+    -- A hook may change the price while the order is being confirmed, and tx:confirm then records the changed balance
+    -- as paid. So check that the new ledger entries add up to the amount received.
     local recorded = 0
     for i, entry in ipairs(tx:ledger(order)) do
         if i > entries_before and entry.kind == "payment" and entry.method == payment.method then
@@ -76,11 +78,14 @@ end
 --- Records the money received for a payment attempt in the ledger, and marks all of it as owed back to the buyer.
 local function owe_refund(tx, attempt, payment)
     local received, parts = attempt.received.amount, attempt.parts
-    -- An unexpected amount cannot be divided between the attempt's orders, so the first order gets all of it.
+    -- If the amount received is not the expected one, there is no right way to divide it between the orders. It is then
+    -- recorded entirely for the first order.
     if received ~= attempt.amount then parts = { { order = parts[1].order, amount = received } } end
     for _, part in ipairs(parts) do
         local order = order_of(tx, part)
-        local due = math.min(math.max(order.balance, 0), part.amount) -- tx:pay marks any excess as a refund owed.
+        -- `due` is how much of the money the order's balance absorbs. tx:pay marks the rest as owed to the buyer, so
+        -- only `due` needs the explicit refund below.
+        local due = math.min(math.max(order.balance, 0), part.amount)
         local _, entry = tx:pay(order, { amount = part.amount, method = payment.method, reference = payment.reference })
         if entry.already then reject("this payment is already recorded for order %s", order.id) end
         if due > 0 then tx:refund(order, { amount = due, payment = entry.entry, owed = true }) end
@@ -106,9 +111,11 @@ end
 ---@param received { amount: integer, currency: string, reference: string }
 function M.settle(tx, attempt, received)
     local payment = { method = attempt.provider, reference = received.reference }
+    -- Close the attempt as "paid" first. The status is corrected below if the money cannot pay for the orders.
     attempt.received, attempt.closed_at, attempt.status = received, tx.now, "paid"
     attempts.save(tx, attempt)
-    for _, part in ipairs(attempt.parts) do -- Unlock the orders first, so that hooks can change them.
+    -- Remove the orders' payment locks before paying, so that hooks can change the orders.
+    for _, part in ipairs(attempt.parts) do
         if tx:order(part.order) then tx:set_order_field(tx:order(part.order), "payment_lock", nil) end
     end
     if received.currency ~= attempt.currency then

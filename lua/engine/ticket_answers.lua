@@ -1,44 +1,47 @@
---- Keeps each ticket's answers with that ticket when an order moves to other seats. Without this module, the store
---- would assign the answers to the new seats in list order, because it does not know which seat replaces which.
+--- Keeps the buyer's answers to per-ticket questions with the right ticket when an order moves to other seats. Without
+--- this module, the store would assign the answers to the new seats in list order, because it does not know which seat
+--- replaces which.
 local key_of = require("engine.admissions").key
 
 local M = {}
 
---- Returns a map from each seat or standing area of the order (by admissions.key) to the list of its tickets' answers.
---- Returns nil if no ticket has answers.
+--- Groups an order's per-ticket answers by seat or standing area. Returns a map from key_of(place) to a list with one
+--- element per ticket. Returns nil if no ticket has answers.
 ---@param order Order
 ---@return table<string, (table|false)[]>|nil
 function M.read(order)
-    local answers, by_place, ticket = order.ticket_answers, {}, 0
+    local answers, by_place, tickets_done = order.ticket_answers, {}, 0
     if not answers then return nil end
     for _, place in ipairs(order.seats) do
         local list = by_place[key_of(place)] or {}
-        by_place[key_of(place)] = table.move(answers, ticket + 1, ticket + place.count, #list + 1, list)
-        ticket = ticket + place.count
+        -- Append the answers of this place's tickets, which are the next `place.count` elements of `answers`.
+        by_place[key_of(place)] = table.move(answers, tickets_done + 1, tickets_done + place.count, #list + 1, list)
+        tickets_done = tickets_done + place.count
     end
     return by_place
 end
 
---- Moves the tickets' answers from the old seats `from` to the new seats `to` after a move, and stores them in the
---- order.
+--- Updates an order's per-ticket answers after the order has moved to other seats. The answers for each old seat in
+--- `from` go to the corresponding new seat in `to`.
 ---@param order Order
 ---@param by_place table<string, (table|false)[]> The result of M.read before the move.
 ---@param from table[] The places that the order gave up.
 ---@param to table[] The new place for each element of `from`.
 function M.follow(tx, order, by_place, from, to)
     local moving, answers = {}, {}
-    for _, place in ipairs(from) do -- Take the answers from the old places.
+    for _, place in ipairs(from) do -- Collect the answers of the old seats in `moving`.
         for _ = 1, place.count do moving[#moving + 1] = table.remove(by_place[key_of(place)], 1) end
     end
-    for _, place in ipairs(to) do -- Add them to the new places.
+    for _, place in ipairs(to) do -- Hand out the collected answers to the new seats, in order.
         local list = by_place[key_of(place)] or {}
         by_place[key_of(place)] = list
         for _ = 1, place.count do list[#list + 1] = table.remove(moving, 1) end
     end
-    for _, place in ipairs(order.seats) do -- List them in the order of the tickets, with false for no answers.
+    -- Build one list with an element for each ticket of the order. A ticket without answers gets false.
+    for _, place in ipairs(order.seats) do
         for _ = 1, place.count do answers[#answers + 1] = table.remove(by_place[key_of(place)] or {}, 1) or false end
     end
-    tx:set_answers(order, nil, answers) -- Nil keeps the answers for the whole order.
+    tx:set_answers(order, nil, answers) -- The nil leaves the order-level answers unchanged.
 end
 
 return M

@@ -1,5 +1,5 @@
---- The POSIX TZ string that each zone of the system's tzdata follows after its last listed transition. Usher does not
---- use this module. It exists because stored policies may require it.
+--- Groups the system's time zones by the POSIX TZ string that applies after a zone's last listed transition. Usher
+--- itself does not use this module. It exists because a stored policy may load it with `require`.
 ---@type table<string, string> for each TZ string, the names of its zones, separated by spaces
 local names = {}
 for name, rule in require("engine.tzdata").rules():gmatch "(%S+) (%S+)" do

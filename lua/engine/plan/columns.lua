@@ -6,7 +6,7 @@ local M = {}
 
 M.HEADER_LINES = 50 -- The header is sought only in this many leading non-empty lines.
 
---- What the columns of a table mean.
+--- Describes the role of each column in a table of seats, such as "row" or "category".
 ---@class PlanLayout
 ---@field at table<string, integer> the column of each role
 ---@field halls integer[] all columns that identify a hall
@@ -21,6 +21,7 @@ M.HEADER_LINES = 50 -- The header is sought only in this many leading non-empty 
 ---@field cells? integer[] in a grid, the columns that hold one seat each
 ---@field ruler? table<integer, string> in a grid, the seat number above each column
 
+-- The roles that a column can have.
 local ROLES = { "hall", "level", "section", "row", "seat", "first", "last", "count", "label", "category", "x", "y",
     "accessible", "companion", "restricted", "aisle", "alias", "table", "capacity", "numbering", "first_row",
         "last_row" }
@@ -88,12 +89,13 @@ local AMBIGUOUS = role_by_name {
 local ENDINGS = { "", "name", "label", "letter", "number", "nummer", "num", "no", "nr", "code", "id" }
 local PREFIXES = { "seat", "platz", "sitz", "numerodela", "numerodu", "numerode", "numero", "nomdela", "nomde",
     "nombredela", "nombrede", "node", "nde", "no", "n" }
-local SUFFIXES = { "deplace", "desiege", "deasiento", "debutaca" } -- Header endings, as in "type de place".
+-- French and Spanish for "of the seat", without spaces. They end headers such as "type de place".
+local SUFFIXES = { "deplace", "desiege", "deasiento", "debutaca" }
 local TAKES_ENDING = words.set "hall level section row seat category table"
 -- These headers normally mean a row or a category. If another column already has that role, they mean a level.
 local LEVEL_IF_SPARE = words.set "rang tier"
 local AMBIGUOUS_RANK = 100 -- This is added to the rank of an ambiguous header (see role_of).
-local OPTION_RANK = -1 -- the rank of a column that --columns names
+local OPTION_RANK = -1 -- A column named in --columns gets this rank, which beats that of any header.
 
 --- Returns the column role (such as "row") that a normalized header suggests, and whether the header is ambiguous. It
 --- also tries the header without a known prefix or suffix.
@@ -101,11 +103,12 @@ local function stem_role(stem)
     if PLAIN[stem] or AMBIGUOUS[stem] then return PLAIN[stem] or AMBIGUOUS[stem], not PLAIN[stem] end
     for _, prefix in ipairs(PREFIXES) do
         local rest = stem:sub(1, #prefix) == prefix and stem:sub(#prefix + 1) or ""
+        -- A single remaining letter, such as "x" or "a", is not accepted as a header.
         if #rest > 1 and (PLAIN[rest] or AMBIGUOUS[rest]) then
             return PLAIN[rest] or AMBIGUOUS[rest], not PLAIN[rest]
         end
     end
-    -- A suffix is ignored only if the rest names the category column.
+    -- Try the header without a suffix such as "de place". This is accepted only for the role "category".
     for _, suffix in ipairs(SUFFIXES) do
         local rest = stem:sub(-#suffix) == suffix and stem:sub(1, -#suffix - 1) or ""
         if (PLAIN[rest] or AMBIGUOUS[rest]) == "category" then return "category", not PLAIN[rest] end
@@ -118,7 +121,9 @@ local function role_of(name)
     if #name > 60 or not name:find "^%D*$" then return nil end -- No known header is long or has a digit.
     local key = words.key(name)
     if PLAIN[key] then return PLAIN[key], 0 end
-    for rank, ending in ipairs(ENDINGS) do -- Try the header without an ending such as "name" or "number".
+    -- Try the header without an ending such as "name" or "number". The first ending is "", which removes nothing. An
+    -- ending's position in the list is the rank.
+    for rank, ending in ipairs(ENDINGS) do
         if #key > #ending and (ending == "" or key:sub(-#ending) == ending) then
             local role, ambiguous = stem_role(key:sub(1, #key - #ending))
             if role and (ending == "" or TAKES_ENDING[role]) then
@@ -131,19 +136,21 @@ local function role_of(name)
     if without_remark then return role_of(without_remark) end
 end
 
---- Returns an empty description of a table's columns. Its field `at` will map each role to a column number.
+--- Returns a PlanLayout in which no column has a role yet. `names` are the header's cells, and `header` is the index of
+--- the header line, or 0 if there is no header.
 local function new_layout(names, header)
     return { at = {}, halls = {}, blocks = {}, guessed = {}, ignored = {}, names = names, header = header, score = 0 }
 end
 
---- Records in `layout` that a column has a role, such as "row" or "seat". Only the roles "hall", "section" and "ignore"
---- can have several columns.
+--- Records in `layout` that a column has a role, such as "row" or "seat", and adds 1 to the layout's score. Only the
+--- roles "hall", "section" and "ignore" can be given to several columns.
 local function assign(layout, role, column)
     if role == "ignore" then
         layout.ignored[column] = true
     elseif role == "hall" then
         layout.halls[#layout.halls + 1] = column
-    elseif role == "section" and layout.at.section then -- Further section columns divide the section into blocks.
+    elseif role == "section" and layout.at.section then
+        -- A second or later section column names a subdivision of the section, called a block.
         layout.blocks[#layout.blocks + 1] = column
     else
         layout.at[role] = column
@@ -152,41 +159,53 @@ local function assign(layout, role, column)
 end
 
 --- Removes column roles from the layout if they conflict with a more certain role. For example, columns named "start"
---- and "end" beside a "seat" column probably hold times, not seat numbers.
+--- and "end" beside a "seat" column probably hold times, not seat numbers. It also records which roles were guessed,
+--- and whether the seat and row headers are plurals. `ranks` has the rank of each role that was derived from a header.
 local function resolve_seat_roles(layout, ranks)
     local at = layout.at
-    local function rank(role) -- A lower rank is more certain. A column from --columns has the lowest.
+    --- Returns the rank of a role's column. The lower the rank, the more certain the role. A column named in --columns
+    --- has the lowest rank, and a role without a column has an infinite rank.
+    local function rank(role)
         if not at[role] then return math.huge end
         return ranks[role] or OPTION_RANK
     end
     local function is_uncertain(role) return rank(role) > AMBIGUOUS_RANK end
-    --- Returns whether the columns for the first seat, the last seat or the count are more certain than "seat".
+    --- Returns whether to read the seats from the range columns ("first", "last", "count") instead of the "seat"
+    --- column. An unambiguous range column beats an ambiguous "seat" column. Otherwise the range wins only if --columns
+    --- names "first" or "last" and does not name "seat".
     local function range_beats_seat()
         local range_rank = math.min(rank "first", rank "last", rank "count")
         if is_uncertain "seat" then return range_rank < AMBIGUOUS_RANK end
         return range_rank < rank "seat" and (rank "first" == OPTION_RANK or rank "last" == OPTION_RANK)
     end
-    layout.plural = at.seat and PLURAL[words.key(layout.names[at.seat] or "")] -- A header such as "seats".
-    -- An ambiguous header for one end of a seat range is ignored unless another column completes the range.
+    -- Record whether the seat column's header is a plural such as "seats". Such a column may hold counts.
+    layout.plural = at.seat and PLURAL[words.key(layout.names[at.seat] or "")]
+    -- Ignore a column with an ambiguous header, such as "start" or "end", unless another column gives the other end or
+    -- the length of the seat range.
     if not at.last and not at.count and not layout.plural and is_uncertain "first" then at.first = nil end
     if not at.first and is_uncertain "last" then at.last = nil end
-    if at.seat and layout.plural and (at.first or at.last) then -- Beside a range, "seats" is the number of seats.
+    if at.seat and layout.plural and (at.first or at.last) then
+        -- If the table also has a first or last seat, a column named "seats" holds the number of seats.
         at.count, at.seat = at.count or at.seat, nil
     elseif at.seat and range_beats_seat() then
         at.seat = nil
     elseif at.seat then
         at.first, at.last = nil, nil
     end
+    -- A range of rows needs both of its ends, and is ignored if there is a "row" column.
     if not (at.first_row and at.last_row) or at.row then at.first_row, at.last_row = nil, nil end
     for role, column in pairs(at) do
         local key = words.key(layout.names[column] or "")
-        local is_number = key:find "^n[uor]" -- A header such as "number", "no" or "nr" needs no warning.
+        -- The user is warned about each role that was guessed from an ambiguous header. Headers such as "number", "no"
+        -- and "nr" are ambiguous too, but get no warning.
+        local is_number = key:find "^n[uor]"
         if (ranks[role] or 0) > AMBIGUOUS_RANK and not is_number then layout.guessed[column] = role end
     end
     layout.plural_rows = at.row and PLURAL_ROWS[words.key(layout.names[at.row] or "")]
 end
 
---- Assigns a role, such as "row", to each column whose header is a known name. It skips the columns in the set `taken`.
+--- Assigns roles, such as "row", to the columns whose headers are known names. If several columns suggest the same
+--- role, the most suitable one gets it. The columns in the set `taken` are skipped.
 local function assign_by_name(layout, taken)
     local found = {} -- The role that each column's header suggests.
     local best, ranks = {}, {} -- For each role, the most suitable column and its rank, where lower is better.
@@ -204,7 +223,7 @@ local function assign_by_name(layout, taken)
     for column, name in ipairs(layout.names) do
         local role = found[column]
         local is_spare = role and column ~= best[role] -- Another column suits the role better.
-        -- Several columns can name the hall or the section.
+        -- Every hall column is used, unless --columns has named the hall columns. Extra section columns are used too.
         if role == "hall" and not chosen_halls or role == "section" and is_spare then
             assign(layout, role, column)
         elseif is_spare and not layout.at.level and LEVEL_IF_SPARE[words.key(name)] then
@@ -215,8 +234,8 @@ local function assign_by_name(layout, taken)
     resolve_seat_roles(layout, ranks)
 end
 
---- Returns the seat number in a column header of a seat grid, such as "7", "Seat 7" or "C". Returns nil for any other
---- header.
+--- Returns the seat number from a column header in a grid, which is a table with one column per seat. "7" and "Seat 7"
+--- give "7". A single capital letter such as "C" is returned as it is. Any other header gives nil.
 ---@param name string
 ---@return string|nil
 function M.ruler_number(name)
@@ -225,19 +244,21 @@ function M.ruler_number(name)
     return name:match "^%u$"
 end
 
---- Returns the seat numbers or letters in a grid's header line, by column. Returns nil if there are fewer than two.
+--- Returns a map from column to seat number for the header line of a grid, which has one column per seat. If the line
+--- has fewer than two seat numbers, the map has its seat letters instead. Returns nil if neither is found.
 local function find_ruler(names)
-    local numbers, letters, number_count, sequence = {}, {}, 0, ""
+    local numbers, letters, number_count, joined_letters = {}, {}, 0, ""
     for column, name in ipairs(names) do
-        local number = M.ruler_number(name)
-        if number and number:find "%d" then
-            numbers[column], number_count = number, number_count + 1
-        elseif number then
-            letters[column], sequence = number, sequence .. number
+        local seat = M.ruler_number(name)
+        if seat and seat:find "%d" then
+            numbers[column], number_count = seat, number_count + 1
+        elseif seat then
+            letters[column], joined_letters = seat, joined_letters .. seat
         end
     end
     if number_count >= 2 then return numbers end
-    return sequence:find "^AB" and letters or nil -- Letters count only if they start with A and B.
+    -- Single letters are treated as seats only if the first two of them are A and B.
+    return joined_letters:find "^AB" and letters or nil
 end
 
 -- ---- The --columns option ----
@@ -248,7 +269,7 @@ local USAGE = "write ROLE=COLUMN pairs, such as row=Line,seat=3, or every column
 --- Returns the column role that a word in --columns names, or nil if it is unknown.
 local function option_role(word)
     local key = words.key(word)
-    if key == "" or key == "ignore" then return "ignore" end
+    if key == "" or key == "ignore" then return "ignore" end -- A word such as "-" has an empty key.
     for _, role in ipairs(ROLES) do
         if key == words.key(role) then return role end
     end
@@ -263,6 +284,7 @@ function M.parse_option(option)
     local entries, seen = {}, {}
     for part in (option and option .. "," or ""):gmatch "([^,]*)," do
         local left, right = part:match "^([^=]*)=(.*)$"
+        -- If the part is COLUMN=ROLE, swap the sides, so that `left` is the role and `right` is the column.
         if left and not option_role(left) then left, right = right, left end
         local role = option_role(left or part)
         if not role then
@@ -275,6 +297,7 @@ function M.parse_option(option)
         local column = #entries + 1
         if right then
             column = words.trim(right)
+            -- 1 to 9999 is a column number. Anything else is a header name.
             if column:find "^[1-9]%d?%d?%d?$" then column = tonumber(column) end
         end
         entries[#entries + 1], seen[role] = { role = role, column = column }, true
@@ -307,15 +330,16 @@ function M.of_header(names, mapping, index)
         if column then
             assign(layout, entry.role, column)
             taken[column] = true
-            -- `score` rates how much this line looks like a header. If --columns gives a column by number, that column
-            -- exists in every line. It therefore raises the score only if its cell is a known column name.
+            -- `score` rates how much this line looks like a header, and assign() has just added 1 to it. A column that
+            -- is given by number is found in every line, which proves nothing. So subtract the 1 again, unless the cell
+            -- is a known column name.
             if column == entry.column and not role_of(names[column] or "") then layout.score = layout.score - 1 end
         elseif not missing then
             missing = entry.column --[[@as string]] -- A column that is given by number is always found.
         end
     end
-    -- A ruler is a run of seat numbers in the header of a grid. It counts only in a table that has a row or table
-    -- column and no seat column.
+    -- In a grid, the header has a seat number above each column (1, 2, 3, ...). `layout.ruler` holds these numbers.
+    -- They are kept only if the table has a column with the role "row" or "table", and none with the role "seat".
     layout.ruler = not layout.at.seat and find_ruler(names) or nil
     for column in pairs(layout.ruler or {}) do taken[column] = true end
     assign_by_name(layout, taken)
@@ -337,8 +361,9 @@ local function has_seats(layout)
     return has_tables or has_areas or has_seat_ids
 end
 
---- Finds the table's header, which is the line with the most known column names. It must have at least two. In a tie,
---- the earlier line wins.
+--- Finds the table's header, which is the line with the most known column names, and returns its layout or nil. In a
+--- tie, the earlier line wins. The header must have at least two known names, enough columns to describe seats, and
+--- every column that --columns (`mapping`) names.
 ---@param lines PlanLine[]
 ---@param mapping { role: string, column: string|integer }[]
 ---@return PlanLayout|nil
@@ -352,7 +377,9 @@ function M.find_header(lines, mapping)
     return best
 end
 
---- Builds the layout of a table without a known header from the --columns option alone.
+--- Builds a table's layout from the parsed --columns option (`mapping`). It is used if no header was recognized. It
+--- first looks for a line that fits `mapping` as a header, and otherwise uses only column numbers. Rejects the plan if
+--- a named column does not exist or no column holds the seats.
 ---@param lines PlanLine[]
 ---@param mapping { role: string, column: string|integer }[] not empty
 ---@return PlanLayout
@@ -362,12 +389,15 @@ function M.of_mapping(lines, mapping)
     for index = 1, math.min(#lines, M.HEADER_LINES) do
         local layout, missing = M.of_header(lines[index], mapping, index)
         -- If all columns are given by number, only a line without digits can be the header.
-        local is_header = names_a_column or not table.concat(lines[index]):find "%d"
-        if not missing and layout.score > 0 and has_seats(layout) and is_header then return layout end
+        local may_be_header = names_a_column or not table.concat(lines[index]):find "%d"
+        if not missing and layout.score > 0 and has_seats(layout) and may_be_header then return layout end
         if #lines[index] > #widest then widest = lines[index] end
     end
-    local layout, missing = M.of_header({}, mapping, 0) -- No header was found, so only column numbers can work.
-    if missing then -- Report a name that even the longest line lacks.
+    -- No line is a header, so use an empty one. Only the columns that are given by number are then found.
+    local layout, missing = M.of_header({}, mapping, 0)
+    if missing then
+        -- A column was given by name. For the error message, look for a name that is missing from the line with the
+        -- most cells, which is the likeliest header.
         missing = select(2, M.of_header(widest, mapping, 0))
         if missing then
             report.reject("--columns", nil, "the columns are " .. report.list(widest), "there is no column %s",
@@ -376,7 +406,8 @@ function M.of_mapping(lines, mapping)
     end
     if missing or not has_seats(layout) then report.reject("--columns", nil, USAGE, "no column holds the seats") end
     local column = layout.at.seat or layout.at.first or layout.at.last or layout.at.count or layout.at.label
-    -- If the first line has a word instead of a seat in that column, it is a header after all.
+    -- If the first line has a word (two or more characters, no digits) in the column that holds the seats, treat that
+    -- line as the header.
     if column and (lines[1][column] or ""):find "^%D%D+$" then layout.header, layout.names = 1, lines[1] end
     return layout
 end

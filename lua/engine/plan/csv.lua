@@ -7,10 +7,11 @@ local M = {}
 
 M.SEPARATORS = { ";", "\t", ",", "|" }
 
---- Returns a table that maps a raw cell to its value. Most cells repeat, so each is cleaned only once.
+--- Returns a cache that maps a cell's raw text to its trimmed and unescaped value. A value is computed on first access.
+--- Most cells repeat, so this saves work.
 local function cell_values()
     return setmetatable({}, { __index = function(values, raw)
-        local value = raw:find "[^%w]" and words.trim(raw) or raw
+        local value = raw:find "[^%w]" and words.trim(raw) or raw -- Letters and digits alone need no trimming.
         -- Undo two spreadsheet escapes: ="01", which keeps leading zeros, and an apostrophe before a formula.
         value = value:match '^="([^"]*)"$' or syntax.unprotect(value)
         values[raw] = value
@@ -19,11 +20,13 @@ local function cell_values()
 end
 
 --- Reads a CSV line that contains quotes, starting at byte `at`, and appends its cells to `line`. Returns the byte
---- position and the line number of the next line.
+--- position and the line number of the next line. `separator` is escaped for use in a pattern, so its last byte is the
+--- actual separator. `values` maps a cell's raw text to its value.
 local function read_quoted_line(text, at, separator, line, values, notes)
     -- The pattern captures a cell's unquoted text, the character that ends the cell, and the position after that.
     local cell_pattern, number = "^([^\n" .. separator .. "]*)(.?)()", line.number
     while true do
+        -- `quote` is the position of the cell's opening quote, if any.
         local quote, quoted = text:match('^ *()"', at), ""
         if quote then
             local contents, after = syntax.read_quoted(text, quote)
@@ -54,18 +57,18 @@ function M.read(text, separator, notes, lines_max)
     local cell_pattern = "[^" .. escaped .. "]*"
     local text_pattern = "[^%s\"" .. escaped .. "]" -- Any character except whitespace, quotes and the separator.
     local lines, values, count = {}, cell_values(), 0
-    local at, number = 1, 1
+    local at, number = 1, 1 -- The byte position and the line number of the next line.
     if text:find "^sep=.\n" then at, number = 7, 2 end -- Skip Excel's six-byte line that declares the separator.
     while at <= #text and count ~= lines_max do
         local raw, after = text:match("^([^\n]*)\n?()", at)
-        local line, n = { number = number }, 0
+        local line, column = { number = number }, 0
         if raw:find('"', 1, true) then
             at, number = read_quoted_line(text, at, escaped, line, values, notes)
             raw = table.concat(line)
         else
             for cell in raw:gmatch(cell_pattern) do
-                n = n + 1
-                line[n] = values[cell]
+                column = column + 1
+                line[column] = values[cell]
             end
             at, number = after, number + 1
         end

@@ -26,8 +26,9 @@ local function whole(value)
     return type(value) == "number" and math.tointeger(value) or value
 end
 
---- Returns `value`, normalized, if it has the wanted type, and otherwise rejects the plan. `what` is a format string
---- that names the value in the error message, and `...` are its arguments.
+--- Returns `value` if it has the wanted type, and otherwise rejects the plan. A string is returned in normalized
+--- Unicode. If an integer is wanted, values such as "10" are converted first. `what` is a format string that names the
+--- value in the error message, and `...` are its arguments.
 ---@return any
 local function need(value, wanted, what, ...)
     if wanted == "integer" then value = whole(value) end
@@ -40,14 +41,15 @@ local function need(value, wanted, what, ...)
     return kind == "string" and words.normalize(value) or value
 end
 
---- Returns `value` if it is nil or has the wanted type, and rejects the plan otherwise.
+--- Returns `value` if it is nil or has the wanted type, and rejects the plan otherwise. `...` are a format string and
+--- its arguments, which name the value in the error message.
 local function optional(value, wanted, ...)
     if value == nil then return nil end
     return need(value, wanted, ...)
 end
 
---- Returns `value` as a list, which is empty for nil. It rejects an object or a list that contains null, because their
---- items would be skipped silently. what:format(...) names the list in the error message.
+--- Returns the JSON list `value`, or an empty list if `value` is nil. Rejects the plan if `value` is a JSON object or
+--- contains a null, because ipairs would silently skip items. what:format(...) names the list in the error message.
 local function list_of(value, what, ...)
     local list, count = optional(value, "table", what, ...) or {}, 0
     for _ in pairs(list) do count = count + 1 end
@@ -68,7 +70,7 @@ local function known_keys(object, keys, what, ...)
     end
 end
 
---- Returns the normalized names in a list as a set.
+--- Converts a list of names to a set. Each string is converted to normalized Unicode.
 local function set_of(list)
     local set = {}
     for _, name in ipairs(list) do set[type(name) == "string" and words.normalize(name) or name] = true end
@@ -86,7 +88,8 @@ local TOP_KEYS = set_of { "rows", "sections", "areas", "categories", "tables", "
 
 local FLAGS = { "accessible", "companion", "restricted" }
 
---- Returns `label` after replacing any characters that are not allowed in labels.
+--- Returns a valid form of a seat's label, and adds a warning if the label had to be changed. A label must not start
+--- with "-", or contain whitespace, control characters or any of `:*=/,`.
 local function own_label(label, where, notes)
     if not label:find "[%s%c:%*=/,]" and label:sub(1, 1) ~= "-" then return label end
     local usable = words.clean(label)
@@ -209,7 +212,9 @@ local function read_areas(list, out)
     end
 end
 
---- Rejects the plan if it declares its categories or tables, and a seat or area uses one that is not declared.
+--- Rejects the plan if a seat or area uses a category or a seating table that the plan has not declared. `categories`
+--- and `tables` list the declared names. If a list is nil, any name is allowed. The category "default" is always
+--- allowed.
 local function check_names(rows, areas, categories, tables)
     local known = categories and set_of(categories)
     local known_tables = tables and set_of(tables)

@@ -5,8 +5,9 @@ local M = {}
 M.SEATS_MAX = 1000000
 local NOTES_OF_A_KIND_MAX = 10
 local QUOTE_BYTES_MAX = 60
+local LIST_BYTES_MAX = 160 -- M.list adds no more names after its text has exceeded this length.
 
---- A line of a table. Its list part holds the cells; an empty cell is "".
+--- One line of a CSV file or spreadsheet. The cells are at the integer keys, and an empty cell is "".
 ---@class PlanLine
 ---@field [integer] string
 ---@field number integer the line number in the file, from 1
@@ -19,7 +20,7 @@ local QUOTE_BYTES_MAX = 60
 
 --- Converts a column number to spreadsheet letters, for example 27 to "AA".
 local function column_letters(column)
-    local letter = string.char(65 + (column - 1) % 26)
+    local letter = string.char(65 + (column - 1) % 26) -- 65 is "A".
     return column > 26 and column_letters((column - 1) // 26) .. letter or letter
 end
 
@@ -29,7 +30,7 @@ end
 ---@return string
 function M.where(line, column)
     if type(line) == "string" then return line end
-    if line.item then return ("item %d"):format(line.number) end
+    if line.item then return ("item %d"):format(line.number) end -- The line is an element of a JSON list.
     if line.sheet then
         return ("sheet %s, %s%d"):format(M.quote(line.sheet), column and "cell " .. column_letters(column) or "line ",
             line.number)
@@ -37,11 +38,12 @@ function M.where(line, column)
     return column and ("line %d, column %d"):format(line.number, column) or ("line %d"):format(line.number)
 end
 
---- Puts the user's text in quotes, on one line and shortened.
+--- Returns the user's text in quotes, for a message. Long text is truncated, and control characters become spaces.
 ---@param text string
 ---@return string
 function M.quote(text)
-    if #text > QUOTE_BYTES_MAX then -- The pattern drops a final multibyte character, which may have been cut.
+    if #text > QUOTE_BYTES_MAX then
+        -- Truncating may split a UTF-8 character, so remove the last character if it is not ASCII.
         text = text:sub(1, QUOTE_BYTES_MAX):gsub("[\192-\255][\128-\191]*$", "") .. "..."
     end
     return "'" .. text:gsub("%c+", " ") .. "'"
@@ -53,9 +55,9 @@ end
 function M.list(names)
     local quoted, bytes = {}, 0
     for i, name in ipairs(names) do
-        if bytes > 160 then return ("%s and %d more"):format(table.concat(quoted, ", "), #names - i + 1) end
+        if bytes > LIST_BYTES_MAX then return ("%s and %d more"):format(table.concat(quoted, ", "), #names - i + 1) end
         quoted[i] = M.quote(name)
-        bytes = bytes + #quoted[i] + 2
+        bytes = bytes + #quoted[i] + 2 -- 2 is for the separator ", ".
     end
     return table.concat(quoted, ", ")
 end
@@ -99,6 +101,7 @@ function M.new() return setmetatable({ notes = {}, kinds = {}, keys = {}, seats 
 ---@param column integer|nil
 ---@param format string
 function Report:note(line, column, format, ...)
+    -- Warnings with the same format string are of one kind. `kind.last` is the index of the kind's last stored warning.
     local kind = self.kinds[format] or { count = 0 }
     self.kinds[format], kind.count = kind, kind.count + 1
     if kind.count <= NOTES_OF_A_KIND_MAX then
@@ -116,15 +119,16 @@ function Report:is_new(key)
     return not known
 end
 
---- Adds `seats` to the plan's total, and rejects a plan that is too large. Call it before creating the seats, so that
---- no memory is spent on them.
+--- Adds `seats` to the plan's number of seats, and rejects a plan that is too large. Call it before creating the seats,
+--- so that an oversized plan is rejected before it uses up memory.
 ---@param seats number
 function Report:count(seats)
     if seats > M.SEATS_MAX - self.seats then M.too_big(nil, "the plan has more than %d seats", M.SEATS_MAX) end
     self.seats = self.seats + seats
 end
 
---- Returns the warnings, one sentence each. Call this only once, because it appends the counts of omitted warnings.
+--- Returns the warnings, one sentence each. If some warnings of a kind were omitted, their number is appended to the
+--- last stored warning of that kind. Call this only once, or the number is appended again.
 ---@return string[]
 function Report:finish()
     for _, kind in pairs(self.kinds) do

@@ -35,8 +35,9 @@ local function note_spellings(uses, kind, notes)
         local key = words.fold(use.name):gsub("%.$", ""):gsub("(%a)[%s_%.]+", "%1")
         local other = by_key[key] -- An earlier name that resembles this one.
         by_key[key] = other or use
+        -- Two names that differ by one typo share a variant.
         for _, variant in ipairs(i <= TYPO_NAMES_MAX and variants_of(use.name) or {}) do
-            local near = by_variant[variant] or use
+            local near = by_variant[variant] or use -- The first name that had this variant.
             if near ~= use and (near.rows == 1 or use.rows == 1) then other = other or near end
             by_variant[variant] = near
         end
@@ -44,6 +45,7 @@ local function note_spellings(uses, kind, notes)
             notes:note(use.where, nil, "the name %s contains HTML and was kept as it is", quote(use.name))
         end
         if other then
+            -- Point to the name that fewer rows use, because it is more likely the misspelled one.
             notes:note((other.rows < use.rows and other or use).where, nil,
                 "%s and %s are two %s; if they are the same, spell them alike", quote(other.name), quote(use.name),
                 kind)
@@ -51,8 +53,8 @@ local function note_spellings(uses, kind, notes)
     end
 end
 
---- Returns an empty list, and a function that records in the list that a row uses a name. Each entry of the list has a
---- `name` and its number of `rows`.
+--- Returns an empty list, and a function(name, row) that counts in that list how many rows use each name. Each entry
+--- has the `name`, its number of `rows`, and `where` it was first used.
 local function use_counter()
     local uses, by_name = {}, {}
     return uses, function(name, row)
@@ -61,7 +63,7 @@ local function use_counter()
             use = { name = name, rows = 0, where = row.where }
             uses[#uses + 1], by_name[name] = use, use
         end
-        if use.last ~= row then use.rows, use.last = use.rows + 1, row end
+        if use.last ~= row then use.rows, use.last = use.rows + 1, row end -- Count each row only once.
     end
 end
 
@@ -69,7 +71,8 @@ end
 local function note_row_names(rows, notes)
     local unusual, seen = {}, {}
     for _, row in ipairs(rows) do
-        -- A usual name is a number, or has at most two characters and no punctuation. Invalid UTF-8 is unusual.
+        -- A usual name is a number, or has at most two characters and no punctuation. Invalid UTF-8 counts as 3
+        -- characters, which makes it unusual.
         local is_usual = row.name:find "^%d+$" or (utf8.len(row.name) or 3) <= 2 and not row.name:find "%p"
         if not is_usual then unusual[#unusual + 1] = row end
         local key = row.section .. "\0" .. row.name:lower()
@@ -124,6 +127,7 @@ end
 ---@param plan Plan its seats have labels
 ---@param notes PlanReport
 function M.drop_bad_aliases(plan, notes)
+    -- `uses` counts the seats that have each alias. `owners` maps each label to its seat or area.
     local uses, owners = {}, {}
     local function each_seat(f)
         for _, row in ipairs(plan.rows) do

@@ -17,6 +17,7 @@ local M = {}
 ---@field exempt? string[]
 ---@field group? fun(tx: Tx, event: Event, customer: string): integer|nil
 
+-- The defaults of the settings `claim`, `window` and `party`.
 local DEFAULT_CLAIM_MS, DEFAULT_WINDOW_MS, DEFAULT_PARTY = 2 * 60000, 15 * 60000, 2
 local KINDS = { opens = "moment", rate = "count", active = "count", claim = "duration", window = "duration",
     party = "number", group = "function" }
@@ -25,20 +26,22 @@ for name, kind in pairs(KINDS) do KINDS_WITH_FUNCTION[name] = name == "opens" an
 local RATE_MAX = 1000000
 
 --- Wraps the policy's function `opens`, so that it returns milliseconds since 1970 or nil. The original function may
---- return a time in any form that rules accept.
-local function opens_from(choose)
+--- return an absolute time or an offset from the event's start, such as "-30d". If it returns an invalid time, the
+--- wrapper rejects the request.
+local function opens_from(policy_opens)
     return function(event)
-        local value = choose(event)
+        local value = policy_opens(event)
         if not value then return nil end
-        local moment = common.moment(value)
-        if moment then return moment(event) end
+        local time_for_event = common.moment(value)
+        if time_for_event then return time_for_event(event) end
         policy.deny { code = "CONFLICT",
             message = ("the waiting room of event %s opens at '%s', which is not a time"):format(event.id, value),
             hint = 'use a time such as "2027-05-01 10:00 Europe/Berlin"' }
     end
 end
 
---- Validates the value of a key `waiting_room`. Raises an error if it is invalid.
+--- Validates a policy's `waiting_room` setting, and returns it with the defaults filled in. Raises an error if it is
+--- invalid.
 ---@param spec WaitingRoomSpec
 ---@return RoomSettings
 function M.read(spec)
@@ -53,17 +56,20 @@ function M.read(spec)
     return out
 end
 
---- Implements the waiting room's rule, which allows a request only if the customer has a valid pass for the event.
+--- Implements the waiting room's rule: a customer needs an unexpired pass for the event, which the room issues when it
+--- is the customer's turn. No pass is needed by cashiers and managers, for an event without an opening time, or in the
+--- two cases explained below.
 local function check_pass(settings, tx, ask)
     local event, customer = ask.event, ask.customer
-    -- A buyer who only changes answers or ticket types needs no pass, and can still pay after the pass has expired.
+    -- A change to an order needs no pass if it adds no seats. A buyer whose pass has expired can therefore still change
+    -- answers or ticket types, and then pay.
     if ask.verb == "reseat" and common.heads(ask.gains, event) <= 0 then return true end
     -- An offer from the waiting list needs no pass, because the customer needed one to get on that list.
     if ask.waiting and ask.verb ~= "wait" then return true end
     if ask.user.staff_role == "cashier" or ask.user.staff_role == "manager" then return true end
     local room = data.find(tx, event.id)
     local visitor = room and data.visitor(tx, data.visitor_key(event.id, room, customer))
-    local until_ms = visitor and visitor.until_ms
+    local until_ms = visitor and visitor.until_ms -- When the pass expires, or nil if none was issued.
     if until_ms and until_ms > tx.now or not settings.opens(event) then return true end
     if until_ms then return nil, { message = "the time for buying is over", hint = "join again" } end
     return nil, { message = visitor and "it is not your turn yet" or "buyers queue for this event",
@@ -72,7 +78,7 @@ end
 
 --- Implements the `booked` hook, which removes the customer from the active buyers of each of the order's events.
 local function on_booked(tx, order)
-    local previous
+    local previous -- The previous seat's event, to avoid repeating the call for each seat of an event.
     for _, place in ipairs(order.seats) do
         if place.event ~= previous then flow.finish(tx, place.event, order.customer) end
         previous = place.event

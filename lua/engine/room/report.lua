@@ -1,4 +1,5 @@
---- Builds the public documents of a waiting room: its status, and the list of its draw.
+--- Builds the public responses about a waiting room: its status, and the list of the visitors in its draw. The draw is
+--- the lottery that puts the visitors in order when the room opens.
 local data = require "engine.room.data"
 local draw = require "engine.room.draw"
 local event_prices = require "engine.event_prices"
@@ -9,7 +10,8 @@ local M = {}
 
 local POLL_MS, PAGE = 20000, 1000
 
---- Returns the field `status` of the response of `waiting-room`. `joined` is the number of visitors who have joined.
+--- Returns the field `status` for the response of the `waiting-room` command. `opens` is the opening time, and `joined`
+--- is the number of visitors who have joined. The status "drawing" means that the visitors have no queue positions yet.
 local function status_of(tx, event, room, opens, joined)
     if not room.draw and tx.now < opens then return "before" end
     if not flow.is_drawn(room) and joined > 0 then return "drawing" end
@@ -20,13 +22,16 @@ local function status_of(tx, event, room, opens, joined)
     return free == 0 and "all_held" or "open"
 end
 
---- Returns the room's draw, or nil if its list is not fixed yet.
+--- Returns the description of the room's draw, which is the lottery for queue positions. Returns nil if the list of
+--- participants is not final yet.
 local function draw_of(room)
+    -- Mark `groups` as a list, so that it is encoded as a JSON array even if it is empty.
     if room.draw then room.draw.groups = json.list(room.draw.groups) end
     return room.draw
 end
 
---- Returns the response of `waiting-room`.
+--- Returns the response of the `waiting-room` command: the room's status and settings, and the event's availability and
+--- prices.
 ---@param tx Tx
 ---@param event Event
 ---@return table
@@ -45,7 +50,8 @@ function M.status(tx, event)
         prices = event_prices.tickets(tx, event), poll_ms = POLL_MS }
 end
 
---- Returns whether the cluster has signed a token for this event.
+--- Returns whether `token` is a genuine waiting room token for this event. It signs the token's contents again, and
+--- compares the result with `token`.
 local function is_signed(tx, event, token)
     local receipt, commitment = draw.read_token(token)
     if not receipt then return false end
@@ -53,13 +59,14 @@ local function is_signed(tx, event, token)
     return require("usher.crypto").equal(draw.normalize_token(token), issued)
 end
 
---- Returns the response of `draw`, which has one page of the list. Before the opening, it lists the entries so far.
+--- Returns the response of the `draw` command, which has one page of the visitors in the lottery for queue positions.
+--- Before the room opens, it lists the visitors who have joined so far.
 ---@param tx Tx
 ---@param req { event: Event, after?: integer, token?: string }
 ---@return table
 function M.list(tx, req)
     local id, after = req.event.id, req.after or 0
-    visit.settings(tx, req.event)
+    visit.settings(tx, req.event) -- Rejects the request if the event has no waiting room.
     if after < 0 then deny { code = "BADARG", message = "--after must not be negative" } end
     local room = data.load(tx, id)
     local list = data.list(tx, id, room)
