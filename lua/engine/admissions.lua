@@ -1,8 +1,8 @@
 --- Tracks check-ins, so that each ticket is admitted only once, at any door and through any node.
 ---
 --- Check-ins are stored in the order's field `check_ins`, with one entry for each seat or standing area (see M.key).
---- Splitting an order copies its check-ins. A check-in follows its ticket: if A1 was admitted and then moves to B1, B1
---- counts as admitted. Check-ins for places that the order no longer has are ignored.
+--- A check-in follows its ticket, also into a new order when the order is split. If the ticket for A1 was admitted and
+--- then moves to B1, B1 counts as admitted. Check-ins for seats or areas that the order no longer has are ignored.
 local M = {}
 
 --- Returns the key under which the check-in for a seat or standing area is stored. A standing area has one key for each
@@ -25,14 +25,16 @@ function M.read(tx, order)
     for _, place in ipairs(order.seats) do
         local row = stored[M.key(place)]
         if row then
-            local count = math.min(row.count or 1, place.count) -- No more than the order still has tickets there.
+            -- Cap the count, because the order may have given up standing tickets since the check-in.
+            local count = math.min(row.count or 1, place.count)
             out[M.key(place)] = { at = row.at, door = row.door, count = count }
         end
     end
     return out
 end
 
---- Stores the order's check-ins, omitting those with a count of 0.
+--- Stores `admitted` as the order's check-ins. Entries with a count of 0 are not stored, and are removed from
+--- `admitted`.
 ---@param admitted table<string, table>
 function M.write(tx, order, admitted)
     local rows = {}
@@ -65,48 +67,48 @@ function M.places_of(seats, key)
     return 0
 end
 
---- Transfers an order's check-ins to its new places after a move.
----@param before table<string, table> The result of M.read before the move.
----@param seats Place[] The order's places before the move.
+--- Updates an order's check-ins after its tickets have moved to other seats or standing areas.
+---@param check_ins table<string, table> The result of M.read before the move. This table is modified.
+---@param old_places Place[] The order's places before the move.
 ---@param from table[] The places that the order gave up.
 ---@param to table[] The new place for each element of `from`.
-function M.follow(tx, order, before, seats, from, to)
+function M.follow(tx, order, check_ins, old_places, from, to)
     local moved, tickets_left = {}, {}
-    for i, place in ipairs(from) do -- First subtract the admitted tickets that leave their old places.
+    for i, place in ipairs(from) do -- Subtract the moving check-ins from their old seats or areas.
         local key = M.key(place)
-        local check_in = before[key]
+        local check_in = check_ins[key]
         if check_in then
-            local tickets = tickets_left[key] or M.places_of(seats, key)
-            local stays, goes = divide(check_in, tickets, place.count)
-            check_in.count, tickets_left[key] = stays, tickets - place.count
-            moved[#moved + 1] = { key = M.key(to[i]), at = check_in.at, door = check_in.door, count = goes }
+            local tickets = tickets_left[key] or M.places_of(old_places, key)
+            local staying, leaving = divide(check_in, tickets, place.count)
+            check_in.count, tickets_left[key] = staying, tickets - place.count
+            moved[#moved + 1] = { key = M.key(to[i]), at = check_in.at, door = check_in.door, count = leaving }
         end
     end
-    for _, check_in in ipairs(moved) do -- Then add them to their new places.
-        local existing = before[check_in.key]
+    for _, check_in in ipairs(moved) do -- Add the moved check-ins to their new seats or areas.
+        local existing = check_ins[check_in.key]
         check_in.count = check_in.count + (existing and existing.count or 0)
-        before[check_in.key] = { at = check_in.at, door = check_in.door, count = check_in.count }
+        check_ins[check_in.key] = { at = check_in.at, door = check_in.door, count = check_in.count }
     end
-    M.write(tx, order, before)
+    M.write(tx, order, check_ins)
 end
 
 --- Divides the check-ins between an order and the new order that was split from it.
----@param before table<string, table> The result of M.read before the split.
----@param seats Place[] The order's places before the split.
-function M.split(tx, order, new, before, seats)
-    local stay, go = {}, {}
-    for _, place in ipairs(new.seats) do
+---@param old_check_ins table<string, table> The result of M.read before the split.
+---@param old_places Place[] The order's places before the split.
+function M.split(tx, order, new_order, old_check_ins, old_places)
+    local kept, moved = {}, {}
+    for _, place in ipairs(new_order.seats) do
         local key = M.key(place)
-        local check_in = before[key]
+        local check_in = old_check_ins[key]
         if check_in then
-            local stays, goes = divide(check_in, M.places_of(seats, key), place.count)
-            stay[key] = { at = check_in.at, door = check_in.door, count = stays }
-            go[key] = { at = check_in.at, door = check_in.door, count = goes }
+            local kept_count, moved_count = divide(check_in, M.places_of(old_places, key), place.count)
+            kept[key] = { at = check_in.at, door = check_in.door, count = kept_count }
+            moved[key] = { at = check_in.at, door = check_in.door, count = moved_count }
         end
     end
-    for key, check_in in pairs(before) do stay[key] = stay[key] or check_in end
-    M.write(tx, order, stay)
-    M.write(tx, new, go)
+    for key, check_in in pairs(old_check_ins) do kept[key] = kept[key] or check_in end
+    M.write(tx, order, kept)
+    M.write(tx, new_order, moved)
 end
 
 return M

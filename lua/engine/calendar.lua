@@ -10,8 +10,9 @@ local M = {}
 function M.days(year, month, day)
     year, month = year + (month - 1) // 12, (month - 1) % 12 + 1
     if month <= 2 then year = year - 1 end -- Years start in March here, so that a leap day is a year's last day.
-    local era = year // 400
+    local era = year // 400 -- The calendar repeats every 400 years.
     local year_of_era = year - era * 400
+    -- From March on, every five months have 153 days. So (153 * m + 2) // 5 days precede month m, where March is 0.
     local day_of_year = (153 * (month + (month > 2 and -3 or 9)) + 2) // 5 + day - 1
     -- An era of 400 years has 146097 days, and 1970-01-01 is 719468 days after 0000-03-01.
     return era * 146097 + year_of_era * 365 + year_of_era // 4 - year_of_era // 100 + day_of_year - 719468
@@ -26,11 +27,13 @@ function M.date(days)
     days = days + 719468 -- Count from 0000-03-01, so that a leap day is the last day of its year.
     local era = days // 146097 -- An era is 400 years.
     local day_of_era = days - era * 146097
+    -- Subtract the leap days, so that every year has 365 days. There is one every 4 years (1460 days), except every
+    -- 100 years (36524 days). The era's last day (number 146096) is a leap day too.
     local year_of_era = (day_of_era - day_of_era // 1460 + day_of_era // 36524 - day_of_era // 146096) // 365
     local day_of_year = day_of_era - (365 * year_of_era + year_of_era // 4 - year_of_era // 100)
-    local month = (5 * day_of_year + 2) // 153
+    local month = (5 * day_of_year + 2) // 153 -- March is 0. From March on, every five months have 153 days.
     local day = day_of_year - (153 * month + 2) // 5 + 1
-    month = month < 10 and month + 3 or month - 9 -- Convert from 0 for March to 1 for January.
+    month = month < 10 and month + 3 or month - 9 -- Renumber the months from March = 0 to the usual January = 1.
     return year_of_era + era * 400 + (month <= 2 and 1 or 0), month, day
 end
 

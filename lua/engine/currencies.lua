@@ -1,5 +1,6 @@
 --- The ISO 4217 exponent (the number of decimal places) of every currency that does not have two. This is the only such
---- table in Usher: src/net/page/page_files.cmake generates the pages' copy from the entries of the form `JPY = 0`.
+--- table in Usher's source. src/net/page/page_files.cmake generates the table for the web pages from this file, so
+--- every entry must have the form `JPY = 0`.
 ---@type table<string, integer>
 return {
     BIF = 0, CLP = 0, DJF = 0, GNF = 0, ISK = 0, JPY = 0, KMF = 0, KRW = 0, PYG = 0, RWF = 0, UGX = 0, UYI = 0,

@@ -1,7 +1,8 @@
 --- Suggests the known name that is closest to a misspelled one, for "did you mean" hints.
 local M = {}
 
--- Returns whether `word` is an abbreviation of `name`, as "msg" is of "message".
+-- Returns whether `word` is an abbreviation of `name`, as "msg" is of "message". It must have at least three
+-- letters and the same first letter as `name`, and all its letters must occur in `name` in the same order.
 local function abbreviates(word, name)
     if #word < 3 or word:byte() ~= name:byte() then return false end
     local at = 0
@@ -12,7 +13,7 @@ local function abbreviates(word, name)
     return true
 end
 
---- Returns the string keys of `names` whose values are true, in sorted order.
+--- Returns the string keys of `names` in sorted order, omitting those whose value is false.
 local function sorted(names)
     local out = {}
     for name, shown in pairs(names) do
@@ -22,19 +23,20 @@ local function sorted(names)
     return out
 end
 
---- Returns the name that is most similar to `word`, or nil if none is close.
+--- Returns the name with the smallest edit distance from `word`. If no name is close, returns the first name that
+--- `word` abbreviates, or nil.
 ---@param word string
 ---@param names table<string, any> a set; names whose value is false are not offered
 ---@return string|nil
 function M.nearest(word, names)
     local best, abbreviated
-    local least = #word // 3 + 2 -- A name is close if its edit distance is below this.
+    local distance_to_beat = #word // 3 + 2 -- Allow one edit, plus one more for every three letters.
     if #word > 63 then return nil end -- The cost of a comparison grows with the length of both words.
-    -- The module is loaded only here, so that plain Lua needs the C library only when there is a suggestion to make.
+    -- engine.codecs is written in C. Load it late, so that a plain Lua interpreter can load this file without it.
     local distance = require("engine.codecs").distance
     for _, name in ipairs(sorted(names)) do
         local d = distance(word, name)
-        if d < least then best, least = name, d end
+        if d < distance_to_beat then best, distance_to_beat = name, d end
         if abbreviates(word, name) then abbreviated = abbreviated or name end
     end
     return best or abbreviated

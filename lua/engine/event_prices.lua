@@ -6,15 +6,18 @@ local price_lists = require "engine.price_lists"
 local M = {}
 
 --- Prices an order of one ticket of the type `kind`. Returns three values: the order's total, the ticket's price and
---- the order's charges. Returns nothing if the policy does not sell that ticket type.
+--- the order's charges. Returns nothing if the policy does not sell that ticket type. `place` is a seat or a standing
+--- area.
 local function quote(tx, place, kind)
+    -- This reserves nothing. With `rules = false` and `price = true`, tx:judge skips the rules and computes the price.
     local granted, total, price, list = tx:judge { verb = "take", customer = "guest", price = true, rules = false,
         seats = { { [place.seat and "seat" or "area"] = place, type = kind } } }
     if granted then return total, price, list end
 end
 
---- Returns the ticket types of an event as a list of `{ type =, name =, staff_only = }`. They come from the policy's
---- `types`, or else from the event's price list, or else from the types that the policy's price function supports.
+--- Returns the ticket types of an event. Each is a table with `type`, and optionally `name` and `staff_only`. They come
+--- from the first of these that exists: the policy's `types`, the event's price list, and the types that the policy's
+--- price function supports.
 local function types_of(tx, event, settings)
     local list = not settings.types and price_lists.of_event(tx, event)
     if list then return list.types end
@@ -23,7 +26,8 @@ local function types_of(tx, event, settings)
     return out
 end
 
---- Describes one ticket in the form of the response type TicketPrice.
+--- Describes one ticket in the form of the response type TicketPrice. In the result, `all_in` is the price with all
+--- charges, and `per_order` is the part of `all_in` that is paid only once per order.
 ---@param tx Tx
 ---@param category string
 ---@param kind { type?: string, name?: string, staff_only?: true } The ticket type, which is empty for the standard one.
@@ -69,10 +73,11 @@ end
 ---@param event Event
 ---@return Charge[]
 function M.charges(tx, event)
-    local out, list = json.list {}, tx:settings(event).charges
+    local out, list = json.list {}, tx:settings(event).charges -- The setting is a list, a function or nil.
     if type(list) == "function" then
         for _, place in ipairs(event:samples()) do
-            list = select(3, quote(tx, place)) -- The charges, or nil if this category is not for sale.
+            -- The third result of `quote` is the list of charges, or nil if this category is not for sale.
+            list = select(3, quote(tx, place))
             if list then break end
         end
     end

@@ -61,9 +61,10 @@ local function check_events(tx, req, command, order)
     end
     if command.guest.books and order and order.status == "expired" then return check_places(order.seats) end
     if not command.guest.reserves then return end
-    -- Parsed events and seats are userdata. The command `best` also accepts a comma-separated list of event IDs.
+    -- `req.event` and `req.seats` are real events and seats only if they have been parsed into userdata.
     if type(req.event) == "userdata" then sale_dates.check_guest(tx, req.event) end
     if type(req.seats) == "table" and type(req.seats[1]) == "userdata" then check_places(req.seats) end
+    -- The command `best` also accepts a comma-separated list of event IDs.
     for id in (command.name == "best" and req.events or ""):gmatch "[^,]+" do
         local event = tx:event(id)
         if event then sale_dates.check_guest(tx, event) end
@@ -75,21 +76,21 @@ end
 ---@param req table
 ---@param command table The command's definition, which has `guest`.
 ---@param customer string The guest's customer ID, or "" if it is unknown.
----@param share? string The guest's network and how many unpaid seats it may have, encoded as text for
---- engine/guest_share.lua. It is nil unless the profile sets `web.guests`.
+---@param share? string The guest's IP address prefix and the limit on unpaid seats for that prefix, encoded as text for
+--- engine/guest_share.lua. It is nil unless the setting `web.guests` is configured.
 function M.run(tx, req, command, customer, share)
     local declaration = command.guest
     local order = argument(req, declaration.order)
     if order then check_order(declaration, order, customer) end
     check_events(tx, req, command, order)
-    -- Required questions must be answered when the guest books the hold or sends contact details. Sending contact
-    -- details counts because, with an external checkout, it is the guest's last request before paying.
-    local completes = order and order.status == "held" and (declaration.books or declaration.contact)
-    -- To enforce the network's seat limit, compare the guest's orders before and after the command.
-    local before = share and guest_share.before(tx, req, command, customer, share) -- For the limit per IP address.
+    -- The required checkout questions must be answered by the end of the guest's last request for a hold. That request
+    -- books the hold or, if the guest pays on an external checkout page, sends the contact details.
+    local needs_answers = order and order.status == "held" and (declaration.books or declaration.contact)
+    -- To enforce the limit on unpaid seats per IP address, compare the guest's orders before and after the command.
+    local before = share and guest_share.before(tx, req, command, customer, share)
     local response, message, code = command.run(tx, req) -- `message` is nil on success.
     if before and message == nil then guest_share.enforce(tx, req, command, before, response) end
-    if completes and message == nil then answers.require_all(tx, order) end
+    if needs_answers and message == nil then answers.require_all(tx, order) end
     return response, message, code
 end
 
@@ -109,7 +110,8 @@ local function choices_for(definition, event, order)
     return seats
 end
 
--- Returns the shop's form field for a command's argument, in the same format as a checkout question.
+-- Returns the description of the input field that the shop shows for a command's argument. It has the same format as
+-- a question in the checkout form. If the argument has a fixed set of values, the field's type is "choice".
 local function field_for(definition, label, event, order)
     local field = { name = definition.name, type = FIELD_TYPES[definition.type] or "text",
         label = label or definition.name:gsub("[_-]", " "):gsub("^%l", string.upper), -- "new-seat" gives "New seat".
@@ -124,8 +126,9 @@ local function field_for(definition, label, event, order)
     return field
 end
 
--- Returns the form with which a guest runs one command in the shop. Two of the command's arguments get fixed values:
--- the one that names the order, and the first that names an event. Its other allowed arguments become input fields.
+-- Returns the form with which a guest runs one command in the shop. The arguments that a guest may pass become input
+-- fields, with two exceptions. The order argument is fixed to `order`. The first event argument is fixed to `event`,
+-- unless the form's `details` function offers choices for that argument.
 local function form_for(tx, declaration, definition, event, order)
     local form, allowed = declaration.form, {}
     local details = form.details and form.details(tx, event, order) or {}

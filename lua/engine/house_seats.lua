@@ -10,7 +10,9 @@ local PREFIX = "\1house/" -- src/policy/engine/tick.c looks for this prefix.
 local RUN_PREFIX = "\1house-run/"
 local REASON = "house seat"
 local KEYS_PER_PAGE = 500
-local EVENTS_PER_TICK = 16 -- Few events are handled at a time, because freed seats may cause waiting-list offers.
+-- One call of M.release_due releases the seats of at most this many events. The number is small, because each release
+-- may cause further work: offering the seats to customers on the waiting list.
+local EVENTS_PER_TICK = 16
 local USED_MAX = 50 -- M.release_due stops once it has used this percentage of the transaction's budget.
 
 local function is_house_seat(seat) return seat ~= nil and seat.status == "blocked" and seat.reason == REASON end
@@ -113,30 +115,32 @@ function M.release(tx, event, is_chosen)
     return #chosen
 end
 
---- Puts one event's withheld seats (house seats) on sale if their release time has come. `key` is the event's entry in
---- the key-value data. Returns true if any seats were due.
+--- Puts one event's withheld seats (house seats) on sale if their release time has come. `key` is the key under which
+--- the event's house seats are stored. Returns true if any seats were due.
 local function release_key(tx, key)
     local event = tx:event(key:sub(#PREFIX + 1))
     if not event then return tx:set(key, nil) end -- The event has been removed.
     local left_ms = (event.starts_at or math.maxinteger) - tx.now -- The time until the event starts.
-    for _, before_ms in pairs(tx:get(key)) do -- Each seat goes on sale `before_ms` before the start.
+    for _, before_ms in pairs(tx:get(key)) do -- `before_ms` is how long before the start a seat goes on sale.
         if before_ms >= left_ms then
-            M.release(tx, event, function(_, own_ms) return own_ms >= left_ms end)
+            -- At least one seat is due, so release all seats that are due.
+            M.release(tx, event, function(_, seat_before_ms) return seat_before_ms >= left_ms end)
             return true
         end
     end
 end
 
 --- Puts on sale the house seats (seats blocked until shortly before their event) whose release time has come. The
---- leader calls this once a minute.
+--- leader calls this once a minute. A call stops after releasing seats at EVENTS_PER_TICK events, or when USED_MAX
+--- percent of its execution budget is used.
 ---@param tx Tx
 function M.release_due(tx)
-    local released, keys = 0, {} -- `released` counts events. The last of `keys` is the cursor for the next page.
+    local events_released, keys = 0, {}
     repeat
-        keys = tx:keys(PREFIX, keys[#keys], KEYS_PER_PAGE)
+        keys = tx:keys(PREFIX, keys[#keys], KEYS_PER_PAGE) -- Continue after the last key of the previous page.
         for _, key in ipairs(keys) do
-            if release_key(tx, key) then released = released + 1 end
-            if released == EVENTS_PER_TICK or tx:used() >= USED_MAX then return end
+            if release_key(tx, key) then events_released = events_released + 1 end
+            if events_released == EVENTS_PER_TICK or tx:used() >= USED_MAX then return end
         end
     until #keys < KEYS_PER_PAGE
 end

@@ -62,20 +62,22 @@ function M.check_deadline(tx, until_ms)
     end
 end
 
---- The module engine.productions. Commands use this field instead of `require`, so that a policy's copy of a command
---- also loads on older nodes that lack the module. The field is nil on those nodes.
+--- The module engine.productions. Commands use this field instead of `require`, because a user may copy a command's
+--- source into a policy that also runs on older nodes. Those nodes lack the module, so `require` would fail there,
+--- whereas this field is just nil.
 M.productions = require "engine.productions"
 
---- The option `--email` of `forget`. It is defined here, not in the command's file, because a policy may copy that file
---- and run on an older Usher version. There M.FORGET_EMAIL is nil, so the command lacks the option.
+--- The option `--email` of the command `forget`. It is defined here because a user may copy the command's source into a
+--- policy that also runs on older nodes. On those nodes M.FORGET_EMAIL is nil, so the copy simply lacks the option.
 M.FORGET_EMAIL = { "email", "string", meta = "ADDRESS", runs = "usher:forget-email",
     help = "erase the person who has this email address" }
 
---- The option --override, for a command whose function is wrapped with `wrap` of engine/overrides.lua.
+--- The option `--override`. A command that lists this option must also pass its function to `wrap` in
+--- engine/overrides.lua, which implements the option.
 M.OVERRIDE = { "override", "string", meta = "REASON",
     help = "for a manager: skip the rules that reject the request, and record this reason" }
 
---- Returns the usual response for an order, with the additional fields in `extra`, such as `already`.
+--- Returns the standard response that describes an order, extended by the fields of `extra`.
 ---@param order Order
 ---@param extra table
 ---@return table
@@ -92,7 +94,7 @@ function M.with(tx, order, extra)
     return out
 end
 
---- Returns the text for use in a response, or JSON null if it is empty.
+--- Returns `text`, or JSON null if `text` is nil or empty.
 ---@param text string
 function M.or_null(tx, text) return text ~= "" and text or tx:raw("null") end
 
@@ -102,13 +104,14 @@ function M.or_null(tx, text) return text ~= "" and text or tx:raw("null") end
 ---@param changes string The changes, as JSON text.
 ---@return string
 function M.merge_text(text, changes)
-    local object, new = text and json.decode(text) or {}, json.decode(changes)
-    local given = require("engine.cjson").decode(changes) -- Unlike json, cjson keeps null members.
-    if next(given) == nil then
+    local object, new_values = text and json.decode(text) or {}, json.decode(changes)
+    -- json.decode drops null members. Decode again with cjson, which keeps them, to get all of the keys.
+    local with_nulls = require("engine.cjson").decode(changes)
+    if next(with_nulls) == nil then
         deny { code = "BADARG", message = "--merge is empty", hint = "name the members to change" }
     end
     if type(object) ~= "table" then object = {} end
-    for key in pairs(given) do object[key] = new[key] end -- For a null member, new[key] is nil.
+    for key in pairs(with_nulls) do object[key] = new_values[key] end -- For a null member, this assigns nil.
     return next(object) == nil and "{}" or json.encode(object)
 end
 
@@ -150,7 +153,7 @@ function M.without(order, given)
     for _, want in ipairs(given) do
         local unmatched = want.count
         for i, place in ipairs(places) do
-            -- A place that is given without a ticket type matches any type.
+            -- If `want` has no ticket type, it matches tickets of any type for the same seat or standing area.
             local same = key_of(place) == key_of(want)
                 or (want.type == nil and place.event == want.event and place.label == want.label)
             if same and unmatched > 0 and left[i] > 0 then
@@ -172,6 +175,7 @@ function M.without(order, given)
 end
 
 --- Formats seats and standing areas as command arguments, such as "A1 A2 FLOOR*3". Only the first 12 are listed.
+--- An entry that belongs to a different event than the first entry gets the prefix "EVENT:".
 ---@param places Place[]
 ---@return string
 function M.words(places)
@@ -187,7 +191,8 @@ function M.words(places)
     return table.concat(out, " ")
 end
 
---- Parses a party's size and ticket types. For example, `2 1=child` is two places without a type and one child ticket.
+--- Parses a party's size and ticket types. For example, a `count` of 2 and the `words` { "1=child" } mean three
+--- tickets: two without a type and one child ticket.
 ---@param count integer The number of places without a ticket type.
 ---@param words string[]|nil The arguments of the form N=TYPE.
 ---@return integer count The total number of places.
@@ -195,7 +200,7 @@ end
 function M.party(count, words)
     if not words or #words == 0 then return count, nil end
     local types = {}
-    for i = 1, math.min(count, M.LIST_MAX) do types[i] = "" end
+    for i = 1, math.min(count, M.LIST_MAX) do types[i] = "" end -- The cap keeps a huge count from filling memory.
     for _, word in ipairs(words) do
         local n, kind = word:match("^(%d+)=(.+)$")
         n = math.tointeger(tonumber(n))
@@ -210,7 +215,8 @@ function M.party(count, words)
 end
 
 --- Pairs each seat with one of a party's ticket types, in the form that tx:take accepts. The type "" means no type.
---- If the seats are at several events, they must be grouped by event, because the list of types repeats for each event.
+--- If there are more seats than types, the types are used again from the start. This suits a party with seats at
+--- several events, provided that `seats` lists one event after another.
 ---@param seats Seat[]
 ---@param types string[]|nil
 ---@return table[]
@@ -247,18 +253,18 @@ end
 ---@param types? string[] The ticket type of each place.
 ---@return table[][]
 function M.areas_for(event, category, count, types)
-    local free, beyond = {}, {}
+    local choices, overbooked = {}, {}
     for _, area in ipairs(event:areas()) do
         if not category or area.category == category then
             if area.free >= count then
-                free[#free + 1] = area_places(area, count, types)
+                choices[#choices + 1] = area_places(area, count, types)
             elseif area.overbook then
-                beyond[#beyond + 1] = area_places(area, count, types)
+                overbooked[#overbooked + 1] = area_places(area, count, types)
             end
         end
     end
-    for _, seats in ipairs(beyond) do free[#free + 1] = seats end
-    return free
+    for _, seats in ipairs(overbooked) do choices[#choices + 1] = seats end
+    return choices
 end
 
 --- Tries to create an order with each list of seats in `choices`, and returns the first order that succeeds.
@@ -297,14 +303,14 @@ end
 function M.drop_keys(tx, prefix)
     local keys
     repeat
-        if tx:used() >= 50 then return false end
+        if tx:used() >= 50 then return false end -- tx:used() is a percentage.
         keys = tx:keys(prefix, nil, PAGE)
         for _, key in ipairs(keys) do tx:set(key, nil) end
     until #keys < PAGE
     return true
 end
 
---- Marks `list` as a JSON list. If `more` rows exist, appends a row with the command that fetches the next page.
+--- Marks `list` as a JSON list. If `more` is true, appends a row with the command that fetches the next page.
 ---@param list table At most LIST_MAX rows.
 ---@param more boolean
 ---@param command? string|false The command line for the next page.
@@ -315,7 +321,8 @@ function M.list(list, more, command)
     return list
 end
 
---- Returns the text of the option `name` unchanged. Rejects the request if it is given but is not a JSON object.
+--- Returns `text`, the value of the option called `name`. Rejects the request unless `text` is nil or starts like a
+--- JSON object.
 ---@param text string|nil
 ---@param name string
 ---@return any text

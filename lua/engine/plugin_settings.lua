@@ -20,6 +20,9 @@ local BOOLEANS = { ["true"] = true, yes = true, on = true, ["false"] = false, no
 local function unchanged(text) return text end
 local function is_text(value) return type(value) == "string" and utf8.len(value) ~= nil end
 
+-- The indexes within an entry of TYPES.
+local DESCRIPTION <const>, PARSE <const>, IS_VALID <const> = 1, 2, 3
+
 --- For each type of setting: its description in error messages, a function that parses text, and a function that
 --- validates a value.
 local TYPES = {
@@ -51,7 +54,7 @@ function M.fault(field, value)
     if field.choices then
         return not contains(field.choices, value) and "must be one of " .. table.concat(field.choices, ", ") or nil
     end
-    local description, is_valid = TYPES[field.type][1], TYPES[field.type][3]
+    local description, is_valid = TYPES[field.type][DESCRIPTION], TYPES[field.type][IS_VALID]
     if not is_valid(value) then return "must be " .. description end
     if field.min and value < field.min then return "must be at least " .. field.min end
     if field.max and value > field.max then return "must be at most " .. field.max end
@@ -60,7 +63,8 @@ end
 
 local KEYS = { [1] = true, help = "string", default = true, optional = "boolean", min = "number", max = "number" }
 
---- Validates one entry of `settings`, and returns it as an entry of the schema.
+--- Validates the definition (`spec`) of the plugin setting called `name`, and returns its normalized form for the
+--- schema. Raises an error if the definition is invalid. A plain string is short for `{ TYPE }`.
 local function read_field(name, spec)
     local function fail(text, ...) error(("settings.%s: "):format(tostring(name)) .. text:format(...), 0) end
     if type(name) ~= "string" or not name:find "^%a[%w_]*$" then fail "a name has letters, digits and underscores" end
@@ -89,7 +93,8 @@ local function read_field(name, spec)
     return field
 end
 
---- Validates a plugin's `settings` and returns their schema, sorted by name. Raises an error if they are invalid.
+--- Validates the definitions of a plugin's settings, and raises an error if one is invalid. Returns the schema, which
+--- is the list of normalized definitions, sorted by name.
 ---@param specs table<string, PluginSetting|string>
 ---@return table[] schema
 function M.schema(specs)
@@ -122,7 +127,7 @@ function M.assign(schema, assignment, values)
     if not field then return nil, unknown end
     local value = text
     if not field.choices then
-        local parse = TYPES[field.type][2]
+        local parse = TYPES[field.type][PARSE]
         value = parse(text)
     end
     local fault = M.fault(field, value)
@@ -149,7 +154,7 @@ function M.resolve(schema, values)
         end
         if fault then return nil, ("the setting '%s' %s"):format(field.name, fault), field.name end
         local duration_ms = value and field.type == "duration" and policy.duration(value)
-        out[field.name] = duration_ms or value
+        out[field.name] = duration_ms or value -- Values of all other types are unchanged.
     end
     return out
 end

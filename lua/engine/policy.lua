@@ -44,7 +44,7 @@ local UNITS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
 
 --- Converts a number of seconds, or text such as "90", "15m" or "2h", to milliseconds.
 ---@param value integer|string
----@return integer|nil ms Nil if the value is not a duration.
+---@return integer|nil ms Nil if the value is not a duration. Text without a unit is read as seconds.
 function M.duration(value)
     if math.type(value) == "integer" then return value >= 0 and value * 1000 or nil end
     if type(value) ~= "string" then return nil end
@@ -143,8 +143,9 @@ for code in ([[BADARG NOTFOUND TAKEN LIMIT DENIED EXPIRED CONFLICT NOQUORUM NOTR
     CODES[code] = true
 end
 
--- The keys that a rejection may have. `rule` and `policy` occur when a caught rejection is raised again. `singles` is
--- used by the built-in rules.
+-- The keys that a rejection may have. Those marked false are allowed too, but error messages do not suggest them.
+-- `rule` and `policy` occur when a caught rejection is raised again. A built-in rule sets `singles`, an option for the
+-- search for alternative seats.
 local DENIAL = { code = true, message = true, hint = true, otherwise = true, seat = true, alternative = true,
     rule = false, policy = false, singles = false }
 
@@ -212,7 +213,7 @@ local VERBS = { take = true, reseat = true, confirm = true, extend = true, wait 
 ---@return Rule
 function M.rule(spec)
     if type(spec) == "function" then spec = { check = spec } end
-    -- The argument 2 in these calls is the stack level, so that errors point at the line that defines the rule.
+    -- The number 2 in the calls below is a stack level. It makes errors point at the line that defines the rule.
     if type(spec) ~= "table" then error("rule: a table or a function is expected", 2) end
     check_keys("rule", spec, RULE_KEYS, 2)
     check_type("rule: seat", spec.seat, "function", 2)
@@ -347,7 +348,7 @@ for key in pairs(SETTINGS) do POLICY[key] = true end
 local function charge_list(list, what, level)
     if type(list) == "function" then return list end
     local out, problem = charges.read(list)
-    -- A problem with one charge starts with its index, which gives "charges[2]: ...".
+    -- If `problem` starts with an index such as "[2]", append it without a colon, to get "charges[2]: ...".
     if problem then raise(level + 1, "%s: charges%s%s", what, problem:find "^%[" and "" or ": ", problem) end
     return out
 end
@@ -359,12 +360,13 @@ local function settings(spec, base, what, level)
     for key, value in pairs(spec) do out[key] = value end
     out.hold_ttl = duration_of(spec, "hold_ttl", base.hold_ttl, what, level + 1)
     out.hold_max = duration_of(spec, "hold_max", base.hold_max, what, level + 1)
-    if out.hold_max < out.hold_ttl then -- An explicit hold_max is then an error, and an inherited one is increased.
+    -- hold_max must be at least hold_ttl. A shorter value is an error if `spec` sets it, and is increased if inherited.
+    if out.hold_max < out.hold_ttl then
         if spec.hold_max then raise(level + 1, "%s: hold_max is shorter than hold_ttl", what) end
         out.hold_max = out.hold_ttl
     end
-    -- A wait_ttl above hold_max is capped rather than rejected. Rejecting it could stop a stored policy from loading,
-    -- and the node would then sell without rules.
+    -- A wait_ttl above hold_max is capped rather than rejected, because a policy that is already deployed may have such
+    -- a value. If that policy failed to load, the node would sell without rules.
     out.wait_ttl = math.min(duration_of(spec, "wait_ttl", base.wait_ttl, what, level + 1), out.hold_max)
     check_type(what .. ": price", spec.price, "function", level + 1)
     check_called(what .. ": price", spec.price, level + 1)
@@ -375,10 +377,10 @@ local function settings(spec, base, what, level)
         if problem then raise(level + 1, "%s: %s", what, problem) end
     end
     if spec.waiting_room then
-        local is_valid, room = pcall(require("engine.room.install").read, spec.waiting_room)
-        -- On failure, `room` is the error. The pattern drops the file and line that precede its text.
-        if not is_valid then raise(level + 1, "%s: %s", what, tostring(room):match "waiting_room:.*" or room) end
-        out.waiting_room = room
+        local is_valid, result = pcall(require("engine.room.install").read, spec.waiting_room)
+        -- On failure, `result` is the error message. The pattern drops the file name and line number at its start.
+        if not is_valid then raise(level + 1, "%s: %s", what, tostring(result):match "waiting_room:.*" or result) end
+        out.waiting_room = result
     end
     check_type(what .. ": types", spec.types, "table", level + 1)
     check_type(what .. ": late_confirm", spec.late_confirm, "boolean", level + 1)
@@ -389,8 +391,9 @@ local function settings(spec, base, what, level)
     return out
 end
 
---- Adds a built-in feature's rule and hooks to the validated settings of a policy or a ruleset. They run before the
---- policy's own. The lists and tables are replaced rather than changed, because rulesets share them.
+--- Adds a built-in feature's rule and hooks to the validated settings of a policy or a ruleset. The added rule and
+--- hooks run before the existing ones. `set.rules` and `set.hooks` are replaced by new tables, because other rulesets
+--- may share the old ones.
 ---@param set Settings
 ---@param rule Rule
 ---@param hooks? table<string, function>
@@ -420,7 +423,7 @@ M.PRODUCTIONS_RULESET = "usher.productions"
 
 --- Returns the ruleset for the events of productions. It inherits from `base` like other rulesets, but by default its
 --- prices and charges come from price lists. The built-in rule `sale_dates` is put first, unless the ruleset already
---- has a rule with that name.
+--- has a rule with that name. Errors are raised at stack `level`.
 local function productions_ruleset(spec, base, level)
     check_type("policy: productions", spec, "table", level + 1)
     check_keys("policy: productions", spec or {}, SETTINGS, level + 1)
@@ -438,11 +441,11 @@ local function productions_ruleset(spec, base, level)
 end
 
 --- Validates and normalizes the policy that policy.lua returns. By default there are no rules, and a hold lasts 10
---- minutes and can be extended to 30 minutes. A ruleset inherits any setting that it omits from the policy.
+--- minutes and can be extended to 30 minutes. If a ruleset omits a setting, it inherits the policy's value.
 ---@param spec table
 ---@return table
 function M.policy(spec)
-    -- The argument 2 in these calls is the stack level, so that errors point at the line in policy.lua.
+    -- The number 2 in the calls below is a stack level. It makes errors point at the line in the user's policy.lua.
     if type(spec) ~= "table" then error("policy: a table is expected", 2) end
     check_keys("policy", spec, POLICY, 2)
     check_type("policy: name", spec.name, "string", 2)
@@ -465,6 +468,7 @@ function M.policy(spec)
     end
     out.rulesets[M.PRODUCTIONS_RULESET] = out.rulesets[M.PRODUCTIONS_RULESET]
         or productions_ruleset(spec.productions, base, 2)
+    -- Add the built-in rules and hooks that implement promotion codes and waiting rooms.
     local problem = require("engine.code_uses").install(out, spec.codes)
     if problem then error("policy: codes: " .. problem, 2) end
     if out.waiting_room then require("engine.room.install").install(out) end

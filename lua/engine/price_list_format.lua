@@ -35,7 +35,8 @@ local function check_object(path, value, known)
     if type(value) ~= "table" or json.is_list(value) then
         reject(path == "" and "the price list" or path, "must be a JSON object")
     end
-    for key in pairs(known and value or {}) do
+    local fields_to_check = known and value or {}
+    for key in pairs(fields_to_check) do
         if not known[key] then reject(child_path(path, key), "unknown field%s", did_you_mean.hint(key, known)) end
     end
 end
@@ -88,14 +89,15 @@ local function read_percent(path, value)
         local digits = #value <= 16 and value:match "^%s*(%d+[.,]?%d*)%s*$"
         number = digits and tonumber((digits:gsub(",", ".")))
     end
-    -- charges.read checks the upper limit and the number of decimals, here for a made-up charge.
+    -- Wrap the number in a dummy charge, so that charges.read checks its upper limit and its number of decimals.
     if type(number) ~= "number" or number <= 0 or not charges.read { { text = "-", percent = number } } then
         reject(path, "must be a percentage above 0 and up to 100, with at most three decimals")
     end
     return number
 end
 
---- Returns an optional count that is given as a number, or as text of digits.
+--- Returns a positive integer that is given as a number or as a string of digits. Returns nil for nil, and rejects any
+--- other value.
 local function read_count(path, value)
     if value == nil then return nil end
     local count = type(value) == "string" and tonumber(value:match "^%d+$" or "") or value
@@ -105,7 +107,7 @@ local function read_count(path, value)
 end
 
 --- Validates the `amount` or `percent` of a fee or a promotion code. Returns a table with that field and with `per`,
---- which is "ticket" or "order".
+--- which is "ticket" or "order". If `entry` has no `per`, an amount gets `default_per` and a percentage gets none.
 local function read_amount_or_percent(path, entry, currency, default_per)
     if (entry.amount == nil) == (entry.percent == nil) then reject(path, "needs either an amount or a percent") end
     if entry.per ~= nil and entry.per ~= "ticket" and entry.per ~= "order" then
@@ -191,7 +193,8 @@ end
 local CODE_FIELDS = { code = true, amount = true, percent = true, per = true, uses = true, per_customer = true,
     from = true, to = true }
 
---- Returns a promotion code as `{ code =, spec = }`, where `spec` is its definition as a voucher.
+--- Validates a price list's promotion code. Returns a table with the normalized text (`code`) and the terms (`spec`).
+--- The terms have the form that engine/code_data.lua uses for codes of the kind "voucher".
 local function read_code(path, entry, currency)
     check_object(path, entry, CODE_FIELDS)
     local name = code_data.normalize(read_text(path .. ".code", entry.code, CODE_BYTES_MAX))
@@ -204,7 +207,7 @@ local function read_code(path, entry, currency)
     if not valid then
         ---@cast problem string
         local field = problem:match "^(%l+) must be a time" -- Find the field to blame: "from" or "to".
-        -- If both times are readable, assume that the problem is an end before the start.
+        -- If the message names neither time but both are given, assume that `to` is earlier than `from`.
         if not field and spec.from and spec.to then field = "to" end
         reject(field and child_path(path, field) or path, "%s", problem)
     end
@@ -232,11 +235,12 @@ function M.read(text)
     check_object("", given, LIST_FIELDS)
     local currency = type(given.currency) == "string" and given.currency:upper():match "^%s*(%u%u%u)%s*$"
         or reject("currency", 'must be an ISO 4217 code such as "EUR"')
+    -- Validates each element of the array given[field] with `read`, and returns the list of results.
     local function entries(field, count_max, read)
         return read_list(field, given[field], count_max, function(path, entry) return read(path, entry, currency) end)
     end
-    local list = { name = given.name ~= nil and read_text("name", given.name, 4 * NAME_BYTES_MAX) or nil,
-        currency = currency, prices = read_prices("prices", given.prices, currency),
+    local name = given.name ~= nil and read_text("name", given.name, 4 * NAME_BYTES_MAX) or nil
+    local list = { name = name, currency = currency, prices = read_prices("prices", given.prices, currency),
         types = entries("types", TYPES_MAX, read_type), fees = entries("fees", CHARGES_MAX, read_fee),
         taxes = entries("taxes", CHARGES_MAX, read_tax), codes = json.list {} }
     if #list.fees + #list.taxes > CHARGES_MAX then

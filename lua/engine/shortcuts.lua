@@ -1,7 +1,7 @@
---- The Lua side of src/policy/rules/shortcuts.c, which saves work in every booking.
+--- The Lua side of src/policy/rules/shortcuts.c, which speeds up bookings by skipping calls of Lua functions.
 ---
 --- Built-in rules and price functions describe their usual case as data, so that C can handle it without running Lua.
---- The functions still define the behavior, and run in every other case.
+--- The Lua functions still define the behavior, and they run for every request outside that usual case.
 local price_warnings = require "engine.price_warnings"
 
 local M = {}
@@ -11,15 +11,16 @@ local M = {}
 ---@field size_min? integer The fewest places in the order.
 ---@field size_max? integer The maximum number of places in the order.
 ---@field customer_max? integer The maximum number of places that the customer has at the event, including the order's.
----@field held_max? integer The maximum number of places that the customer holds, including the order's. It applies
---- only to holds.
+---@field held_max? integer The maximum number of tickets that the customer has on hold, including those of the new
+--- order. This limit is checked only if the new order is a hold.
 ---@field untyped? true No place has a ticket type.
 
 ---@type table<function, Bounds>
 local bounds_of = setmetatable({}, { __mode = "k" })
 
---- Declares that a rule's `check` function returns true, and has no side effects, for new orders within `bounds`.
---- The declaration belongs to the function, so it does not apply if a policy wraps or replaces `check`.
+--- Declares that a rule's `check` function need not be called for a new order that is within the limits in `bounds`.
+--- For such an order, `check` must return true and have no side effects. The declaration is attached to the function
+--- itself, so it does not apply if a policy wraps or replaces `check`.
 ---@param bounds Bounds|nil
 ---@param rule Rule
 ---@return Rule rule The same rule.
@@ -28,9 +29,9 @@ function M.allows(bounds, rule)
     return rule
 end
 
---- Returns, for each of a ruleset's first rules, the conditions (Bounds) under which the rule certainly allows a new
---- order. The list ends before the first rule that declares no such conditions, because that rule could change the
---- request that later rules see.
+--- Returns a list with the Bounds of a ruleset's rules, in order. Bounds are the conditions under which a rule
+--- certainly allows a new order. The list stops at the first rule without Bounds, because that rule could change the
+--- request that later rules see. A rule with a per-seat function (`seat`) counts as having no Bounds.
 ---@param set Settings
 ---@return Bounds[] bounds
 ---@return boolean complete Whether all of the ruleset's rules for new orders have bounds.

@@ -84,9 +84,9 @@ local function add_range(ranges, prefix, row)
     return true
 end
 
---- Returns whether a label, such as "A12", is within `ranges`, which maps each label prefix to its ranges of seat
---- numbers.
-local function is_counted(ranges, label)
+--- Returns whether a label, such as "A12", belongs to one of `ranges`. That table maps each label prefix, such as "A",
+--- to a list of `{ first, last }` seat numbers.
+local function is_in_ranges(ranges, label)
     if next(ranges) == nil then return false end
     local prefix, number = label:match("^(.-)(%d+)$")
     for _, range in ipairs(ranges[prefix] or {}) do
@@ -98,21 +98,22 @@ local function is_counted(ranges, label)
 end
 
 --- Returns whether all seat labels would be unique, and not in the set `taken`, if each row used the prefix that
---- `prefix_of` returns. Rows that are given as a count of seats are compared as ranges.
+--- `prefix_of` returns. `row.seats` is a list of seats or just their count. For a count, the row's range of seat
+--- numbers is checked, without generating each label.
 local function is_unique(rows, prefix_of, taken)
     local seen, ranges = {}, {}
     for _, row in ipairs(rows) do
         if type(row.seats) == "number" and not add_range(ranges, prefix_of(row), row) then return false end
     end
     for label in pairs(taken) do
-        if is_counted(ranges, label) then return false end
+        if is_in_ranges(ranges, label) then return false end
     end
     for _, row in ipairs(rows) do
         if type(row.seats) == "table" then
             local prefix = prefix_of(row)
             for _, seat in ipairs(row.seats) do
                 local label = prefix .. seat.number
-                if seen[label] or taken[label] or is_counted(ranges, label) then return false end
+                if seen[label] or taken[label] or is_in_ranges(ranges, label) then return false end
                 seen[label] = true
             end
         end
@@ -121,7 +122,8 @@ local function is_unique(rows, prefix_of, taken)
 end
 
 --- Returns whether seat labels are unambiguous without a dash between the row name and the seat number, as in "A1".
---- Rows marked `joined` are not checked, because the plan itself already writes their labels without a dash.
+--- A dash is needed if a row name ends with a digit, or if a seat number does not start with one. Rows are skipped if
+--- `row.joined` is set, which means that the imported plan already writes their labels without a dash.
 local function can_join(rows)
     for _, row in ipairs(rows) do
         if row.name:find("%d$") and not row.joined then return false end
@@ -136,14 +138,14 @@ end
 
 --- Numbers the rows that share a name within a section. Returns a map from each row to 1 if it is the first with its
 --- name, 2 if it is the second, and so on.
-local function blocks_of(rows)
-    local seen, block = {}, {}
+local function occurrence_numbers(rows)
+    local seen, occurrence = {}, {}
     for _, row in ipairs(rows) do
         local key = row.section .. "\0" .. row.name
         seen[key] = (seen[key] or 0) + 1
-        block[row] = seen[key]
+        occurrence[row] = seen[key]
     end
-    return block
+    return occurrence
 end
 
 --- Returns a map from each section's name to the text that stands for the section in seat labels. Long names are
@@ -153,8 +155,10 @@ local function section_texts(rows)
     for _, row in ipairs(rows) do
         if not texts[row.section] then
             local text = clean(row.section)
-            if #text > SECTION_BYTES then -- Truncate it without splitting a UTF-8 character.
-                text = text:sub(1, (utf8.offset(text, 0, SECTION_BYTES + 1) or SECTION_BYTES + 1) - 1)
+            if #text > SECTION_BYTES then
+                -- Cut before the UTF-8 character that contains the first excess byte, so that no character is split.
+                local first_removed = utf8.offset(text, 0, SECTION_BYTES + 1) or SECTION_BYTES + 1
+                text = text:sub(1, first_removed - 1)
             end
             local name, n = text, 1
             while used[name] do
@@ -170,27 +174,29 @@ end
 --- Chooses the simplest format in which all seat labels are unique and none is in the set `taken`. Returns a function
 --- that maps a row to the prefix of its seat labels in that format.
 local function choose_form(rows, taken)
-    local dash, sections, block = can_join(rows) and "" or "-", section_texts(rows), blocks_of(rows)
+    local dash = can_join(rows) and "" or "-" -- The separator between the row name and the seat number.
+    local sections, occurrence = section_texts(rows), occurrence_numbers(rows)
     local function many_sections()
         for _, row in ipairs(rows) do
             if row.section ~= rows[1].section then return true end
         end
         return false
     end
-    local section_prefix = many_sections() and function(row) return sections[row.section] .. "-" end
+    local section_if_several = many_sections() and function(row) return sections[row.section] .. "-" end
         or function() return "" end
     local names = {}
     for _, row in ipairs(rows) do names[row] = clean(row.name) .. (row.joined and "" or dash) end
     local forms = { -- The labels look like "A1", "Stalls-A1", "2-A1" (for the second row named A) and "Stalls-2-A1".
         function(row) return names[row] end,
         function(row) return sections[row.section] .. "-" .. names[row] end,
-        function(row) return section_prefix(row) .. block[row] .. "-" .. names[row] end,
-        function(row) return sections[row.section] .. "-" .. block[row] .. "-" .. names[row] end,
+        function(row) return section_if_several(row) .. occurrence[row] .. "-" .. names[row] end,
+        function(row) return sections[row.section] .. "-" .. occurrence[row] .. "-" .. names[row] end,
     }
     for _, form in ipairs(forms) do
         if is_unique(rows, form, taken) then return form end
     end
-    return forms[#forms] -- tx:chart_put() rejects the plan if these labels clash with labels that the plan gives.
+    -- No format avoids all duplicates. Use the most detailed one, and leave it to tx:chart_put() to reject the plan.
+    return forms[#forms]
 end
 
 --- Gives each seat a unique label, such as "A12", that is made of its row name and seat number.
@@ -201,6 +207,7 @@ function M.give(rows, taken, notes)
     if #rows == 0 then return end
     name_rows(rows, notes)
     for _, row in ipairs(rows) do
+        -- `row.seats` is a list or a count. `row.checked` means that the seat numbers are already known to be unique.
         if type(row.seats) == "table" and not row.checked then check_numbers(row, notes) end
     end
     local prefix_of = choose_form(rows, taken)

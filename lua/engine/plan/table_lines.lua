@@ -8,7 +8,7 @@ local M = {}
 local quote = report.quote
 
 --- Rejects the plan if a cell holds a spreadsheet error such as #REF!, or a date. Spreadsheets turn input such as 1-12
---- into dates.
+--- into dates. Unless the cell is a seat, a date that starts with a letter is allowed: "May 1" may be a real name.
 ---@param line PlanLine
 ---@param column integer
 ---@param what string the cell's role, such as "seat"
@@ -18,7 +18,7 @@ function M.check_cell(line, column, what)
         report.reject(line, column,
             "correct the formula, or open the workbook in a spreadsheet program and save it again",
             "the %s is %s: a formula failed or has no stored result", what, quote(text))
-    elseif words.is_date(text) and (what == "seat" or text:find "^%d") then -- Elsewhere, "May 1" may be a real name.
+    elseif words.is_date(text) and (what == "seat" or text:find "^%d") then
         report.reject(line, column,
             "a spreadsheet turns a range such as 1-12 into a date; format the column as text and type it again",
             "the %s %s is a date", what, quote(text))
@@ -71,35 +71,41 @@ end
 --- such as "Total Arena" for a total. `at` maps column roles to column numbers.
 local function total_detector(at)
     local known_sections = {}
-    -- Maps a cell's text to what it is a total of: "stalls" for "Stalls total", "" for "Total", and otherwise false.
+    -- Maps a cell's text to its subject, which is the thing that it is a total of: "stalls" for "Stalls total", and ""
+    -- for "Total". Text that is not the label of a total maps to false.
     local subject_of = words.memo(function(text) return #text < 100 and text:find "%a%a" and words.total_of(text)
         or false end)
     return function(line, first) -- `first` is the line's first column with text.
         local section, row = line[at.section] or "", line[at.row] or ""
-        local total_in_section = subject_of[section]
-        local subject = total_in_section or subject_of[row] or first ~= at.category and subject_of[line[first]]
+        -- Look for a total's label in the section cell, the row cell, and the first cell unless that is the category.
+        local section_cell_subject = subject_of[section]
+        local subject = section_cell_subject or subject_of[row] or first ~= at.category and subject_of[line[first]]
         if not subject then
             known_sections[section] = true
             return false
         end
-        if total_in_section and row:find "^%a%a?$" then return false end -- A row such as "A" means real seats.
+        -- A line with a row name of one or two letters describes seats, even if its section is named like a total.
+        if section_cell_subject and row:find "^%a%a?$" then return false end
         if subject == "" or section == "" or row == "" then return true end
-        if known_sections[section] and total_in_section then return false end -- It was a section's name before.
-        for name in pairs(total_in_section and known_sections or {}) do -- Is it the total of an earlier section?
+        -- The section cell is not a total's label if an earlier line has used the same text as a section's name.
+        if known_sections[section] and section_cell_subject then return false end
+        -- A section cell such as "Stalls total" marks a total if "Stalls" is an earlier section, ignoring digits.
+        for name in pairs(section_cell_subject and known_sections or {}) do
             if words.key(name):gsub("%d", "") == subject then return true end
         end
         known_sections[section] = true
-        return not total_in_section and subject == words.key(section) -- As in "Stalls,Stalls total,120".
+        return not section_cell_subject and subject == words.key(section) -- As in "Stalls,Stalls total,120".
     end
 end
 
 --- Interprets a table line whose only text is in `column`. If that text is a heading, returns the section's name and
 --- either "section" or "title" (see words.classify). A row name without seats rejects the plan. Other text is ignored.
+--- `is_last` is true for the table's last line, which cannot be a heading because no seats follow it.
 local function read_heading(line, column, layout, is_last, notes)
     local at, text = layout.at, line[column]
     local kind, name = words.classify(text)
-    -- Reject a row that has no seats. Text that starts with a word of four or more letters, as in "Stalls 1-12", does
-    -- not count as a row.
+    -- Text that looks like a row of seats is rejected below. An exception is text that starts with a word of four or
+    -- more letters, as in "Stalls 1-12", because such a word is unlikely to be a row's name.
     local like_row = kind == "row" and not text:find "^%a%a%a%a+%s"
     local is_separator = kind == "rule" -- A drawn line such as "-----".
     local is_row_name = column == at.row and #text <= 2 and not is_separator
@@ -123,9 +129,11 @@ local function only_cell_is_seat(line, column, layout)
         return column >= layout.cells[1] and not text:find "%a%a%a" and text:find "[%w?#]" ~= nil
             and words.classify(text) ~= "comment"
     end
-    if #layout.names == 1 then return text:find "^[^#]*%d" ~= nil end -- One column: a digit outside a "#" comment.
+    -- In a table with one column, the text is a seat if it has a digit that is not part of a "#" comment.
+    if #layout.names == 1 then return text:find "^[^#]*%d" ~= nil end
     if column ~= at.seat and column ~= at.label then return false end
-    -- Headings are usually in the first column, so a seat there must end like a seat number, as in "A12" or "7b".
+    -- Headings are usually in the first column. Text in that column is therefore a seat only if it does not start with
+    -- "#", and ends with a digit and an optional letter, as in "A12" or "7b".
     return column > 1 or text:find "^[^#].*%d%a?$" ~= nil or text:find "^%d%a?$" ~= nil
 end
 
@@ -158,6 +166,7 @@ local function report_headings(headings, data, notes)
 end
 
 --- Returns whether a line is a comment or a drawn line such as "---,---". `first` is its first column with text.
+--- A comment starts with "# ". A drawn line has no characters other than "-", ":" and "=".
 local function is_comment_or_rule(line, first)
     return line[first]:find "^# " ~= nil or not table.concat(line):find "[^%-:=]"
 end
@@ -167,8 +176,9 @@ end
 local function select_lines(lines, layout, notes)
     local data, is_total = {}, total_detector(layout.at)
     local heading -- The section name of the latest heading.
-    local unused_heading -- That heading's line, until a line with seats has used it.
+    local unused_heading -- The line of the latest heading, or nil once a line with seats has followed it.
     local names, section_column, headings = layout.names, layout.at.section, {}
+    -- Warns about the latest heading if it has not been applied to any line with seats.
     local function drop_unused_heading()
         if not (unused_heading and heading) then return end
         notes:note(unused_heading, nil, "%s has no seats and was ignored", quote(heading))
@@ -189,13 +199,14 @@ local function select_lines(lines, layout, notes)
             local name, kind = read_heading(line, first, layout, i == #lines, notes)
             if name then
                 drop_unused_heading()
-                heading, unused_heading, line.title = name, line, kind == "title" and name or nil
+                heading, unused_heading = name, line
+                line.title = kind == "title" and name or nil -- Marks a heading that may not be a section's name.
             end
         elseif line[first]:find "^[%-:=#]" and is_comment_or_rule(line, first) then
             if line[first]:find "^#" then
                 notes:note(line, nil, "%s is a comment and was ignored", quote(text_of(line)))
             end
-        else
+        else -- The line describes seats.
             if not section_column then
                 headings[#headings + 1] = unused_heading
                 line.heading, unused_heading = heading, nil
@@ -212,8 +223,9 @@ local function select_lines(lines, layout, notes)
     return data
 end
 
---- Adds a warning for each ignored line above the header. If the table has section headings but its first lines have
---- none, the line just above the header becomes the heading of those first lines.
+--- Handles the lines above the table's header row, which are normally ignored with a warning. The exception is a
+--- heading directly above the header row. If the first seats in `data` have no section heading but later ones do, that
+--- heading is applied to the first seats.
 local function read_titles(lines, layout, data, notes)
     for i = 1, layout.header - 1 do
         local text = text_of(lines[i])
@@ -228,9 +240,9 @@ local function read_titles(lines, layout, data, notes)
     end
 end
 
---- Restores a column's merged cells, whose value CSV stores only in the first line, by copying each value down into the
---- empty cells below it. Standing areas (lines with a capacity and no row) are not filled. A value is not copied past
---- a change in the optional column `parent`.
+--- Restores a column's merged cells by copying each value down into the empty cells below it. CSV stores the value of a
+--- merged cell only in its first line. Standing areas (lines with a capacity and no row) are not filled. `parent` is
+--- an optional column, such as the section. Copying stops where the value in that column changes.
 local function fill_merged(data, column, parent, layout, notes)
     -- First decide whether the column has merged cells, which appear as empty cells below a value. Lines with a
     -- capacity are ignored, because they describe standing areas, which leave most columns empty.
@@ -241,7 +253,7 @@ local function fill_merged(data, column, parent, layout, notes)
             if not previous then return end -- The first line has no value to copy.
             first_empty = first_empty or line
         elseif text ~= "" and text == previous then
-            return -- A column with merged cells does not repeat a value in consecutive lines.
+            return -- A value is repeated in consecutive lines, so this column does not use merged cells.
         end
         previous = text
     end
@@ -252,7 +264,7 @@ local function fill_merged(data, column, parent, layout, notes)
             value = line[column]
         elseif (line[capacity] or "") == "" or (line[layout.at.row] or "") ~= "" then -- Not a standing area.
             if parent and above and line[parent] ~= above[parent] then value = "" end
-            for blank = #line + 1, column do line[blank] = "" end
+            for blank = #line + 1, column do line[blank] = "" end -- Pad a line that ends before this column.
             line[column] = value
         end
         above = line
@@ -283,8 +295,8 @@ local function varying_columns(data, list)
 end
 
 --- Returns the hall name in `names` that matches the text `wanted`. Rejects the plan unless exactly one hall matches.
---- `first_lines` maps each hall to its first table line. If several columns make up a hall's name, `wanted` may also
---- match just one of those `hall_columns`.
+--- A hall's name may be made from several columns (`hall_columns`). A match with any one of these cells is enough.
+--- `first_lines` maps each hall's name to the first table line of that hall.
 local function find_hall(names, first_lines, hall_columns, wanted)
     if first_lines[wanted] then return wanted end
     local found, key = {}, words.key(wanted)
@@ -302,8 +314,8 @@ local function find_hall(names, first_lines, hall_columns, wanted)
     return found[1]
 end
 
---- Returns the lines of the hall `wanted`. If `wanted` is nil, the lines of all halls are returned for a single chart.
---- The plan is then rejected if two halls have a row with the same name.
+--- Returns the lines of the hall `wanted`. If `wanted` is nil, returns all lines, so that all halls form one seating
+--- chart. In that case, the plan is rejected if two halls have the same combination of section and row.
 local function select_hall(data, layout, wanted, notes)
     if #layout.halls == 0 or #data == 0 then return data end
     local at, hall_columns = layout.at, varying_columns(data, layout.halls)
@@ -316,6 +328,7 @@ local function select_hall(data, layout, wanted, notes)
             for _, column in ipairs(hall_columns) do M.check_cell(line, column, "hall") end
             names[#names + 1], first_lines[name] = name, line
         end
+        -- A table without a row column is compared by its table, seat or label column instead.
         local key = (line[at.section] or "") .. "\0" .. (line[at.row or at.table or at.seat or at.label] or "")
         if not clash and hall_of_row[key] and hall_of_row[key] ~= name then clash = line end
         line.hall, hall_of_row[key] = name, name
@@ -335,14 +348,14 @@ local function select_hall(data, layout, wanted, notes)
     end
     local chosen, selected = find_hall(names, first_lines, layout.halls, wanted), {}
     for _, line in ipairs(data) do
-        line.total = nil -- Do not check totals, because they may include the seats of other halls.
+        line.total = nil -- Skip the check against the file's totals, which may include halls that were not selected.
         if line.hall == chosen then selected[#selected + 1] = line end
     end
     return selected
 end
 
 --- Returns whether any two lines have the same values in `key_columns` but different values in `column`.
-local function divides(data, column, key_columns)
+local function distinguishes_lines(data, column, key_columns)
     local seen = {}
     for _, line in ipairs(data) do
         local key, value = values_of(line, key_columns), line[column] or ""
@@ -352,20 +365,23 @@ local function divides(data, column, key_columns)
     return false
 end
 
---- Returns the columns that make up a section's name. A level column is included only if a section appears on several
---- levels. A further section column (`layout.blocks`) is included only if it distinguishes lines that would otherwise
---- be the same row or seat.
+--- Returns the columns whose values make up a section's name. That is the section column or, if there is none, the
+--- column for the level (floor). A table with both gets both only if some section appears on several levels.
+--- `layout.blocks` lists more columns that subdivide sections. Each is included only if it distinguishes lines that
+--- would otherwise describe the same row or seat.
 local function section_columns(data, layout)
     local at = layout.at
     local list = { at.section or at.level }
-    if at.section and at.level and divides(data, at.level, list) then table.insert(list, 1, at.level) end
+    if at.section and at.level and distinguishes_lines(data, at.level, list) then table.insert(list, 1, at.level) end
     for _, column in ipairs(layout.blocks) do
         local key = table.move(list, 1, #list, 1, {}) -- The columns that identify a line: section, row and seat.
         key[#key + 1] = at.row
-        local names_one_seat = not layout.cells and not layout.plural -- Neither a grid nor a column such as "seats".
+        -- A line can describe several seats if the table is a grid (`cells`) or its seat column has counts (`plural`).
+        local names_one_seat = not layout.cells and not layout.plural
         key[#key + 1] = names_one_seat and at.seat or nil
-        if divides(data, column, key) then
-            local position = column < at.section and 1 or #list + 1 -- Keep it on its side of the section column.
+        if distinguishes_lines(data, column, key) then
+            -- A column to the left of the section column goes first in the name, and any other goes last.
+            local position = column < at.section and 1 or #list + 1
             table.insert(list, position, column)
         end
     end
@@ -386,7 +402,7 @@ function M.prepare(lines, layout, hall, notes)
     merged[#merged + 1] = at.level
     merged[#merged + 1] = at.section
     for _, column in ipairs(merged) do fill_merged(data, column, nil, layout, notes) end
-    if (at.row or at.table) and not layout.cells then
+    if (at.row or at.table) and not layout.cells then -- Row names may be merged too, unless the table is a seat grid.
         fill_merged(data, at.row or at.table, at.section, layout, notes)
     end
     data = select_hall(data, layout, hall, notes)

@@ -1,5 +1,6 @@
 --- Stores the waiting rooms in the internal key-value data. docs/internals/storage-formats.md lists the keys.
---- The records that every join writes are stored as lists, which are shorter and faster to encode than objects.
+--- The records that are written whenever a visitor joins are JSON arrays, which are shorter and faster to encode than
+--- JSON objects.
 --- src/policy/engine/direct_join.c reads and writes these records too.
 local crypto = require "usher.crypto"
 local draw = require "engine.room.draw"
@@ -8,8 +9,11 @@ local helpers = require "engine.order_helpers"
 local M = {}
 
 local STATE, LIST, SERIAL = "\1room:", "\1room-list:", "\1room-serial:"
-local DUE = "\1room-due:" -- src/policy/engine/tick.c reads the time in the first of these keys.
--- This prefix and a customer ID form the key by which an overloaded node recognizes a buyer.
+-- The prefix of the keys that schedule room updates. Each key contains the time of the update, and the keys sort by
+-- that time. src/policy/engine/tick.c reads the first key to find out when the next update is due.
+local DUE = "\1room-due:"
+-- The key PASS .. customer holds the time until which the customer may buy. An overloaded node reads it to give buyers
+-- priority over other visitors.
 local PASS = "\1room-pass:"
 
 --- The state of an event's waiting room.
@@ -24,9 +28,9 @@ local PASS = "\1room-pass:"
 ---@field active integer The number of visitors who have a pass and have not booked.
 ---@field paced integer The rate limit allows new calls only for the time that has passed since this moment.
 ---@field marks? integer[][] Recent pairs of a time and `called`, oldest first, for measuring the speed of the queue.
----@field boost? { factor: integer, at: integer, free: integer, was_limit?: boolean } `factor` multiplies the limit on
---- buyers that follows from the unsold places. It was set at the time `at`, when `free` places were free. `was_limit`
---- is true if that limit has been reached since then.
+---@field boost? { factor: integer, at: integer, free: integer, was_limit?: boolean } The limit on simultaneous buyers
+--- is computed from the unsold tickets and then multiplied by `factor`. `at` is when the factor was set, and `free` is
+--- the number of free tickets at that time. `was_limit` is true if the limit has been reached since then.
 ---@field due? integer When the leader next advances the room.
 ---@field paused? boolean Whether staff have paused the room.
 ---@field rate? integer The rate that staff have set.
@@ -45,8 +49,8 @@ local PASS = "\1room-pass:"
 ---@field position? integer The position. It is stored with the pass.
 ---@field until_ms? integer When the pass expires.
 
---- Returns the secret seed of a room's draw. It is derived from the cluster's ticket key and stored only after
---- the draw, so neither the key-value data nor the log shows it early.
+--- Returns the secret random seed for a waiting room's draw. The seed is derived from the cluster's secret key for
+--- signing tickets. It is not stored before the draw, so it cannot be read early from the key-value data or the log.
 ---@param tx Tx
 ---@param id string The event's ID.
 ---@param serial integer
@@ -66,7 +70,7 @@ function M.find(tx, id) return tx:get(STATE .. id) end
 function M.load(tx, id)
     local room = M.find(tx, id)
     if room then return room end
-    local serial = (tx:get(SERIAL .. id) or 0) + 1
+    local serial = (tx:get(SERIAL .. id) or 0) + 1 -- Distinguishes this room from removed rooms with the same event ID.
     return { serial = serial, commitment = draw.commitment(M.seed(tx, id, serial)), called = 0, skipped = 0,
         pending = 0, active = 0, paced = 0 }
 end
@@ -81,6 +85,7 @@ local function due_key(time, id, serial) return ("%s%015d:%s:%d"):format(DUE, ti
 function M.save(tx, id, room, due)
     if room.due and room.due ~= due then tx:set(due_key(room.due, id, room.serial), nil) end
     if due and room.due ~= due then tx:set(due_key(due, id, room.serial), true) end
+    -- The serial number has its own key, which outlives the room. A later room with this ID gets the next number.
     if tx:get(SERIAL .. id) ~= room.serial then tx:set(SERIAL .. id, room.serial) end
     room.due = due
     tx:set(STATE .. id, room)
@@ -158,6 +163,7 @@ end
 ---@param until_ms integer
 function M.begin_pass(tx, key, customer, until_ms)
     tx:set(key, { customer = customer, until_ms = until_ms })
+    -- A customer may be a buyer in several waiting rooms. This key holds the latest of the expiry times.
     tx:set(PASS .. customer, math.max(until_ms, tx:get(PASS .. customer) or 0))
 end
 
@@ -168,6 +174,7 @@ end
 function M.end_pass(tx, key)
     local pass = tx:get(key)
     if not pass then return false end
+    -- The key PASS .. customer is shared by all of the customer's passes. Keep it if it holds another pass's expiry.
     if pass.customer and tx:get(PASS .. pass.customer) == pass.until_ms then tx:set(PASS .. pass.customer, nil) end
     tx:set(key, nil)
     return true
@@ -179,13 +186,14 @@ end
 function M.remove(tx, id)
     local room = M.find(tx, id)
     if not room then return end
-    M.save(tx, id, room, tx.now)
+    M.save(tx, id, room, tx.now) -- Schedule an update. M.each_due will find the room gone and delete its records.
     tx:set(STATE .. id, nil)
     tx:set(LIST .. id, nil)
 end
 
 --- Deletes a customer's record in one waiting room, and returns whether there was one. If the customer has been
---- admitted and has not booked, the record of the pass is kept until it expires, but without the customer's ID.
+--- admitted and has not booked, there is also a record of the permission to buy (the pass). That record loses the
+--- customer's ID, but stays until it expires, because its expiry decrements the room's count of active buyers.
 local function forget_in_room(tx, id, room, customer)
     local key = M.visitor_key(id, room, customer)
     local visitor = M.visitor(tx, key)
@@ -196,8 +204,8 @@ local function forget_in_room(tx, id, room, customer)
     return true
 end
 
---- Deletes a customer's record in every room, including rooms that are being deleted. The customer's entry in the list
---- stays, because it does not identify anyone.
+--- Deletes a customer's record in every waiting room, including rooms that are being deleted. The customer's entry in
+--- each room's list of joined visitors stays, because such an entry does not identify anyone.
 ---@param tx Tx
 ---@param customer string
 ---@return boolean found
@@ -206,7 +214,7 @@ function M.forget(tx, customer)
     repeat
         keys = tx:keys(SERIAL, keys[#keys])
         for _, key in ipairs(keys) do
-            for serial = 1, tx:get(key) do
+            for serial = 1, tx:get(key) do -- The rooms that this event ID has had are numbered from 1.
                 found = forget_in_room(tx, key:sub(#SERIAL + 1), { serial = serial }, customer) or found
             end
         end
@@ -216,25 +224,28 @@ end
 
 --- Deletes some of the records of a removed room, and returns whether none is left.
 local function delete_records(tx, id, room)
+    -- Delete the buyers' passes first, with M.end_pass, because each may have a second key outside the room's prefix.
     local passes = tx:keys(M.prefix(id, room, "p"))
     for _, key in ipairs(passes) do M.end_pass(tx, key) end
     return #passes == 0 and helpers.drop_keys(tx, M.prefix(id, room, ""))
 end
 
 local ROOMS_PER_TICK, DELETE_PAUSE_MS = 16, 20
+local USED_MAX = 50 -- M.each_due stops once this percentage of the transaction's execution budget is used.
 
---- Calls `visit` for the first few rooms that are due, and continues to delete the records of removed rooms. `visit`
---- must save or remove the room.
+--- Calls `visit` for up to ROOMS_PER_TICK waiting rooms whose scheduled update time has come. `visit` must save or
+--- remove the room. If a scheduled room has been removed, some of its remaining records are deleted instead, and the
+--- room is scheduled again until none are left.
 ---@param tx Tx
 ---@param visit fun(id: string, room: Room)
 function M.each_due(tx, visit)
     for _, key in ipairs(tx:keys(DUE, nil, ROOMS_PER_TICK)) do
         local time, id, serial = key:match("^(%d+):(.*):(%d+)$", #DUE + 1)
-        if tonumber(time) > tx.now or tx:used() >= 50 then return end
+        if tonumber(time) > tx.now or tx:used() >= USED_MAX then return end
         serial = math.tointeger(serial) --[[@as integer]]
         tx:set(key, nil)
         local room = M.find(tx, id)
-        if room and room.serial == serial then
+        if room and room.serial == serial then -- A different serial number means a newer room with the same ID.
             room.due = nil
             visit(id, room)
         elseif not delete_records(tx, id, { serial = serial }) then
