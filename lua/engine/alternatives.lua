@@ -1,6 +1,6 @@
 --- Finds alternatives to suggest when a request is rejected. It looks for seats anywhere in the venue if the rules
 --- allow no nearby seats, and for another standing area if the requested one is full. These searches are expensive, so
---- each rejection runs at most one of them.
+--- at most one of them runs for each rejected request.
 local M = {}
 
 local TRIES = 32 -- The maximum number of seat blocks to evaluate.
@@ -14,24 +14,24 @@ local NEAREST_MAX = 2000
 -- request, and the number of seats per event. Returns nil if the request includes a standing area, if the events have
 -- different charts, or if the requested seats differ between the events.
 local function by_event(wanted)
-    local events, lists = {}, {}
+    local events, labels_by_event = {}, {}
     for _, place in ipairs(wanted) do
         local event = place.event
         if not place.seat then return nil end
-        if not lists[event] then
-            events[#events + 1], lists[event] = event, {}
+        if not labels_by_event[event] then
+            events[#events + 1], labels_by_event[event] = event, {}
         end
-        lists[event][#lists[event] + 1] = place.label
+        labels_by_event[event][#labels_by_event[event] + 1] = place.label
     end
-    local first, index = lists[events[1]], {}
-    for i, label in ipairs(first) do index[label] = i end
+    local first_labels, position_by_label = labels_by_event[events[1]], {}
+    for i, label in ipairs(first_labels) do position_by_label[label] = i end
     for _, event in ipairs(events) do
-        if event.chart ~= events[1].chart or #lists[event] ~= #first then return nil end
-        for _, label in ipairs(lists[event]) do
-            if not index[label] then return nil end
+        if event.chart ~= events[1].chart or #labels_by_event[event] ~= #first_labels then return nil end
+        for _, label in ipairs(labels_by_event[event]) do
+            if not position_by_label[label] then return nil end
         end
     end
-    return events, index, #first
+    return events, position_by_label, #first_labels
 end
 
 --- Returns a true value if the policy or a plugin has a rule that checks individual seats.
@@ -39,7 +39,7 @@ local function has_seat_rules(tx, event)
     for _, rule in ipairs(tx:settings(event).rules) do
         if rule.seat then return true end
     end
-    return require("engine.plugin_runner").seat_rules
+    return require("engine.plugin_runner").seat_rules -- True if an enabled plugin has such a rule.
 end
 
 -- Returns whether every event has at least `count` free seats. The seats in `vacated`, which a move releases, count as
@@ -51,7 +51,7 @@ local function enough_free_seats(events, count, vacated)
     return true
 end
 
---- Returns whether any of the places is a wheelchair seat or a companion seat.
+--- Returns whether a list of seats includes a wheelchair space or a companion seat.
 local function has_accessible_seat(places)
     for _, place in ipairs(places) do
         local seat = place.seat
@@ -60,8 +60,8 @@ local function has_accessible_seat(places)
     return false
 end
 
--- Returns a `score` for tx:best that prefers blocks of seats near `seat`, or nil if sorting by distance would be too
--- expensive.
+-- Returns a `score` for tx:best that ranks blocks of seats by their distance from `seat`. Returns nil if that would be
+-- too expensive, because an event has many free seats or a rule must check each seat.
 local function score_near(tx, events, seat)
     for _, event in ipairs(events) do
         if event.counts.free > NEAREST_MAX or has_seat_rules(tx, event) then return nil end
@@ -88,6 +88,7 @@ end
 function M.near(tx, wanted, options)
     local wheelchairs = count_wheelchair_spaces(wanted)
     if wheelchairs == 0 then return tx:near(wanted[1].seat, #wanted, options) end
+    -- `far` searches the whole venue, and `any` accepts all categories.
     options.wheelchairs, options.far, options.any = wheelchairs, true, true
     local blocks = tx:near(wanted[1].seat, #wanted, options)
     for _, block in ipairs(blocks) do -- Reorder each block, so that its wheelchair spaces line up with the request's.
@@ -99,28 +100,29 @@ function M.near(tx, wanted, options)
 end
 
 --- Searches the whole venue for as many adjacent free seats as were requested, in any category. With several events, it
---- finds the same seats at each event. Returns nil if there are no such seats, or if they lack a requested wheelchair
---- space. The caller must still evaluate the whole request with these seats.
+--- finds the same seats at each event. The caller must still evaluate the whole request with these seats.
+--- Returns nil if there are no such seats, or if the transaction has too little budget left. It also returns nil if the
+--- seats lack a requested wheelchair space, or include wheelchair or companion seats although none were requested.
 ---@param tx Tx
 ---@param wanted Place[] The requested places, which must be numbered seats.
 ---@param request { customer: string, hold?: integer, order?: Order, leaves?: Place[] } A move releases `leaves`.
 ---@return Seat[]|nil
 function M.find(tx, wanted, request)
-    local events, index, count = by_event(wanted)
+    local events, position_by_label, count = by_event(wanted)
     local vacated = request.leaves or {}
     if not events or not enough_free_seats(events, count, vacated) or tx:used() >= USED_MAX then return nil end
-    ---@cast index -nil
+    ---@cast position_by_label -nil
     local best = tx:settings(events[1]).best or {}
     -- `orphans` is the policy's setting for whether a block may leave a single free seat beside it.
-    local done, seats = tx:attempt(tx.best, tx, { event = events, customer = request.customer, count = count,
+    local ok, seats = tx:attempt(tx.best, tx, { event = events, customer = request.customer, count = count,
         hold = request.hold, order = request.order, leaves = vacated[1] and vacated, orphans = best.orphans,
         score = score_near(tx, events, wanted[1].seat), tries = TRIES })
-    if not done or not seats or (has_accessible_seat(seats) and not has_accessible_seat(wanted)) then return nil end
+    if not ok or not seats or (has_accessible_seat(seats) and not has_accessible_seat(wanted)) then return nil end
     -- `seats` has `count` seats for each event in turn. Put them into the order of the requested seats.
     local offset, out = {}, {}
     for e, event in ipairs(events) do offset[event] = (e - 1) * count end
     for i, place in ipairs(wanted) do
-        out[i] = seats[offset[place.event] + index[place.label]]
+        out[i] = seats[offset[place.event] + position_by_label[place.label]]
         if place.seat.accessible and not out[i].accessible then return nil end
     end
     return out
@@ -128,8 +130,9 @@ end
 
 -- ---- Areas ---------------------------------------------------------------------
 
--- Returns the standing area that caused a rejection, and the number of tickets requested in it. `gains` lists what the
--- request adds to the order. If the rejection names an area, `label` is that name, and other areas are ignored.
+-- Returns the standing area that caused a rejection, and the number of tickets requested in it. Returns nothing if no
+-- area did. `gains` lists what the request adds to the order. If the rejection names an area, `label` is that name, and
+-- other areas are ignored.
 local function rejected_area(gains, label)
     local requested, areas = {}, {}
     for _, place in ipairs(gains) do
@@ -142,7 +145,7 @@ local function rejected_area(gains, label)
     for _, area in ipairs(areas) do
         if area.free < requested[area] then return area, requested[area] end
     end
-    -- Every area has enough free places. If the rejection still names one, a rule has rejected that area.
+    -- No requested area is too full. If the rejection names an area anyway, a rule must have rejected that area.
     if label and areas[1] then return areas[1], requested[areas[1]] end
 end
 
@@ -192,6 +195,7 @@ local function arguments_with_area(request, area, other)
         local word = place.label
         if place.area then word = ("%s*%d"):format(place.area == area and other.label or word, place.count) end
         if place.type then word = word .. "=" .. place.type end
+        -- `request.home` is the command's default event, whose seats and areas need no "EVENT:" prefix.
         out[i] = place.event == request.home and word or place.event.id .. ":" .. word
     end
     return out
@@ -220,25 +224,25 @@ function M.area(tx, request, label)
     if not area or tx:used() >= USED_MAX then return nil end
     local used_areas = areas_of(request)
     local original_price -- The price of the original request. It is nil until it is needed, and false if there is none.
-    local other_price_area -- The first allowed area that has the same category but another price.
+    local fallback -- The first allowed area that has the same category but another price.
     -- tx:near lists the areas of the same category first.
-    for _, other in ipairs(tx:near(area, count, AREA_TRIES)) do
-        local same_category = other.category == area.category
-        if other_price_area and not same_category then break end
+    for _, candidate in ipairs(tx:near(area, count, AREA_TRIES)) do
+        local same_category = candidate.category == area.category
+        if fallback and not same_category then break end -- The fallback is better than any area of another category.
         local allowed, price
-        if not used_areas[other] then
-            allowed, price = judge(tx, request, places_with_other_area(request, area, other))
+        if not used_areas[candidate] then
+            allowed, price = judge(tx, request, places_with_other_area(request, area, candidate))
         end
         if allowed and same_category and original_price == nil then
             local priced, total = judge(tx, request, request.seats, false) -- Only compute the price; run no rules.
             original_price = priced and total or false
         end
         if allowed and (not same_category or price == original_price) then
-            return arguments_with_area(request, area, other)
+            return arguments_with_area(request, area, candidate)
         end
-        if allowed and not other_price_area then other_price_area = other end
+        if allowed and not fallback then fallback = candidate end
     end
-    return other_price_area and arguments_with_area(request, area, other_price_area) or nil
+    return fallback and arguments_with_area(request, area, fallback) or nil
 end
 
 return M

@@ -60,6 +60,7 @@ local function decode(text)
     values.tickets, members.tickets = nil, nil
     if tickets ~= nil and not json.is_list(tickets) then reject "tickets must be a list with one object per ticket" end
     local given = { values = values, members = members, tickets = tickets and {} }
+    -- Take the length from `ticket_members`, because a null element leaves a gap in `tickets`.
     for i = 1, tickets and #ticket_members or 0 do
         if type(tickets[i]) ~= "table" or json.is_list(tickets[i]) then reject("ticket %d must be an object", i) end
         given.tickets[i] = { values = tickets[i], members = ticket_members[i] }
@@ -71,7 +72,8 @@ end
 --- null or blank answer deletes the stored answer. `whose` names the order or ticket in error messages.
 local function merged(stored, given, asked, whose)
     local out = copy(stored)
-    for name in pairs(given and given.members or {}) do -- Unlike `values`, `members` includes the null answers.
+    -- Iterate over `given.members`, because `given.values` omits the answers that are null.
+    for name in pairs(given and given.members or {}) do
         local question, value = asked[name], given.values[name]
         if not question then reject("%s has no question '%s'", whose, name:sub(1, 60)) end
         if type(value) == "string" and not value:find "%S" then value = nil end
@@ -90,9 +92,9 @@ local function with_defaults(answers, asked)
     return answers
 end
 
---- Validates the JSON answers in `text` for an order with these places, and merges them with the stored answers of
---- `order` (which may be nil). It stores nothing. Returns the order's answers, and also the list of per-ticket answers
---- if `text` has any.
+--- Validates the JSON answers in `text` for an order of the seats and standing areas in `places`. Merges them with the
+--- stored answers of `order` (which may be nil), but stores nothing. Returns the merged per-order answers. If `text`
+--- has per-ticket answers, the second result lists the merged answers of each ticket.
 local function apply(tx, places, order, text)
     local asked, given = questions_for(tx, places), decode(text)
     local answers = merged(order and order.answers, given, asked.order, "the order")
@@ -101,13 +103,15 @@ local function apply(tx, places, order, text)
     if #given.tickets ~= #tickets then
         reject("tickets has %d elements, but the order has %d tickets", #given.tickets, #tickets)
     end
-    for i, place in ipairs(tickets) do -- Replace each ticket's place with that ticket's answers.
+    -- Reuse the list `tickets` for the result: replace each seat or area with the answers for that ticket.
+    for i, place in ipairs(tickets) do
         tickets[i] = merged(stored[i], given.tickets[i], asked.ticket[event_of(place)], "ticket " .. i)
     end
     return answers, tickets
 end
 
---- Rejects the request unless the buyer's answers to the checkout questions are valid for a new order of `places`.
+--- Rejects the request unless the buyer's answers to the checkout questions (`text`) are valid for a new order of the
+--- seats and standing areas in `places`.
 ---@param tx Tx
 ---@param places Place[]
 ---@param text string The answers, as JSON text.
@@ -135,6 +139,7 @@ function M.update(tx, order, text)
     if order.status == "held" and order.expires_at <= tx.now then
         deny { code = "EXPIRED", message = "the hold has expired", hint = "hold the seats again" }
     end
+    -- Moving a hold to its current seats runs the rules and the pricing again.
     if M.save(tx, order, text) and order.status == "held" then return tx:reseat(order, order.seats) end
     return order
 end
@@ -144,6 +149,7 @@ local function require_answers(answers, asked, whose)
     for name, question in pairs(asked) do
         local answer = answers[name]
         if answer == nil then answer = question.default end
+        -- The answer `false`, as from an unchecked box, does not satisfy a required question.
         if question.required and not answer then reject("'%s' of %s is required", name, whose) end
     end
 end
@@ -161,7 +167,8 @@ function M.require_all(tx, order)
     end
 end
 
---- Stores the request's answers in a new order, before any hook runs. The engine calls this.
+--- Stores the request's answers in a new order. If a guest is completing the sale, it also checks that all required
+--- questions are answered. The engine calls this before any hook runs.
 ---@param tx Tx
 ---@param order Order
 ---@param text string The request's argument `answers` as JSON, or "". It is ignored if the order has no questions,
@@ -174,10 +181,11 @@ end
 
 -- ---- What rules and prices see ---------------------------------------------------------------
 
--- Returns the decoded answers that were sent with the booking request `ask`, or nil. The result is also nil if `asked`
--- has no questions, or if the request neither creates an order nor books an expired hold.
-local function given_for(ask, asked)
-    if not asked.any then return nil end
+-- Returns the decoded answers that were sent with the booking request `ask`, or nil if there are none. `applicable` is
+-- the result of questions_for. The answers are ignored if no question applies, or if the request changes an existing
+-- order other than an expired hold.
+local function given_for(ask, applicable)
+    if not applicable.any then return nil end
     if ask.order and ask.order.status ~= "expired" then return nil end
     local text = ask.given_answers
     return text and decode(text) or nil
@@ -188,13 +196,14 @@ end
 ---@param ask Ask
 ---@return table<string, any>
 function M.of_order(tx, ask)
-    -- `ask.all` lists the order's places. If there are none, use the questions of the request's event.
-    local asked = questions_for(tx, ask.all[1] and ask.all or { { event = ask.event } })
-    local answers = merged(ask.order and ask.order.answers, given_for(ask, asked), asked.order, "the order")
-    return with_defaults(answers, asked.order)
+    -- `ask.all` lists the order's seats and standing areas. If it is empty, use the questions of the request's event.
+    local applicable = questions_for(tx, ask.all[1] and ask.all or { { event = ask.event } })
+    local answers = merged(ask.order and ask.order.answers, given_for(ask, applicable), applicable.order, "the order")
+    return with_defaults(answers, applicable.order)
 end
 
---- Returns a string that identifies a seat, or the standing places of one area and ticket type.
+--- Returns a key of the form "EVENT:LABEL=TYPE" for a seat or standing area. The ticket type is left empty for a seat,
+--- so a seat keeps its key when its ticket type changes.
 ---@param place Place|Seat
 ---@return string
 function M.key_of(place)
@@ -204,35 +213,37 @@ end
 --- Returns the order's stored answers for each of `tickets`. A ticket that is new to the order inherits the answers of
 --- a ticket that the order gives up at the same event.
 local function stored_for(order, tickets)
-    local out, old, stored = {}, tickets_of(order.seats), order.ticket_answers or {}
-    local used = {}
+    local out, old_tickets, stored = {}, tickets_of(order.seats), order.ticket_answers or {}
+    local matched = {}
     -- Match in two passes: first by the same seat or standing area, and then only by the same event.
     for _, key_of in ipairs { M.key_of, function(place) return place.event.id end } do
-        local unused = {} -- Maps each key to the positions of the old tickets that are not matched yet, last first.
-        for k = #old, 1, -1 do
-            local key = key_of(old[k])
-            unused[key] = unused[key] or {}
-            if not used[k] then table.insert(unused[key], k) end
+        local unmatched = {} -- Maps each key to the positions of the unmatched old tickets, last first.
+        for old_index = #old_tickets, 1, -1 do
+            local key = key_of(old_tickets[old_index])
+            unmatched[key] = unmatched[key] or {}
+            if not matched[old_index] then table.insert(unmatched[key], old_index) end
         end
         for i, place in ipairs(tickets) do
-            local k = not out[i] and table.remove(unused[key_of(place)] or {})
-            if k then out[i], used[k] = stored[k] or {}, true end
+            -- If this ticket has no match yet, take the first unmatched old ticket with the same key.
+            local old_index = not out[i] and table.remove(unmatched[key_of(place)] or {})
+            if old_index then out[i], matched[old_index] = stored[old_index] or {}, true end
         end
     end
     return out
 end
 
---- Returns the per-ticket answers as they will be after the booking request `ask`, including defaults. The result maps
---- the M.key_of of each seat or standing area to a list with the answers of each of its tickets.
+--- Returns the per-ticket answers as they will be after the booking request `ask`, including defaults. The result has
+--- one entry for each seat or standing area, under the key that M.key_of returns. Each entry is a list with one table
+--- of answers per ticket.
 ---@param tx Tx
 ---@param ask Ask
 ---@return table<string, table[]>
 function M.by_place(tx, ask)
-    local asked, tickets, out = questions_for(tx, ask.all), tickets_of(ask.all), {}
+    local applicable, tickets, out = questions_for(tx, ask.all), tickets_of(ask.all), {}
     local stored = ask.order and stored_for(ask.order, tickets) or {}
-    local given = (given_for(ask, asked) or {}).tickets or {}
+    local given = (given_for(ask, applicable) or {}).tickets or {}
     for i, place in ipairs(tickets) do
-        local key, ticket_questions = M.key_of(place), asked.ticket[place.event]
+        local key, ticket_questions = M.key_of(place), applicable.ticket[place.event]
         local answers = merged(stored[i], given[i], ticket_questions, "ticket " .. i)
         out[key] = out[key] or {}
         table.insert(out[key], with_defaults(answers, ticket_questions))

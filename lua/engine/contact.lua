@@ -14,8 +14,8 @@ local function is_name(text)
     return #text <= NAME_BYTES_MAX and text:find "[^ ]" and not text:find "[\0-\31\127]"
 end
 
--- Returns whether the text is a domain name with at least two dot-separated parts, each made of letters, digits and
--- inner hyphens.
+-- Returns whether the text is a domain name with at least two dot-separated parts. Each part consists of letters,
+-- digits, non-ASCII characters and hyphens, and does not start or end with a hyphen.
 local function is_domain(text)
     for label in (text .. "."):gmatch "([^.]*)%." do
         if not label:find "^[%w\128-\255%-]+$" or label:find "^%-" or label:find "%-$" then return false end
@@ -26,7 +26,7 @@ end
 -- Returns whether the text is an address that <input type="email"> accepts, with a dot in its domain.
 local function is_email(text)
     if #text > EMAIL_BYTES_MAX then return false end
-    -- The part before the "@" must not have control characters, spaces or any of "(),:;<>@[\].
+    -- The part before the "@" must not have control characters, spaces, double quotes, or any of ( ) , : ; < > @ [ \ ]
     local user, domain = text:match '^([^\0- \127"(),:;<>@%[\\%]]+)@(.*)$'
     return user and #user <= EMAIL_LOCAL_BYTES_MAX and is_domain(domain)
 end

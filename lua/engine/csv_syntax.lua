@@ -1,7 +1,7 @@
 --- The quoting of CSV cells (RFC 4180), which all readers and writers of CSV share.
 local M = {}
 
---- Reads the quoted text whose opening quote is at position `at`.
+--- Reads the quoted CSV cell whose opening quote is at position `at`. Returns its contents and the position after it.
 ---@param text string
 ---@param at integer
 ---@return string? contents The text without its quotes, or nil if the quote is not closed.

@@ -32,8 +32,9 @@ end
 
 --- Returns two functions: one converts a local date to milliseconds since 1970, and the other converts back.
 ---@param options { now?: (fun(): integer), time?: string, date?: string, depth?: integer }
---- `now` supplies the default timestamp. `time` and `date` are the functions' names in error messages. `depth` is the
---- number of wrapper functions between them and the user's code, so that errors report the user's line.
+--- `now` supplies the default timestamp. `time` and `date` are the names that error messages use for the two returned
+--- functions. `depth` is the number of wrapper functions through which the user's code calls the returned functions.
+--- It lets errors report the line in the user's code.
 ---@return fun(date: string|table, zone?: string): integer ms_of
 ---@return fun(ms?: number, zone?: string): Date date_of
 function M.new(options)
@@ -44,13 +45,14 @@ function M.new(options)
     local function zone_named(name, level)
         if name == nil or name == "UTC" then return nil end
         local known, message = time_zone.check(tostring(name))
+        -- `level` is relative to the caller, so add 1 for this function.
         if not known then error(message, level + 1) end
         return name
     end
 
     local function ms_of(date, zone)
         if type(date) == "string" and zone == nil then
-            local text, name = time_zone.split(date)
+            local text, name = time_zone.split(date) -- The text may end in a zone name, such as "Europe/Helsinki".
             if name then date, zone = text, name end
         end
         local seconds, has_offset, ms = seconds_of(date)
@@ -61,13 +63,13 @@ function M.new(options)
         end
         local zone_name = zone_named(zone, user_level)
         if not zone_name then return seconds * 1000 + (ms or 0) end
-        local moment = time_zone.utc(zone_name, seconds)
-        if not moment then
+        local utc_seconds = time_zone.utc(zone_name, seconds)
+        if not utc_seconds then
             local year, month, day = calendar.date(seconds // 86400)
             error(("%04d-%02d-%02d %02d:%02d does not exist in %s: the clocks go forward then"):format(year, month,
                 day, seconds // 3600 % 24, seconds // 60 % 60, zone), user_level)
         end
-        return moment * 1000 + (ms or 0)
+        return utc_seconds * 1000 + (ms or 0)
     end
 
     local function date_of(ms, zone)

@@ -1,5 +1,6 @@
---- Searches the whole state for the people and API keys on a list of erasures, and removes them. The list has only
---- hashes, so the same code serves `forget --email` without logging the address, and `apply-erasures` after a restore.
+--- Searches all stored data for the people and API keys on a list of erasures, and removes them. The list holds only
+--- hashes, so the scan does not write an address to the log. The command `forget --email` uses this module, and so
+--- does `apply-erasures`, which repeats earlier erasures after a backup is restored.
 ---
 --- A scan visits the orders, the plugins' data, the policy's data, the jobs and the API keys. It takes many short
 --- transactions, each of which returns a cursor for the next. Repeating a part of a scan does no harm.
@@ -25,15 +26,17 @@ local API_KEYS = "\1key:"
 
 local function count(scan, name, number) scan.counts[name] = scan.counts[name] + (number or 1) end
 
---- Returns whether `text`, such as a customer ID or an email address, is on the scan's list of things to erase. If
---- `since` is given, an erasure that was requested before that time does not count.
+--- Returns whether `text`, such as a customer ID or an email address, is on the scan's list of things to erase. If the
+--- timestamp `since` is given, erasures requested before it are ignored, so that data created after an erasure is kept.
 local function is_wanted(scan, kind, text, since)
+    -- `next` avoids computing the hash when there is nothing of this kind to erase.
     local time = next(scan.wanted[kind]) and scan.wanted[kind][erasures.hash(text)]
     return time ~= nil and time >= (since or 0)
 end
 
 --- Returns a true value if a customer ID is on the scan's list of things to erase, either as a customer or as an email
---- address. If `since` is given, an erasure that was requested before that time does not count.
+--- address. If the timestamp `since` is given, erasures requested before it are ignored, so that data created after an
+--- erasure is kept.
 local function is_wanted_customer(scan, customer, since)
     return is_wanted(scan, "customer", customer, since)
         or customer:find("@", 1, true) and is_wanted(scan, "email", customer:lower(), since)
@@ -94,17 +97,18 @@ local function details_of(order)
         phone = type(phone) == "string" and phone:gsub("%D", "") or nil }
 end
 
---- Returns whether several buyers share this customer ID, as the clients of an agency do. There are two signs of that:
---- one of its orders has an email address that is not being erased, or its orders differ in the buyer's name or phone
---- number and not all of them have an email address.
+--- Returns whether several buyers share this customer ID, as the clients of an agency do. The ID counts as shared if
+--- one of its orders has an email address that is not being erased. It also counts as shared if its orders have
+--- different buyer names, and an order with a name has no email address. Phone numbers are checked in the same way as
+--- names.
 local function is_shared(scan, customer)
-    local first, differs, without_address = {}, {}, {} -- Each is indexed by "name" or "phone".
+    local first_value, differs, without_address = {}, {}, {} -- Each is indexed by "name" or "phone".
     for order in scan.tx:each_order { customer = customer } do
         local address = address_of(order, metadata_of(order))
         if address and not scan.is_erased(address) then return true end
         for field, value in pairs(details_of(order)) do
-            first[field] = first[field] or value
-            differs[field] = differs[field] or value ~= first[field]
+            first_value[field] = first_value[field] or value
+            differs[field] = differs[field] or value ~= first_value[field]
             without_address[field] = without_address[field] or not address
             if differs[field] and without_address[field] then return true end
         end
@@ -112,8 +116,9 @@ local function is_shared(scan, customer)
     return false
 end
 
---- Anonymizes the orders of a shared customer ID that have an erased email address. It handles all of them at once,
---- because the ID may no longer appear to be shared after the first has lost its name.
+--- For a customer ID that several buyers share, anonymizes only the orders whose email address is being erased. All
+--- these orders are handled in one call. Anonymizing one order removes its contact details, so a later check might no
+--- longer detect that the ID is shared.
 local function forget_orders_by_address(scan, customer)
     local ids = {}
     for order in scan.tx:each_order { customer = customer } do
@@ -127,45 +132,51 @@ end
 --- have entered a friend's address in the answers for a ticket.
 local function remove_mentions(scan, order, metadata)
     local tx = scan.tx
-    local rest, found = addresses.remove(metadata, scan.is_erased)
-    if found then tx:amend(order, { metadata = json.encode(rest) }) end
+    local cleaned_metadata, in_metadata = addresses.remove(metadata, scan.is_erased)
+    if in_metadata then tx:amend(order, { metadata = json.encode(cleaned_metadata) }) end
     for _, field in ipairs { "answers", "ticket_answers", "ticket_data" } do
-        local rows, in_field = addresses.remove(tx:order_field(order, field), scan.is_erased)
-        if in_field then tx:set_order_field(order, field, rows) end
+        local cleaned_value, in_field = addresses.remove(tx:order_field(order, field), scan.is_erased)
+        if in_field then tx:set_order_field(order, field, cleaned_value) end
     end
 end
 
---- Checks one order against the scan's list of things to erase, and erases what matches. A listed buyer loses the
---- personal data in all their orders, and a listed order loses its own. Otherwise, any listed email addresses are
---- removed from the order's data.
+--- Checks one order against the scan's list of things to erase, and applies the first case that matches:
+--- - If the buyer is on the list, all of that buyer's orders are anonymized. Other buyers who share the same
+---   customer ID keep their orders, unless that ID itself is on the list.
+--- - If the order is on the list, only this order is anonymized.
+--- - If the order's data mentions a listed email address, the address is removed or the order is anonymized.
 local function visit_order(scan, order)
-    local tx, since, metadata = scan.tx, order.first_held_at, metadata_of(order)
-    local address = address_of(order, metadata)
-    if is_wanted_customer(scan, order.customer, since) then return forget_customer(scan, order.customer) end
-    if address and is_wanted(scan, "email", address, since) then
+    local tx, created_at, metadata = scan.tx, order.first_held_at, metadata_of(order)
+    local buyer_address = address_of(order, metadata)
+    if is_wanted_customer(scan, order.customer, created_at) then return forget_customer(scan, order.customer) end
+    if buyer_address and is_wanted(scan, "email", buyer_address, created_at) then
         if is_shared(scan, order.customer) then return forget_orders_by_address(scan, order.customer) end
         return forget_customer(scan, order.customer)
     end
     if is_wanted(scan, "order", order.id) then return forget_order(scan, order) end
     local order_data = { metadata or false, tx:order_field(order, "answers") or false,
         tx:order_field(order, "ticket_answers") or false, tx:order_field(order, "ticket_data") or false }
-    local function is_listed(text) return is_wanted(scan, "email", text:lower(), since) end
-    local _, found, others = addresses.remove(order_data, is_listed)
-    if not found then return end
-    -- If the order also has someone else's address, remove only the listed ones. Otherwise anonymize the whole order.
-    -- That also happens if the order has ended, because its data cannot be edited then.
-    if (address or others) and tx:attempt(remove_mentions, scan, order, metadata) then return count(scan, "orders") end
+    local function is_listed(text) return is_wanted(scan, "email", text:lower(), created_at) end
+    local _, has_listed_address, has_other_addresses = addresses.remove(order_data, is_listed)
+    if not has_listed_address then return end
+    -- If the order also has an email address that is not being erased, the order belongs to someone else, so remove
+    -- only the erased addresses. That edit fails if the order has ended. In that case, or if there is no other address,
+    -- anonymize the whole order.
+    if (buyer_address or has_other_addresses) and tx:attempt(remove_mentions, scan, order, metadata) then
+        return count(scan, "orders")
+    end
     forget_order(scan, order)
 end
 
 --- Erases the listed people from one page of orders. Returns the order ID to continue after, or nil at the end.
 local function scan_orders(scan, after)
-    after = after and scan.tx:order(after) and after -- If that order has been deleted, start again.
+    -- If the order with the ID `after` has been deleted, restart from the first order.
+    after = after and scan.tx:order(after) and after
     local orders, more = scan.tx:orders { after = after, limit = PAGE }
     local ids = {}
     for i, order in ipairs(orders) do ids[i] = order.id end
     for _, id in ipairs(ids) do
-        local order = scan.tx:order(id) -- Erasing an earlier order may have changed this one.
+        local order = scan.tx:order(id) -- Fetch it again, because erasing an earlier order may have changed it.
         if order then visit_order(scan, order) end
         if order and scan.tx:used() >= USED_MAX then return id end
     end
@@ -178,7 +189,8 @@ end
 local function visit_key(scan, key)
     local tx = scan.tx
     local value = tx:get(key)
-    -- A customer without orders appears only as a member of a value or as a part of a key.
+    -- Look for customer IDs in the value's field `customer` and in each word of the key. This finds customers who have
+    -- no orders, which the scan of the orders misses.
     local candidates = { type(value) == "table" and type(value.customer) == "string" and value.customer or nil }
     for word in key:gmatch "[^/: ]+" do candidates[#candidates + 1] = word end
     for _, customer in ipairs(candidates) do
@@ -188,19 +200,21 @@ local function visit_key(scan, key)
             value = tx:get(key)
         end
     end
-    local _, in_key = addresses.remove_from_text(key, scan.is_erased)
-    local rest, in_value = addresses.remove(value, scan.is_erased, true) -- `true` drops all parts about that person.
-    if value == nil or not (in_key or in_value) then return end
-    if in_key then rest = nil end -- Delete the whole entry.
-    tx:set(key, rest)
+    local _, key_has_address = addresses.remove_from_text(key, scan.is_erased)
+    -- The argument `true` also removes each nested value that has an erased address and no other address.
+    local cleaned_value, value_has_address = addresses.remove(value, scan.is_erased, true)
+    if value == nil or not (key_has_address or value_has_address) then return end
+    if key_has_address then cleaned_value = nil end -- Delete the whole entry.
+    tx:set(key, cleaned_value)
     count(scan, "values")
     -- A plugin may store a waiting guest's email address under a key with the guest's ID. If such an entry was
     -- deleted, remove that guest from the waiting lists too.
-    local guest = rest == nil and key:match("guest%-" .. ("%x"):rep(32))
+    local guest = cleaned_value == nil and key:match("guest%-" .. ("%x"):rep(32))
     if guest then leave_lists(scan, guest) end
 end
 
---- Returns a function that visits one page of the keys with a prefix. Its cursor is a key in hexadecimal.
+--- Returns a function that calls `visit` for one page of the keys that start with `prefix`. That function returns the
+--- last visited key in hexadecimal as its cursor, or nil when no keys remain.
 local function key_scanner(prefix, visit)
     return function(scan, after)
         local keys = scan.tx:keys(prefix, after and crypto.from_hex(after), PAGE)
@@ -222,57 +236,65 @@ end
 -- ---- Jobs --------------------------------------------------------------------------------
 
 --- Deletes a job whose key or data has an erased email address. If the data also concerns other people, the job is
---- replaced by one without that address. If only the job's error message has the address, the message is redacted.
+--- added again without that address, unless the job is dead or its key has the address. If only the job's error message
+--- has the address, the message is redacted.
 local function visit_job(scan, job)
     local tx = scan.tx
     local _, in_key = addresses.remove(job.key, scan.is_erased)
-    local data, in_data = addresses.remove(job.data, scan.is_erased, true)
-    local message, in_message = addresses.remove(job.error, scan.is_erased)
+    -- The argument `true` also removes each nested value that has an erased address and no other address.
+    local cleaned_data, in_data = addresses.remove(job.data, scan.is_erased, true)
+    local cleaned_message, in_message = addresses.remove(job.error, scan.is_erased)
     if in_key or in_data then
         tx:job_change(job.queue, "drop", job.id)
-        if data ~= nil and not in_key and job.state ~= "dead" then -- `data` is what remains without the address.
-            tx:job_add(job.queue, data, { at = job.due_at, key = job.key, attempts = job.attempts })
+        if cleaned_data ~= nil and not in_key and job.state ~= "dead" then
+            tx:job_add(job.queue, cleaned_data, { at = job.due_at, key = job.key, attempts = job.attempts })
         end
     elseif in_message then
-        -- Failing the job again replaces its message. A dead job must be revived for that, and then dies again.
+        -- Replace the error message by recording another failure. A dead job (one that is no longer retried) cannot
+        -- fail, so retry it first. The last argument of job_fail then marks it as dead again.
         if job.state == "dead" then tx:job_change(job.queue, "retry", job.id) end
-        tx:job_fail(job.queue, job.id, message, job.state == "dead")
+        tx:job_fail(job.queue, job.id, cleaned_message, job.state == "dead")
     end
     if in_key or in_data or in_message then count(scan, "jobs") end
 end
 
---- Visits one page of jobs. Its cursor is "QUEUE STATE ID". The states are visited in the order in which a job moves
---- through them.
+--- Erases the listed email addresses from one page of jobs. Returns the cursor "QUEUE STATE ID" to continue after, or
+--- nil at the end. Within a queue, the states are visited in the order in which a job moves through them.
 local function scan_jobs(scan, after)
-    local lists = {} -- One { "QUEUE STATE ", queue, state } for each list of jobs. STATE is a number, for sorting.
-    for _, one in ipairs(scan.tx:job_queues()) do
+    -- Each queue has one list of jobs per state. Describe each nonempty list as { cursor prefix, queue, state }. The
+    -- prefix is "QUEUE STATE ", with the state as a number so that the lists sort in the right order.
+    local lists = {}
+    for _, queue_counts in ipairs(scan.tx:job_queues()) do
         for i, state in ipairs { "waiting", "failing", "dead" } do
-            if one[state] > 0 then lists[#lists + 1] = { ("%s %d "):format(one.queue, i), one.queue, state } end
+            if queue_counts[state] > 0 then
+                lists[#lists + 1] = { ("%s %d "):format(queue_counts.queue, i), queue_counts.queue, state }
+            end
         end
     end
     table.sort(lists, function(a, b) return a[1] < b[1] end)
-    local after_list, after_id = (after or ""):match "^(.* )(%w+)$"
+    local after_prefix, after_id = (after or ""):match "^(.* )(%w+)$"
     for _, list in ipairs(lists) do
-        local name, queue_name, state = table.unpack(list)
-        local is_visited = after_list and name < after_list
-        local start_after = name == after_list and after_id or ""
-        local jobs = is_visited and {} or scan.tx:job_list(queue_name, state, start_after, PAGE)
+        local prefix, queue_name, state = table.unpack(list)
+        local already_scanned = after_prefix and prefix < after_prefix
+        local start_after = prefix == after_prefix and after_id or ""
+        local jobs = already_scanned and {} or scan.tx:job_list(queue_name, state, start_after, PAGE)
         for i, job in ipairs(jobs) do
-            visit_job(scan, scan.tx:job(queue_name, job.id, true))
-            if i == #jobs or scan.tx:used() >= USED_MAX then return name .. job.id end
+            visit_job(scan, scan.tx:job(queue_name, job.id, true)) -- `true` includes the job's data.
+            if i == #jobs or scan.tx:used() >= USED_MAX then return prefix .. job.id end
         end
     end
 end
 
 -- ---- Steps -------------------------------------------------------------------------------
 
---- The phases of a scan for erased data. Each visits one page after a cursor, and returns the next cursor or nil.
+--- The phases of the search for data to erase: orders, the plugins' data, the policy's data, jobs, and API keys. Each
+--- function visits one page after a cursor, and returns the next cursor or nil.
 local PHASES = { scan_orders, key_scanner("\1plugin-data/", visit_key), key_scanner("", visit_key), scan_jobs,
     key_scanner(API_KEYS, visit_api_key) }
 
 --- Runs one step of a scan that removes the people and API keys in `list`, and returns the numbers of removed items.
---- Unless the scan is complete, the result also has `after`, the cursor for the next step. The last step adds the
---- erasures to this cluster's own list.
+--- Unless the scan is complete, the result also has `after`, the cursor for the next step. The last step records the
+--- entries of `list` as carried out, so that they can be repeated after a backup is restored.
 ---@param tx Tx
 ---@param list Erasure[]
 ---@param cursor? string
@@ -285,6 +307,7 @@ function M.step(tx, list, cursor)
     for _, erasure in ipairs(list) do
         if not erasures.is_applied(tx, erasure) then
             pending[#pending + 1] = erasure
+            -- An erasure without a time applies to all data, however recent.
             scan.wanted[erasure.kind][erasure.hash] = erasure.time or math.huge
         end
     end

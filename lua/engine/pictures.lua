@@ -25,7 +25,8 @@ end
 
 --- Returns the width and height of a complete PNG file, or nil.
 local function png_size(bytes)
-    -- A PNG file starts with a signature and the chunk IHDR, which has the size. It ends with the chunk IEND.
+    -- A PNG file starts with a signature and the chunk IHDR (33 bytes together), and ends with the chunk IEND (12
+    -- bytes). IHDR has the width in bytes 17 to 20, and the height in bytes 21 to 24.
     if #bytes < 45 or bytes:sub(1, 16) ~= "\137PNG\r\n\26\n\0\0\0\rIHDR" then return nil end
     if not bytes:find("\0\0\0\0IEND\174B`\130", 34, true) then return nil end
     return number_at(bytes, 17, 20), number_at(bytes, 21, 24)
@@ -42,6 +43,7 @@ local function jpeg_size(bytes)
         local marker = bytes:byte(at + 1)
         if marker & 0xF0 == 0xC0 and not NOT_A_FRAME[marker] then -- A frame header, which has the picture's size.
             if not bytes:find("\255\217", at, true) then return nil end -- The end-of-image marker is missing.
+            -- The header has the height first, and then the width.
             return number_at(bytes, at + 7, at + 8), number_at(bytes, at + 5, at + 6)
         end
         -- Skip a fill byte (0xFF), or the two-byte marker and its segment, which starts with its own length.
@@ -52,7 +54,8 @@ end
 --- Returns the width and height of a complete WebP file, or nil.
 local function webp_size(bytes)
     if #bytes < 30 or bytes:sub(1, 4) ~= "RIFF" or bytes:sub(9, 12) ~= "WEBP" then return nil end
-    -- The numbers are little-endian, so number_at gets the position of their last byte first.
+    -- WebP numbers are little-endian, so each call of number_at passes the higher position first. Bytes 5 to 8 hold the
+    -- size of the rest of the file, and bytes 13 to 16 name the format.
     if number_at(bytes, 8, 5) + 8 > #bytes then return nil end -- The file is shorter than its header declares.
     local format = bytes:sub(13, 16)
     if format == "VP8X" then -- Extended format: width - 1 and height - 1 in three bytes each.
@@ -60,7 +63,8 @@ local function webp_size(bytes)
     elseif format == "VP8L" and bytes:byte(21) == 0x2F then -- Lossless: width - 1 and height - 1 in 14 bits each.
         local bits = number_at(bytes, 25, 22)
         return (bits & 0x3FFF) + 1, (bits >> 14 & 0x3FFF) + 1
-    elseif format == "VP8 " and bytes:sub(24, 26) == "\157\1\42" then -- Lossy: 14 bits each, after a start code.
+    elseif format == "VP8 " and bytes:sub(24, 26) == "\157\1\42" then -- Lossy format, with its start code.
+        -- Width and height have 14 bits each.
         return number_at(bytes, 28, 27) & 0x3FFF, number_at(bytes, 30, 29) & 0x3FFF
     end
 end
@@ -95,12 +99,13 @@ local function decode_base64(text) return crypto.from_base64(text) or crypto.fro
 
 local function part_key(name, number) return ("%s%s/%02d"):format(PREFIX, name, number) end
 
---- Stores a picture, hidden from guests, and returns its name.
+--- Stores a picture and returns its name. Guests cannot see the picture until M.set_public is called.
 ---@param tx Tx
 ---@param owner string The production's ID.
 ---@param source string The bytes of the file, or a data: URL.
 ---@return string name
 function M.store(tx, owner, source)
+    -- If `source` is a data: URL, find where its base64 text starts. The short prefix is enough to search.
     local encoded_at = source:sub(1, 100):match "^data:[^,]*;base64,()"
     local bytes = source
     if encoded_at then bytes = decode_base64(source:sub(encoded_at)) or "" end -- media_type_of rejects "".

@@ -14,6 +14,7 @@ local M = {}
 local NAME_BYTES_MAX = 32 -- The same as PLUGIN_NAME_BYTES_MAX in src/base/limits.h.
 local COMMANDS_MAX = 32 -- The same as PLUGIN_COMMANDS_MAX.
 local TEXT_BYTES_MAX = 200
+local JOB_NAME_BYTES_MAX <const> = 64
 local RESERVED_NAMES = { policy = true, usher = true }
 
 local function fail(text, ...) error(text:format(...), 0) end
@@ -30,7 +31,7 @@ local function check_keys(what, t, known)
     end
 end
 
---- Returns `list` if it is a proper list, and raises an error about `what` otherwise.
+--- Returns `list` if it is a table without gaps or named keys. Otherwise raises an error that refers to it as `what`.
 local function check_list(what, list)
     local fault = policy.list_fault(check_type(what, list, "table"))
     if fault then fail("%s%s", what, fault) end
@@ -105,6 +106,7 @@ end
 
 --- Validates a plugin's `rules`, and returns them in normalized form, each with a name.
 local function read_rules(list)
+    -- A table with the field `check` or `seat` is a single rule. Its author forgot to put it in a list.
     if rawget(list, "check") or rawget(list, "seat") then fail "rules is a rule, not a list of rules" end
     local out = {}
     for i, entry in ipairs(check_list("rules", list)) do
@@ -119,7 +121,7 @@ local function read_rules(list)
 end
 
 --- Validates a plugin's commands and returns them as one flat list. An element of `list` may itself be a list, because
---- a module can return several commands.
+--- a module can return several commands. Only the recursive calls pass `out`, the list to append to.
 local function read_commands(list, out)
     if list.name ~= nil then fail "commands is a command, not a list of commands" end
     out = out or {}
@@ -140,7 +142,7 @@ end
 --- Checks that a plugin's `jobs` maps valid names to functions, and returns it.
 local function read_jobs(jobs)
     for name, handler in pairs(jobs) do
-        if type(name) ~= "string" or #name > 64 or not name:find "^[%w_.%-]+$" then
+        if type(name) ~= "string" or #name > JOB_NAME_BYTES_MAX or not name:find "^[%w_.%-]+$" then
             fail("jobs: '%s' is not a valid name for a job", tostring(name))
         end
         check_type("jobs." .. name, handler, "function")
@@ -197,10 +199,10 @@ function M.define(spec)
     local commands, seen = out.commands, {}
     if #commands > COMMANDS_MAX then fail("commands: the limit is %d commands", COMMANDS_MAX) end
     out.commands, out.node_commands = {}, {}
-    for _, one in ipairs(commands) do
-        if seen[one.name] then fail("commands: '%s' is defined twice", one.name) end
-        seen[one.name] = true
-        table.insert(one.kind == "node" and out.node_commands or out.commands, one)
+    for _, command in ipairs(commands) do
+        if seen[command.name] then fail("commands: '%s' is defined twice", command.name) end
+        seen[command.name] = true
+        table.insert(command.kind == "node" and out.node_commands or out.commands, command)
     end
     return out
 end
@@ -212,14 +214,16 @@ end
 ---@field builtin fun(name: string): any Returns a built-in module, or raises an error.
 ---@field globals? table Globals in addition to those of the VM. The value false hides one.
 
---- Runs plugin.lua in its own environment and returns the result of `define`. Raises an error if that fails.
+--- Runs the plugin's main file, plugin.lua, in its own environment, and returns the plugin's validated definition.
+--- Raises an error if the file fails or the definition is invalid.
 ---@param options PluginLoadOptions
 ---@return table definition
 function M.load(options)
     local prefix = options.name and options.name .. "/" or ""
     if not options.files["plugin.lua"] then fail "there is no plugin.lua in the bundle" end
-    local declared -- The table that plugin.lua has passed to plugin{...}.
-    -- `command{...}` returns its argument unchanged here. The VM that will run a command validates it after loading.
+    local declared -- The table that the plugin's code has passed to plugin{...}.
+    -- These are the globals that the plugin's code sees. `policy = false` hides the global `policy`. `command{...}`
+    -- only returns its argument, because the VM that runs a command validates that command after loading.
     local globals = { policy = false, command = unchanged, rule = policy.rule, deny = policy.deny,
         plugin = function(spec)
             declared = spec
@@ -254,24 +258,25 @@ end
 ---@param definition table
 ---@return table manifest
 function M.manifest(definition)
-    local d, commands = definition, json.list {}
+    local commands = json.list {}
     for _, kind in ipairs { "commands", "node_commands" } do
-        for _, entry in ipairs(d[kind]) do
+        for _, entry in ipairs(definition[kind]) do
             commands[#commands + 1] = { name = entry.name, kind = kind == "commands" and "transaction" or "node",
                 access = entry.guest and "guest" or entry.access, staff_role = entry.staff_role }
         end
     end
     return {
-        name = d.name, version = d.version, summary = d.summary,
-        settings = d.settings, secrets = d.secrets, needs = d.needs, commands = commands,
-        hooks = sorted_keys(d.hooks), jobs = sorted_keys(d.jobs), timers = sorted_keys(d.timers),
-        rules = map(d.rules, function(entry) return { name = entry.name, on = sorted_keys(entry.on) } end),
-        routes = map(d.routes, function(entry)
+        name = definition.name, version = definition.version, summary = definition.summary,
+        settings = definition.settings, secrets = definition.secrets, needs = definition.needs, commands = commands,
+        hooks = sorted_keys(definition.hooks), jobs = sorted_keys(definition.jobs),
+        timers = sorted_keys(definition.timers),
+        rules = map(definition.rules, function(entry) return { name = entry.name, on = sorted_keys(entry.on) } end),
+        routes = map(definition.routes, function(entry)
             return { method = entry.method, path = entry.path, access = entry.access, staff_role = entry.staff_role }
         end),
-        questions = #d.questions,
-        price = d.price and true, -- True if the plugin has a price function.
-        page = next(d.page) and d.page or nil,
+        questions = #definition.questions,
+        price = definition.price and true, -- True if the plugin has a price function.
+        page = next(definition.page) and definition.page or nil,
     }
 end
 

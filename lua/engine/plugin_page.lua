@@ -1,4 +1,4 @@
---- Validates the `page` section of `plugin{...}`, and serves the plugin's files below page/
+--- Validates the `page` section of `plugin{...}`, and serves the files in the plugin's folder page/
 --- (docs/guides/plugin-pages.md).
 local did_you_mean = require "engine.did_you_mean"
 local routes = require "engine.plugin_routes"
@@ -12,8 +12,8 @@ local M = {}
 ---@field slots? table<string, string> The JavaScript module below `page/` for each of the shop's slots: `list`,
 --- `event`, `checkout` or `ticket`.
 
-local KEYS = { menu = true, slots = true }
-local SLOTS = { list = true, event = true, checkout = true, ticket = true }
+local KEYS = { menu = true, slots = true } -- The keys of the `page` section.
+local SLOTS = { list = true, event = true, checkout = true, ticket = true } -- The shop pages that a plugin can extend.
 local MENU_ENTRIES_MAX, LABEL_BYTES_MAX = 8, 60
 local FILE_REQUESTS_PER_MINUTE = 6000 -- The limit per IP address is high, because many buyers can share one.
 
@@ -25,18 +25,18 @@ local CONTENT_TYPES = { css = "text/css" .. UTF8, html = "text/html" .. UTF8, js
 
 local function fail(text, ...) error(text:format(...), 0) end
 
---- Returns the route GET /page/*file, which serves the files below page/ to anyone.
+--- Returns the route GET /page/*file, which serves the files in the plugin's folder page/ to anyone.
 local function file_route(files)
-    local tags = {}
+    local etags = {} -- The ETag of each file, computed from its hash on the first request.
     local function run(_, req)
         local path = "page/" .. req.params.file
         if not files[path] then return { status = 404 } end
         local crypto = require "usher.crypto"
-        tags[path] = tags[path] or ('"%s"'):format(crypto.hex(crypto.sha256(files[path])):sub(1, 32))
+        etags[path] = etags[path] or ('"%s"'):format(crypto.hex(crypto.sha256(files[path])):sub(1, 32))
         -- Browsers revalidate the ETag before each use, so they get a plugin's new files immediately after an upgrade.
-        local headers = { ["ETag"] = tags[path], ["Cache-Control"] = "no-cache",
+        local headers = { ["ETag"] = etags[path], ["Cache-Control"] = "no-cache",
             ["Content-Type"] = CONTENT_TYPES[path:lower():match "%.(%w+)$"] or "application/octet-stream" }
-        if (req.headers["if-none-match"] or ""):find(tags[path], 1, true) then
+        if (req.headers["if-none-match"] or ""):find(etags[path], 1, true) then
             return { status = 304, headers = headers }
         end
         return { body = files[path], headers = headers }
@@ -45,6 +45,7 @@ local function file_route(files)
     return routes.read_routes({ route })[1]
 end
 
+--- Returns a true value if `label` is a short, nonempty UTF-8 string without control characters.
 local function is_menu_label(label)
     return type(label) == "string" and label:find "^%C+$" and #label <= LABEL_BYTES_MAX and utf8.len(label)
 end
@@ -85,8 +86,9 @@ local function read_slots(slots, files)
     return slots
 end
 
---- Adds a route that serves the plugin's files below page/ to the plugin's definition. It also checks the definition's
---- `page` section against the plugin's routes and files. Raises an error if the section is invalid.
+--- Completes a plugin's definition. If the plugin has files in its folder page/, this adds a route that serves them. It
+--- then validates the definition's `page` section against the plugin's routes and files, and raises an error if the
+--- section is invalid.
 ---@param definition table
 ---@param files table<string, string>
 function M.complete(definition, files)

@@ -5,7 +5,7 @@
 ---   \1production-text:ID             its description, which a booking does not need to read
 ---   \1production-date:ID:EVENT       true for each of its dates
 ---   \1production-ends:END:ID         an index by the end of the last date, earliest first
----   \1production-ended:INVERSE:ID    the same index, latest first
+---   \1production-ended:INVERSE:ID    the same index, latest first (INVERSE is TIME_MAX minus END)
 ---   \1production-latest              the ID of the production that was added last
 local policy = require "engine.policy"
 local shortcuts = require "engine.shortcuts"
@@ -15,6 +15,7 @@ local M = {}
 local RECORD, TEXT, DATE = "\1production:", "\1production-text:", "\1production-date:"
 local ENDS, ENDED, LATEST = "\1production-ends:", "\1production-ended:", "\1production-latest"
 local TIME_MAX = 999999999999999 -- The end time under which a production without dates is indexed.
+local ID_BYTES_MAX <const> = 128
 local DURATION_MINUTES_DEFAULT, DURATION_MINUTES_MAX = 180, 1e9 -- As in src/policy/objects/event_time.c.
 
 --- The maximum number of performances in one production. One transaction must be able to change all of them.
@@ -49,11 +50,11 @@ function M.ends_at(event)
     return start + math.floor(minutes * 60000)
 end
 
---- Returns the production with this ID, or nil. No ID is longer than 128 bytes.
+--- Returns the production with this ID, or nil.
 ---@param tx Tx
 ---@param id string
 ---@return Production|nil
-function M.get(tx, id) return #id <= 128 and tx:get(RECORD .. id) or nil end
+function M.get(tx, id) return #id <= ID_BYTES_MAX and tx:get(RECORD .. id) or nil end
 
 --- Returns a production's description, which may be empty.
 ---@return string
@@ -72,6 +73,7 @@ function M.latest(tx) return tx:get(LATEST) end
 ---@param event Event
 ---@return Production|nil
 function M.of_event(tx, event)
+    -- shared_of_event checks that the event belongs to the production, and M.get returns a copy that may be changed.
     return M.shared_of_event(tx, event) and M.get(tx, shortcuts.attributes(event).production)
 end
 
@@ -82,8 +84,9 @@ end
 ---@return Production|nil
 function M.shared_of_event(tx, event)
     local id = shortcuts.attributes(event).production
-    local production = type(id) == "string" and #id <= 128 and shortcuts.get(tx, RECORD .. id)
-    -- The event's attribute is not enough. The event must also be recorded as one of the production's dates.
+    local production = type(id) == "string" and #id <= ID_BYTES_MAX and shortcuts.get(tx, RECORD .. id)
+    -- A venue may use the attribute `production` for something else, so also check that the production lists this event
+    -- as one of its performances.
     return production and tx:get(DATE .. id .. ":" .. event.id) and production or nil
 end
 
@@ -141,19 +144,21 @@ function M.delete(tx, production)
     if M.latest(tx) == production.id then tx:set(LATEST, nil) end
 end
 
---- Records that an event is a performance of the production if `linked` is true, and removes that record if it is nil.
+--- Records that an event is a performance of the production. Pass true as `linked` to add the record, and nil to remove
+--- it.
 function M.link(tx, production, event_id, linked) tx:set(DATE .. production.id .. ":" .. event_id, linked) end
 
---- Iterates over the productions that have not ended, sorted by their last date. If `past` is true, it iterates over
---- the ended productions instead, the most recent first. Each step returns a production and a cursor that can be passed
---- as `after`.
+--- Iterates over the productions that have not ended, sorted by the end of their last performance. If `past` is true,
+--- it iterates over the ended productions instead, the most recent first. Each step returns a production and a cursor.
+--- Pass that cursor as `after` to continue from there in a later call.
 ---@param tx Tx
 ---@param past? boolean
 ---@param after? string
 ---@return fun(): Production|nil, string|nil
 function M.each(tx, past, after)
     local prefix = past and ENDED or ENDS
-    -- Start at the current time. The index of ended productions is sorted by TIME_MAX minus the end time.
+    -- Start at the current time. A production that ends exactly now counts as ended. The index of ended productions is
+    -- sorted by TIME_MAX minus the end time.
     local cursor = index_position(past and TIME_MAX - tx.now or tx.now + 1)
     if after and after > cursor then cursor = after end
     return function()
@@ -164,7 +169,7 @@ function M.each(tx, past, after)
     end
 end
 
---- Returns the productions that use a price list and have not ended.
+--- Returns the productions that use the price list `list_id` and have not ended.
 ---@param tx Tx
 ---@param list_id string
 ---@return Production[]

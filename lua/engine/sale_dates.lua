@@ -1,5 +1,6 @@
---- Decides whether an event is on sale online, and enforces that. A request counts as online if its user's access level
---- is below `operator`. The box office can therefore sell before and after the online sale.
+--- Decides whether an event is on sale online, and enforces that. Requests from users with the access level `operator`
+--- or `admin` count as box office sales and are exempt. The box office can therefore sell before and after the online
+--- sale.
 local code_data = require "engine.code_data"
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
@@ -11,7 +12,7 @@ local M = {}
 
 local RULE_NAME = "sale_dates"
 
---- The times at which one rule allows a sale. A missing time is no restriction.
+--- The period in which a rule or a production allows a sale. A field that is nil imposes no restriction.
 ---@class SalePeriod
 ---@field opens_at? integer When the general sale starts. It is math.maxinteger if only a presale is planned.
 ---@field presale_at? integer When the sale starts for buyers who have a code.
@@ -24,8 +25,8 @@ local RULE_NAME = "sale_dates"
 ---@field presale_at? integer When the presale starts, if it has not yet.
 ---@field code_accepted? boolean Whether the given codes open the presale.
 
---- Maps the `check` function of a rule to a function that returns the rule's SalePeriod for an event. M.state takes the
---- rules in this table, such as `rules.window`, into account.
+--- The rules that limit when tickets are on sale, such as `rules.window`. Each key is a rule's `check` function. Its
+--- value is a function that returns the rule's sale period for an event. M.state uses these periods.
 ---@type table<function, fun(event: Event): SalePeriod>
 M.periods = setmetatable({}, { __mode = "k" })
 
@@ -48,7 +49,8 @@ end
 local function period_of(production, event)
     local start = event.starts_at
     return { opens_at = production.on_sale_at, presale_at = production.presale_at,
-        closes_at = start and start - (production.online_until or 0) * 60000, -- That many minutes before the start.
+        -- `online_until` is the number of minutes before the start at which the online sale closes.
+        closes_at = start and start - (production.online_until or 0) * 60000,
         accepts = function(ask) return code_data.has(ask, production.presale_code) end }
 end
 
@@ -63,8 +65,8 @@ local function restriction_in(period, now)
     return { state = "scheduled", at = at, presale_at = period.presale_at }
 end
 
---- Returns why an event is not on sale to the general public, as a state such as "cancelled" or "presale". Returns nil
---- if there is no such reason. The function considers the event and its production, but not the policy's rules.
+--- Returns why an event is not on sale online to everyone, as a table such as { state = "presale" }. Returns nil if
+--- there is no such reason. The function considers the event and its production, but not the policy's rules.
 ---@return Sale|nil
 local function own_restriction(tx, event, production)
     local attributes, closed = shortcuts.attributes(event), event.status ~= "open"
@@ -75,7 +77,8 @@ local function own_restriction(tx, event, production)
     return production and restriction_in(period_of(production, event), tx.now)
 end
 
---- Returns the number of free places at an event, and the number of all places that are not blocked.
+--- Returns how many tickets an event has left, and its total capacity without blocked seats. Both numbers include seats
+--- and standing areas.
 ---@param event Event
 ---@return integer free
 ---@return integer capacity
@@ -90,8 +93,8 @@ end
 
 local STRICTNESS = { presale = 1, scheduled = 2, closed = 3 }
 
---- Returns whichever of two sale states, such as "presale" and "closed", restricts the sale more. Of two equal states,
---- it returns the one whose general sale starts later (`at`). Either may be nil.
+--- Returns the more restrictive of two Sale tables. If both have the same state, it returns the one whose general sale
+--- starts later. If one argument is nil, it returns the other.
 local function stricter(a, b)
     if not (a and b) then return a or b end
     if a.state == b.state then
@@ -111,13 +114,13 @@ function M.state(tx, event, production)
     if sale and not STRICTNESS[sale.state] then return sale end -- Rules cannot change a state such as "cancelled".
     -- tx:settings and period_for raise a rejection if the event lacks something that its rules need. The sale then
     -- counts as closed.
-    local has_rules, settings = pcall(tx.settings, tx, event)
-    if not has_rules then return { state = "closed" } end
+    local has_settings, settings = pcall(tx.settings, tx, event)
+    if not has_settings then return { state = "closed" } end
     for _, rule in ipairs(settings.rules) do
-        local period_for = M.periods[rule.check or false]
+        local period_for = M.periods[rule.check or false] -- Nil unless the rule limits when tickets are on sale.
         if period_for then
-            local known, period = pcall(period_for, event)
-            local restriction = not known and { state = "closed" } or restriction_in(period, tx.now)
+            local has_period, period = pcall(period_for, event)
+            local restriction = not has_period and { state = "closed" } or restriction_in(period, tx.now)
             sale = stricter(sale, restriction)
         end
     end
@@ -133,7 +136,7 @@ end
 function M.accepts_codes(tx, event, codes)
     local request, production = { codes = {} }, productions.of_event(tx, event)
     for _, code in ipairs(codes) do request.codes[code] = true end
-    -- A sale period lets the buyer in if its general sale has started, or if it accepts one of the codes.
+    -- A sale period lets the buyer in if its general sale is open, or if it accepts one of the buyer's presale codes.
     local function is_open(period) return not restriction_in(period, tx.now) or period.accepts(request, tx.now) end
     for _, rule in ipairs(tx:settings(event).rules) do
         -- M.periods has an entry for the `check` function of each `window` rule, and for no other rule.

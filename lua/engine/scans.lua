@@ -8,8 +8,8 @@ local deny = require("engine.policy").deny
 
 local M = {}
 
---- If an order has more tickets than this, its scans do not record the name of the entrance, so that its `tickets`
---- field stays within the size limit.
+--- Scanning a ticket records the name of the entrance only if the order has at most this many tickets. This keeps the
+--- order's `tickets` field within its size limit.
 local TICKETS_WITH_DOOR_MAX = 500
 
 local PROBLEMS = {
@@ -25,8 +25,8 @@ local PROBLEMS = {
 ---@return Order
 ---@return integer|nil
 function M.find(tx, code)
-    local first = code:find "%S"
-    local trimmed = first and code:match("^.*%S", first) or ""
+    local first_nonspace = code:find "%S"
+    local trimmed = first_nonspace and code:match("^.*%S", first_nonspace) or ""
     local order, position_or_reason = tx:ticket(trimmed:upper())
     if not order then deny(PROBLEMS[position_or_reason]) end
     return order, position_or_reason
@@ -43,26 +43,27 @@ function M.places(order)
     return out
 end
 
---- When and where someone was admitted.
+--- The record of one admission: its time, and the entrance that was used.
 ---@class Entry
 ---@field at integer
 ---@field door? string
 ---@field scanned? boolean True if the ticket's own code was scanned.
 
---- Returns when and where each used ticket was admitted, by the ticket's position in the order. The command `admit`
---- records only a count for each seat or area, so its check-ins are assigned to the first unscanned tickets there.
+--- Returns a table that maps the position of each used ticket in the order to its time and entrance of admission. The
+--- command `admit` records only how many people entered for each seat or standing area, and not which tickets they had.
+--- Such check-ins are assigned to the first unscanned tickets for that seat or area.
 ---@param order Order
 ---@param check_ins table<string, table> The result of admissions.read.
 ---@return table<integer, Entry>
 function M.entries(tx, order, check_ins)
-    local rows, out = tx:order_field(order, "tickets"), {} -- `rows` has one record for each ticket.
+    local records, out = tx:order_field(order, "tickets"), {} -- `records` has one element for each ticket.
     local assigned = {} -- For each seat or area, the number of check-ins that have been assigned to tickets.
-    if not rows and not next(check_ins) then return out end
+    if not records and not next(check_ins) then return out end
     for i, place in ipairs(M.places(order)) do
-        local row, key = rows and rows[i], admissions.key(place)
+        local record, key = records and records[i], admissions.key(place)
         local check_in = check_ins[key]
-        if row and row.scanned_at then
-            out[i] = { at = row.scanned_at, door = row.door, scanned = true }
+        if record and record.scanned_at then
+            out[i] = { at = record.scanned_at, door = record.door, scanned = true }
         elseif check_in and (assigned[key] or 0) < check_in.count then
             out[i], assigned[key] = { at = check_in.at, door = check_in.door }, (assigned[key] or 0) + 1
         end
@@ -70,24 +71,24 @@ function M.entries(tx, order, check_ins)
     return out
 end
 
---- Records or removes the scans of some tickets.
+--- Marks some of an order's tickets as scanned at the door, or as not scanned.
 ---@param order Order
 ---@param changes table<integer, Entry|false> The new entry of each ticket, by its position. False removes the scan.
 function M.write(tx, order, changes)
     if not next(changes) then return end
-    local rows = tx:order_field(order, "tickets") or {}
-    local keeps_door = #M.places(order) <= TICKETS_WITH_DOOR_MAX
+    local records = tx:order_field(order, "tickets") or {}
+    local stores_door_name = #M.places(order) <= TICKETS_WITH_DOOR_MAX
     for position, entry in pairs(changes) do
-        local row = rows[position] or {}
+        local record = records[position] or {}
         if entry then
-            row.scanned_at = entry.at
-            row.door = keeps_door and entry.door or nil
+            record.scanned_at = entry.at
+            record.door = stores_door_name and entry.door or nil
         else
-            row.scanned_at, row.door = nil, nil
+            record.scanned_at, record.door = nil, nil
         end
-        rows[position] = row
+        records[position] = record
     end
-    tx:set_order_field(order, "tickets", rows)
+    tx:set_order_field(order, "tickets", records)
 end
 
 return M

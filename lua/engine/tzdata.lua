@@ -1,5 +1,6 @@
---- The C functions behind engine.time_zone (src/sandbox/lua_time_zone.c). The policy and script VMs preload them under
---- this name, so this file runs only in specs, where it takes them from the test library.
+--- The C functions that engine.time_zone uses (src/sandbox/lua_time_zone.c). The policy and script VMs preload the C
+--- module as `engine.tzdata` and never run this file. Only the specs run it, and get the same functions from the test
+--- library.
 ---
 --- A function that fails returns nil, a message, a code and a hint. The code is NOTFOUND for an unknown zone, BADARG
 --- for text that is not a time, and INTERNAL if tzdata is missing or damaged.

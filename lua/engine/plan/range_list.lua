@@ -43,43 +43,54 @@ end
 --- something else, such as the row's name. `runs` are the seats and ranges that were parsed from there, and `after` is
 --- the index of the token that follows them.
 local function starts_seats(tokens, i, runs, after)
-    local first, before = runs[1], tokens[i - 1]
-    if first.letters or first.unusual then return false end
-    local starts_with_range = first.first ~= nil -- Only a range such as 1-24 has the field `first`.
-    if first.row then return starts_with_range or #runs > 1 end -- Labels such as "A1-A6" or "A1, A2" are seats.
-    if not before or is_word(words.ROW, before) then return false end -- These numbers name rows.
-    if tokens[after] == ":" and is_range(tokens[after + 1]) then return false end -- So does 3 in "Stalls 3: 1-24".
+    local first_run, previous_token = runs[1], tokens[i - 1]
+    if first_run.letters or first_run.unusual then return false end
+    local starts_with_range = first_run.first ~= nil -- Only a range such as 1-24 has the field `first`.
+    if first_run.row then return starts_with_range or #runs > 1 end -- Labels such as "A1-A6" or "A1, A2" are seats.
+    -- A number at the start of the line, or after a word such as "Row", is the name of a row.
+    if not previous_token or is_word(words.ROW, previous_token) then return false end
+    -- A number before a colon and a range is the name of a row, like 3 in "Stalls 3: 1-24".
+    if tokens[after] == ":" and is_range(tokens[after + 1]) then return false end
     if starts_with_range then return true end
-    local second, has_range = runs[2], false
+    local second_run, has_range = runs[2], false
     for _, run in ipairs(runs) do has_range = has_range or run.first ~= nil end
-    if has_range then -- In "Stalls 12;1-10", "Stalls 12 1, 3-4" and "Stalls, 12, 1-10", 12 is the row.
-        if tokens[i + 1] ~= "," then return before == ":" and tokens[i + 1] == ";" end -- In "A: 1; 3-4", 1 is a seat.
-        -- Between commas, a number is the row if a range follows that does not start above it.
-        return before ~= "," or not second.first or (tonumber(first.number) or 0) < second.first
+    -- Token `i` is a single number, and a range follows later. The punctuation decides whether the number is a seat or
+    -- the name of the row.
+    if has_range then
+        -- If no comma follows the number, it is a seat only between a colon and a semicolon, like 1 in "A: 1; 3-4". In
+        -- "Stalls 12;1-10" and "Stalls 12 1, 3-4", 12 is the row.
+        if tokens[i + 1] ~= "," then return previous_token == ":" and tokens[i + 1] == ";" end
+        -- A number before a comma is normally a seat. The exception is a line such as "Stalls, 12, 1-10", where 12 is
+        -- the row: the number is between two commas, and the next item is a range that starts at or below it.
+        return previous_token ~= "," or not second_run.first or (tonumber(first_run.number) or 0) < second_run.first
     end
-    local near = 0 -- Counts adjacent numbers that differ by at most 2. Larger jumps suggest table columns, not seats.
+    -- The list has no range. Count the neighboring numbers that differ by at most 2, as seat numbers do. Larger
+    -- differences suggest that the numbers are the columns of a spreadsheet.
+    local close_pairs = 0
     for k = 2, #runs do
         local a, b = tonumber(runs[k - 1].number), tonumber(runs[k].number)
-        if not a or not b or math.abs(a - b) <= 2 then near = near + 1 end
+        if not a or not b or math.abs(a - b) <= 2 then close_pairs = close_pairs + 1 end
     end
-    local mostly_near = #runs > 2 and 2 * near >= #runs
-    local is_list_after_colon = second ~= nil and before == ":"
-    return mostly_near or is_list_after_colon
+    local mostly_close = #runs > 2 and 2 * close_pairs >= #runs
+    local is_list_after_colon = second_run ~= nil and previous_token == ":"
+    return mostly_close or is_list_after_colon
 end
 
 --- Reads a row that is drawn with an "x" per seat, such as "xxx xxx", from the end of a line's tokens. Returns two
 --- values: a list with one seat range per group of x's (nil if the row has fewer than three seats), and the index of
 --- the drawing's first token.
 local function marked_runs(tokens)
-    local i, blocks, runs, count = #tokens, {}, {}, 0
-    -- Skip back over drawn seats such as "xxx" or "xx_xx", and over a single "_", "." or "|".
+    local i, group_sizes, runs, count = #tokens, {}, {}, 0
+    -- Find the start of the drawing. Move backward over groups of x's such as "xxx" or "xx_xx", and over the separators
+    -- "_", "." and "|".
     while i > 0 and (tokens[i]:find "^[_%.%-]*[xX][xX_%.%-]*$" or tokens[i]:find "^[_%.|]$") do i = i - 1 end
     -- In "X xxx xxx", the capital X is the row's name and not a seat.
     if i == 0 and #tokens > 1 and tokens[1]:find "^X" and tokens[2]:find "^x" then i = 1 end
     local drawing = table.concat(tokens, " ", i + 1)
-    if not drawing:find "[xX][xX]" then drawing = drawing:gsub(" ", "") end -- In "x x x", spaces are not aisles.
-    for block in drawing:gmatch "[xX]+" do blocks[#blocks + 1] = #block end
-    for k, size in ipairs(blocks) do
+    -- A space normally marks an aisle. If no two x's touch, as in "x x x", the spaces only separate the seats.
+    if not drawing:find "[xX][xX]" then drawing = drawing:gsub(" ", "") end
+    for group in drawing:gmatch "[xX]+" do group_sizes[#group_sizes + 1] = #group end
+    for k, size in ipairs(group_sizes) do
         runs[k] = { first = count + 1, last = count + size, step = 1, format = "%d", aisle_before = k > 1 }
         count = count + size
     end
@@ -94,19 +105,24 @@ local function find_seats(tokens, line, notes)
     while i <= #tokens do
         local runs, after = seat_numbers.scan(tokens, i)
         if runs[1] and starts_seats(tokens, i, runs, after) then return i, runs, after end
-        i = #runs > 20 and after or i + 1 -- Skip a long list of seats, to avoid quadratic time.
+        -- The seats do not start at token `i`. If a long list was parsed from there, continue after that list, because
+        -- parsing it again from each of its tokens would take quadratic time.
+        i = #runs > 20 and after or i + 1
     end
-    for k = 1, #tokens do -- There are no seat numbers, so look for seats with letters or for a number of seats.
+    -- The line has no seat numbers. Look for a range of seat letters, or for a seat count such as "24 seats".
+    for k = 1, #tokens do
         local run, before = seat_numbers.item(tokens[k]), tokens[k - 1] or ""
         local follows_row = before == ":" or before:find "^%d+$"
-        if run and run.letters and run.first and (run.row or follows_row) then -- "1A-1F" or "Row 1: A-F"
+        -- Accept a letter range that includes its row, as in "1A-1F", or that follows the row, as in "Row 1: A-F".
+        if run and run.letters and run.first and (run.row or follows_row) then
             return k, seat_numbers.scan(tokens, k)
         elseif k > 1 and tokens[k]:find "^[1-9]%d?%d?%d?$" and is_word(words.SEAT, tokens[k + 1]) then -- "24 seats"
             notes:note(line, nil, "the line gives a number of seats, so they were numbered from 1")
             return k, { seat_numbers.item("1-" .. tokens[k]) }, k + 2
         end
     end
-    local runs, start = marked_runs(tokens) -- "xxx xxx"
+    -- Finally, look for a row that is drawn with one "x" per seat, such as "xxx xxx".
+    local runs, start = marked_runs(tokens)
     if runs then
         notes:note(line, nil, "the line has marks instead of seat numbers, so they were numbered from 1")
         return start, runs, #tokens + 1
@@ -133,19 +149,22 @@ end
 --- Reads a list of row names, such as "A, B and D-F", backward from its final token at index `last`. Returns the names
 --- and the index of their first token.
 local function row_names(tokens, last, line, notes)
-    local first, listed = last, false
+    local first, is_clearly_list = last, false
     while first > 2 and continues_row_list(tokens, first) do
-        if tokens[first - 1] ~= "," or first < last then listed = true end -- One comma alone does not make a list.
+        -- The names are clearly a list if a word such as "and" joins them, or if there are at least three.
+        if tokens[first - 1] ~= "," or first < last then is_clearly_list = true end
         first = first - 2
     end
-    if not listed and not is_word(words.ROW, tokens[first - 1]) then first = last end -- "Block A, B" names only row B.
+    -- Two names with a comma between them are a list only after a word such as "Rows". In "Block A, B", the section is
+    -- "Block A" and the only row is B.
+    if not is_clearly_list and not is_word(words.ROW, tokens[first - 1]) then first = last end
     local names = {}
     for i = first, last, 2 do
         local part = names_of(tokens[i]) or { words.clean(tokens[i]) }
         table.move(part, 1, #part, #names + 1, names)
         if #names > 1000 then reject(line, nil, "use several lines", "the line names more than 1000 rows") end
     end
-    -- Tell the user about several rows, unless the line says so clearly, as in "Rows 1-5".
+    -- Warn that the line was read as several rows, unless it says so explicitly, as in "Rows 1-5".
     if #names > 1 and not (is_word(words.ROW, tokens[first - 1]) and tokens[first]:find "%d") then
         notes:note(line, nil, "the line was read as the rows %s", table.concat(names, " "))
     end
@@ -155,7 +174,8 @@ end
 --- Returns whether token `i` can be skipped between a row's name and its seats, like ":" and "seats" in "B: seats 1-9".
 local function is_filler(tokens, i)
     local token = tokens[i]
-    if PUNCTUATION[token] then return token ~= ")" end
+    if PUNCTUATION[token] then return token ~= ")" end -- A ")" belongs to the name before it.
+    -- Skip a word such as "seats". Also skip a word such as "row", unless it is the first word of the line.
     return is_word(words.SEAT, token) or i > 1 and is_word(words.ROW, token)
 end
 
@@ -164,8 +184,11 @@ end
 local function read_name(text, tokens, start, run, line, notes)
     local last = start - 1
     while last > 0 and is_filler(tokens, last) do last = last - 1 end
-    local names, first -- The names of the rows, and the index of the first token that is not part of the section.
-    if run.row and words.fold(tokens[last] or "") ~= words.fold(run.row) then -- Only labels such as A1 name the row.
+    -- `names` lists the row names. The tokens before index `first` are the name of the section.
+    local names, first
+    -- Take the row name from a seat label such as "A1", unless the token before the seats already names that row.
+    if run.row and words.fold(tokens[last] or "") ~= words.fold(run.row) then
+        -- Reject a line that names a different row than its labels do, such as "Row B A1-A6".
         if words.is_row_name(tokens[last] or "") and (last == 1 or is_word(words.ROW, tokens[last - 1])) then
             reject(line, nil, "correct the row or the seats", "%s is not in row %s", quote(run.text),
                 quote(tokens[last]))
@@ -178,10 +201,11 @@ local function read_name(text, tokens, start, run, line, notes)
         local row = tokens[last]
         -- In "A Stalls", the row name comes before the section instead of after it.
         local is_swapped = first == 2 and #row > 3 and row:find "^%a+$" and tokens[1]:find "^%u%u?$"
+        -- A row name starts with a letter, a digit or a non-ASCII character, and has no "?" or "#".
         local is_malformed = not row:find "^[%w\128-\255][^?#]*$"
-        -- "A-1" can name a row, but "1-A" is a range that could not be expanded.
+        -- "1-A" is not a row name but an invalid range of rows. A name such as "A-1" is allowed.
         local is_bad_range = #names == 1 and row:find "^%w%w?%-%w%w?$" and not row:find "%a%-%d"
-        local like_category = is_swapped and row:find "^%l" -- "A gold 1-24"
+        local like_category = is_swapped and row:find "^%l" -- In "A gold 1-24", "gold" is a misplaced category.
         if is_malformed or is_bad_range or like_category then
             reject(line, nil,
                 "write the section, the row, the seats and the category in this order, as in Stalls A 1-24 gold",
@@ -190,12 +214,14 @@ local function read_name(text, tokens, start, run, line, notes)
             notes:note(line, nil, "%s was read as a row of the section %s", quote(row), quote(tokens[1]))
         end
     end
+    -- Build the name of the section from the remaining words, without separators and words such as "Row".
     local parts = {}
     for word in text:sub(1, tokens.at[first] - 1):gmatch "[^%s:;|]+" do
         if not is_word(words.ROW, word) and word ~= "," then parts[#parts + 1] = word:gsub(",$", "") end
     end
     if parts[#parts] == "-" then parts[#parts] = nil end
-    if parts[1] == "-" or parts[1] == "*" or parts[1] == "\u{2022}" then table.remove(parts, 1) end -- a bullet
+    -- Remove a leading bullet point.
+    if parts[1] == "-" or parts[1] == "*" or parts[1] == "\u{2022}" then table.remove(parts, 1) end
     local section = table.concat(parts, " ")
     -- Text such as "1-12", "A?", "#REF" or a date is probably a malformed list of seats, not a section name.
     local like_date = section:find "^%d" and words.is_date(section)
@@ -207,34 +233,38 @@ end
 
 -- ---- What follows the seats ----
 
---- Applies one remark, such as "gold" in "A 1-24 gold", to `part`, the seats that precede the remark. `list` has the
---- remark's words, which give a category, a flag such as "wheelchair", or a count. `is_aside` is true if the remark is
---- in brackets or in a comment.
-local function read_remark(list, is_aside, part, line, notes)
-    local text, plain, priced = table.concat(list, " "), {}, false
-    for _, word in ipairs(list) do
+--- Applies one remark, such as "gold" in "A 1-24 gold", to `part`, the seats that precede the remark. A remark can give
+--- a category, a flag such as "wheelchair", or a seat count. Other remarks are ignored with a warning, or rejected if
+--- they look like seat numbers. `is_aside` is true if the remark is in brackets or in a comment.
+local function read_remark(remark_words, is_aside, part, line, notes)
+    local text, significant_words, has_price = table.concat(remark_words, " "), {}, false
+    for _, word in ipairs(remark_words) do
+        -- Reject a remark such as "except 13", because ignoring it would create a seat that does not exist.
         if is_word(EXCEPT, word) and text:find "%d" then
             reject(line, nil, "list the seats that exist, such as 1-12, 14-20", "%s cannot be applied", quote(text))
         end
-        priced = priced or seat_numbers.is_price(word)
-        if not is_word(words.SEAT, word) then plain[#plain + 1] = word end
+        has_price = has_price or seat_numbers.is_price(word)
+        if not is_word(words.SEAT, word) then significant_words[#significant_words + 1] = word end
     end
-    local flag = FLAG_BY_KEY[words.key(table.concat(plain))]
-    local count = #list == 2 and #plain == 1 and tonumber(plain[1]) -- "24 seats"
-    local has_keyword = #list == 2 and is_word(CATEGORY, list[1]) -- "category gold"
-    local is_informal = is_aside or priced -- Such a remark is neither a category nor a mistake.
-    local like_seats = not count and (text:find "^[%d?]" or words.is_error(text))
-    local like_category = #plain > 0 and (#list == 1 or has_keyword) and text:find("^" .. words.LETTER)
+    local flag = FLAG_BY_KEY[words.key(table.concat(significant_words))]
+    local count = #remark_words == 2 and #significant_words == 1 and tonumber(significant_words[1]) -- "24 seats"
+    local has_keyword = #remark_words == 2 and is_word(CATEGORY, remark_words[1]) -- "category gold"
+    -- A remark in brackets, in a comment or with a price is never read as a category or as mistyped seats.
+    local is_free_text = is_aside or has_price
+    local looks_like_seats = not count and (text:find "^[%d?]" or words.is_error(text))
+    local looks_like_category = #significant_words > 0 and (#remark_words == 1 or has_keyword)
+        and text:find("^" .. words.LETTER)
     if flag then
         part[flag] = true
         notes:note(line, nil, "%s made %d seats %s", quote(text), seat_numbers.count(part.runs), flag)
     elseif count and count == seat_numbers.count(part.runs) then
         return -- The remark only confirms the number of seats.
-    elseif like_seats and not is_informal then
+    elseif looks_like_seats and not is_free_text then
         reject(line, nil, "put commas between seats, as in 1-12, 14, and put a remark in parentheses",
             "%s after the seats was not understood", quote(text))
-    elseif like_category and not is_informal and not part.category then
-        part.category = has_keyword and #list[2] > 2 and list[2] or text -- A short name keeps its keyword: "PK 1".
+    elseif looks_like_category and not is_free_text and not part.category then
+        -- "category gold" gives the category "gold". A name of one or two bytes keeps the word before it: "PK 1".
+        part.category = has_keyword and #remark_words[2] > 2 and remark_words[2] or text
         if notes:is_new("category " .. part.category) then
             notes:note(line, nil, "%s was read as a category", quote(part.category))
         end
@@ -249,13 +279,13 @@ local function starts_comment(word) return word == "//" or word:find "^#" and no
 --- Reads the remarks from token `i` up to the next seat range, and applies them to the seats in `part`. Returns the
 --- token index of that range, or nil. If the range starts another row, the second result is that row's name.
 local function read_remarks(tokens, i, part, line, notes)
-    local list = {} -- the words of the current remark
+    local remark_words = {} -- the words of the current remark
     local open_brackets = 0
     local in_comment = false -- A comment runs to the end of the line.
     local function is_aside() return in_comment or open_brackets > 0 end
     local function end_remark()
-        if #list > 0 then read_remark(list, is_aside(), part, line, notes) end
-        list = {}
+        if #remark_words > 0 then read_remark(remark_words, is_aside(), part, line, notes) end
+        remark_words = {}
     end
     while tokens[i] and (is_aside() or not is_range(tokens[i])) do
         local token = tokens[i]
@@ -268,24 +298,27 @@ local function read_remarks(tokens, i, part, line, notes)
         elseif not is_aside() and starts_comment(token) then
             end_remark()
             in_comment = true
-            list[1] = token:match "^#(.+)" -- the first word, if no space follows the "#"
+            -- If a word is attached to the "#", as in "#aisle", it is the first word of the comment.
+            remark_words[1] = token:match "^#(.+)"
         elseif not is_aside() and (token == "," or token == ";" or token == "|") then
             end_remark()
         elseif not PUNCTUATION[token] then
-            list[#list + 1] = token
+            remark_words[#remark_words + 1] = token
         end
         i = i + 1
     end
-    local row
-    if tokens[i] and words.is_row_name(list[#list] or "") then -- A name such as "B" or "Row B" begins a new row.
-        local is_only_a_row = #list == 1 or #list == 2 and is_word(words.ROW, list[1])
+    local next_row
+    -- A name such as "B" or "Row B" directly before the next range begins a new row.
+    if tokens[i] and words.is_row_name(remark_words[#remark_words] or "") then
+        local is_only_a_row = #remark_words == 1 or #remark_words == 2 and is_word(words.ROW, remark_words[1])
         if not is_only_a_row then
-            reject(line, nil, "write one row per line", "%s was not understood", quote(table.concat(list, " ")))
+            reject(line, nil, "write one row per line", "%s was not understood",
+                quote(table.concat(remark_words, " ")))
         end
-        row, list = list[#list], {}
+        next_row, remark_words = remark_words[#remark_words], {}
     end
     end_remark()
-    return tokens[i] and i, row
+    return tokens[i] and i, next_row
 end
 
 -- ---- Rows ----
@@ -297,29 +330,30 @@ local function has_flag(part) return part.accessible or part.companion or part.r
 local function build_row(name, section, parts, line, notes)
     local row, first_part = { name = name, section = section, where = line }, parts[1]
     for _, part in ipairs(parts) do notes:count(seat_numbers.count(part.runs)) end
-    local run = first_part.runs[1]
-    local is_simple_range = #parts == 1 and #first_part.runs == 1 and run.step == 1 and run.format == "%d"
-    if is_simple_range and not has_flag(first_part) then -- Store it as a seat count.
-        row.seats, row.first = run.last - run.first + 1, run.first
+    local first_run = first_part.runs[1]
+    local is_simple_range = #parts == 1 and #first_part.runs == 1 and first_run.step == 1 and first_run.format == "%d"
+    -- For a row with one plain range, store only the first number and the seat count, and no list of seats.
+    if is_simple_range and not has_flag(first_part) then
+        row.seats, row.first = first_run.last - first_run.first + 1, first_run.first
         row.aisles, row.category = {}, first_part.category or "default"
         return row
     end
     local seats, seen = {}, {}
     for _, part in ipairs(parts) do
-        local category, first = part.category or "default", #seats + 1
-        for k, each in ipairs(part.runs) do
+        local category, part_start = part.category or "default", #seats + 1
+        for k, run in ipairs(part.runs) do
             local previous = seats[#seats]
             if previous then
-                local start = each.first or tonumber(each.number) or 0
-                local step = math.abs(start - (tonumber(previous.number) or 0))
-                local part_starts_after_gap = k == 1 and step ~= 1
-                if each.aisle_before or part_starts_after_gap then
+                local start = run.first or tonumber(run.number) or 0
+                local distance = math.abs(start - (tonumber(previous.number) or 0))
+                local part_starts_after_gap = k == 1 and distance ~= 1
+                if run.aisle_before or part_starts_after_gap then
                     previous.aisle_after = true
-                elseif step > 2 then
-                    notes:note(line, nil, "the seat numbers jump from %s to %s", previous.number, each.number)
+                elseif distance > 2 then
+                    notes:note(line, nil, "the seat numbers jump from %s to %s", previous.number, run.number)
                 end
             end
-            for _, number in ipairs(seat_numbers.numbers(each)) do
+            for _, number in ipairs(seat_numbers.numbers(run)) do
                 if seen[number] then
                     reject(line, nil,
                         "name each seat once, as in A 1-2 wheelchair, 3-12; for several rows write Rows 1-5: 1-20",
@@ -330,12 +364,12 @@ local function build_row(name, section, parts, line, notes)
         end
         for _, flag in ipairs { "accessible", "companion", "restricted" } do
             if part[flag] then
-                for i = first, #seats do seats[i][flag] = true end
+                for i = part_start, #seats do seats[i][flag] = true end
             end
         end
     end
-    row.seats, row.checked = seats, true
-    row.joined = run.row and run.letters -- Labels such as "1A" have no dash between the row and the seat.
+    row.seats, row.checked = seats, true -- `checked` means that the seat numbers are known to be unique.
+    row.joined = first_run.row and first_run.letters -- Labels such as "1A" have no dash between the row and the seat.
     return row
 end
 
@@ -346,6 +380,7 @@ local function read_line(text, line, section, notes)
     local start, runs, after = find_seats(tokens, line, notes)
     if not start then return nil end
     local own_section, names = read_name(text, tokens, start, runs[1], line, notes)
+    -- `label_row` is the row that the seat labels name, such as "A" in "A1-A6". It is nil for plain numbers.
     local rows, parts, label_row = {}, {}, runs[1].row
     section = words.clean(own_section or section)
     while true do -- Each iteration reads one part: a list of seats, and the remarks that apply to them.
@@ -354,11 +389,14 @@ local function read_line(text, line, section, notes)
         local following, next_row = read_remarks(tokens, after, parts[#parts], line, notes)
         if following then
             runs, after = seat_numbers.scan(tokens, following)
-            local part = parts[#parts] -- After a category or a flag, only a "|" marks an aisle before the next seats.
+            -- Two parts are normally separated by an aisle. If the first has a category or a flag, that may be the only
+            -- reason for the split, so the aisle then requires an explicit "|".
+            local part = parts[#parts]
             local is_plain = not (part.category or has_flag(part))
             if runs[1] then runs[1].aisle_before = is_plain or tokens[following - 1] == "|" end
             if #runs == 0 then reject(line, nil, LINE_HINT, "%s has no seats", quote(tokens[following])) end
-            if not next_row and runs[1].row ~= label_row then next_row = runs[1].row end -- as in "A1-A6, B1-B6"
+            -- Seat labels can also start another row, as in "A1-A6, B1-B6".
+            if not next_row and runs[1].row ~= label_row then next_row = runs[1].row end
         end
         if next_row or not following then -- The current row is complete.
             for _, name in ipairs(names) do rows[#rows + 1] = build_row(name, section, parts, line, notes) end
@@ -369,8 +407,8 @@ local function read_line(text, line, section, notes)
 end
 
 --- Returns a fast parser for simple lines such as "A 1-24", with only a short row name and ranges. The parser returns
---- nil for any other line. Most lines of a large plan are simple, and reading them must fit the leader's instruction
---- budget.
+--- nil for any other line. Most lines of a large plan are simple, and the full parser could exceed the limit on Lua
+--- instructions per request.
 local function plain_line_reader(notes)
     local parts_of = words.memo(function(seats)
         -- A final number after a space, as in "1-12 45", may be a remark, so leave that line to the full parser.
@@ -379,7 +417,7 @@ local function plain_line_reader(notes)
     end)
     local cleaned = words.memo(words.clean)
     return function(text, line, section)
-        -- "A 1-12" or "B2: 1-6, 8-12"
+        -- Match a short row name followed by seat ranges, such as "A 1-12" or "B2: 1-6, 8-12".
         local name, seats = text:match "^(%u?%u?%d*):? (%d+%-%d[%d%-, ]*)$"
         local parts = name and name ~= "" and parts_of[seats]
         return parts and { build_row(name, cleaned[section], parts, line, notes) } or nil
@@ -389,17 +427,20 @@ end
 --- Returns whether a line in which no seats were found was probably meant to have some. `kind` and `name` come from
 --- words.classify, and `after_rows` is true if an earlier line had seats.
 local function is_unreadable_row(kind, name, text, after_rows, is_comment)
-    if kind == "row" then return true end
-    if kind == "title" and after_rows and text:find "%d$" then return true end -- It ends like a list of seats.
+    if kind == "row" then return true end -- The line looks like a row, but its seats cannot be read.
+    -- Below other rows, text that ends in a digit is more likely a mistyped row than a heading.
+    if kind == "title" and after_rows and text:find "%d$" then return true end
+    -- Totals, separator lines such as "-----", and comments have no seats.
     if kind == "total" or kind == "rule" or is_comment then return false end
-    return name:find "[^%s,;][,;\t][^%s,;]" ~= nil -- Cells such as "a,b" belong to a table.
+    return name:find "[^%s,;][,;\t][^%s,;]" ~= nil -- Text such as "a,b" is probably a line of CSV.
 end
 
 --- Returns whether a line without seats names the section below it. `kind` and `name` come from words.classify, and
 --- `after_rows` is true if an earlier line had seats.
 local function is_heading(kind, name, after_rows)
     if kind ~= "title" then return kind == "section" end
-    local is_prose = after_rows and name:find "^%l%S*%s+%S+%s" -- three or more words that start in lower case
+    -- Below other rows, a line of three or more words whose first letter is lower case is a remark, not a heading.
+    local is_prose = after_rows and name:find "^%l%S*%s+%S+%s"
     return not is_prose
 end
 
@@ -409,19 +450,21 @@ end
 ---@param section string the section of the rows above the first heading
 ---@return boolean found false if no line has seats
 function M.read(lines, rows, section)
-    local notes, seen, found = rows.notes, {}, false
+    local notes, seen, found_seats = rows.notes, {}, false
     local heading -- The latest heading, until a row has used it as its section.
     local failed -- The first line that looks like a row but could not be read, as { line, text }.
     local read_plain_line = plain_line_reader(notes)
     local function ignore(line, text) notes:note(line, nil, "%s has no seats and was ignored", quote(text)) end
     for _, line in ipairs(lines) do
         local text = words.trim(table.concat(line, "\t"))
+        -- Try the fast parser first. `kind`, `name` and `is_comment` are set only for lines that it cannot read.
         ---@type table?, boolean?, string?, any, any
         local new_rows, has_section, kind, name, is_comment = read_plain_line(text, line, section), false, nil, nil, nil
         if not new_rows then
             kind, name = words.classify(text)
             is_comment = starts_comment(text:match "^%S*") or text:find "^//"
-            -- A line with a range and more than the word "total", as in "Total Arena A 1-24", is not a total.
+            -- Skip a line that only states a total. A line such as "Total Arena A 1-24" is still read as a row, because
+            -- it has a seat range and other words besides "Total".
             local is_total = kind == "total" and not (text:find "%d%-%d" and words.total_of(text) ~= "")
             if not is_comment and not is_total then new_rows, has_section = read_line(text, line, section, notes) end
         end
@@ -434,21 +477,21 @@ function M.read(lines, rows, section)
             seen[key], rows.rows[#rows.rows + 1] = line, row
         end
         if has_section then -- The line names its own section, so it does not use the heading.
-            found = true
+            found_seats = true
         elseif new_rows then
             if heading and heading.kind == "title" then
                 notes:note(heading.line, nil, "%s was read as the section of the lines below it", quote(section))
             end
-            found, heading = true, nil
-        elseif is_unreadable_row(kind, name, text, found, is_comment) then
+            found_seats, heading = true, nil
+        elseif is_unreadable_row(kind, name, text, found_seats, is_comment) then
             failed = failed or { line, text }
-        elseif is_heading(kind, name, found) then
+        elseif is_heading(kind, name, found_seats) then
             if heading then ignore(heading.line, section) end
             section, heading = name, { line = line, kind = kind }
         elseif kind ~= "rule" then -- A drawn line such as "-----" needs no warning.
             ignore(line, text)
         end
-        if failed and found then break end
+        if failed and found_seats then break end
     end
     if failed then
         local line, text = failed[1], failed[2]
@@ -459,7 +502,7 @@ function M.read(lines, rows, section)
         reject(line, nil, LINE_HINT, "%s does not say which seats there are", quote(text))
     end
     if heading then ignore(heading.line, section) end
-    return found
+    return found_seats
 end
 
 return M

@@ -1,5 +1,5 @@
---- Collects the seats of a table into rows. It rejects duplicates, puts each row into physical order, and notes
---- the seats and rows that do not look like the others.
+--- Groups the seats from a spreadsheet or CSV file into rows. It rejects duplicates, puts each row into physical order,
+--- and warns about seats and rows that do not look like the others.
 local physical_order = require "engine.plan.physical_order"
 local report = require "engine.plan.report"
 
@@ -15,13 +15,13 @@ local EXAMPLES_MAX = 11
 ---@field duplicate_hint fun(line: PlanLine, other: PlanLine): string
 ---@field sections table<string, table<string, LabelRow>> The rows of each section by name.
 ---@field labels table<string, PlanLine> The line of each label.
----@field shapes table<string, table> A count and examples for each class of seat number, such as "plain" or "letter".
+---@field shapes table<string, table> A count and examples for each form of seat number, such as "plain" or "letter".
 ---@field shape_by_number table<string, table> The entry of `shapes` for each seat number.
 local Rows = {}
 Rows.__index = Rows
 
---- Returns the class of a seat number, such as "plain" or "letter". A number whose class is rare in its plan is
---- probably a mistake, such as 1O for 10, or a spreadsheet's serial number for a date.
+--- Returns the form of a seat number, such as "plain" or "letter". A number whose form is rare in its plan is probably
+--- a mistake, such as 1O for 10, or a spreadsheet's serial number for a date.
 local function shape_of(number)
     if number:find "^4%d%d%d%d$" then return "serial" end -- "45292"
     if number:find "^%d+$" then return "plain" end -- "12"
@@ -31,17 +31,17 @@ local function shape_of(number)
     return "unusual" -- "L-2.1"
 end
 
---- Returns an empty collection of rows and areas. It also counts the seat numbers of each class (see shape_of), so that
---- `finish` can warn about rare ones.
+--- Returns an empty collection of rows and areas. As seats are added, the collection counts each form of seat number,
+--- such as "12" or "12A", so that `finish` can warn about rare forms.
 ---@param notes PlanReport
 ---@return PlanRows
 function M.new(notes)
     local shapes = {}
-    -- A cache from each seat number to the counter of its class.
-    local by_number = setmetatable({}, { __index = function(known, number)
+    -- Maps a seat number to the entry of `shapes` for its form. Both entries are created on first use.
+    local by_number = setmetatable({}, { __index = function(cache, number)
         local name = shape_of(number)
         shapes[name] = shapes[name] or { count = 0 }
-        known[number] = shapes[name]
+        cache[number] = shapes[name]
         return shapes[name]
     end })
     return setmetatable({ rows = {}, areas = {}, seats = 0, notes = notes, sections = {}, labels = {}, shapes = shapes,
@@ -67,14 +67,16 @@ function Rows:row(section, name, line)
     return row
 end
 
---- Appends a seat to a row.
+--- Appends a seat to a row. Rejects a duplicate seat, and a row in which only some seats have a label.
 ---@param row LabelRow
 ---@param seat LabelSeat
 ---@param line PlanLine
 ---@param column integer|nil
 function Rows:add(row, seat, line, column)
     local seats, label, number = row.seats, seat.label, seat.number
-    local seen = label and self.labels or row.lines -- A label is unique in the plan, a number only in its row.
+    -- A seat's label, such as "A-12", must be unique in the whole plan. Without a label, the seat's number must be
+    -- unique in its row.
+    local seen = label and self.labels or row.lines
     local key = label or number
     if seen[key] then
         local what = (label and "the label " or "seat ") .. report.quote(key)
@@ -94,15 +96,15 @@ function Rows:add(row, seat, line, column)
     seats[#seats + 1], self.seats = seat, self.seats + 1
 end
 
---- Detects the order that a spreadsheet produces when it sorts numbers as text: 1, 10, 2.
+--- Returns whether the seat numbers were sorted as text and so are out of numeric order, as in 1, 10, 2.
 local function is_sorted_as_text(seats)
-    local jumps = false
+    local out_of_numeric_order = false
     for i = 2, #seats do
         local a, b = seats[i - 1].number, seats[i].number
-        if a > b then return false end
-        jumps = jumps or #a > #b -- A longer number precedes a shorter one, as in 10, 2.
+        if a > b then return false end -- This compares strings, not numbers.
+        out_of_numeric_order = out_of_numeric_order or #a > #b -- A longer number precedes a shorter one, as in 10, 2.
     end
-    return jumps
+    return out_of_numeric_order
 end
 
 local function by_number(a, b) return tonumber(a.number) < tonumber(b.number) end
@@ -127,16 +129,18 @@ local function check_letter_order(row, notes)
     local seats = row.seats
     for i = 3, #seats do
         local a, b, c = seats[i - 2].number, seats[i - 1].number, seats[i].number
-        if (a .. b .. c):find "^%a%a%a$" and (a < b) ~= (b < c) then -- Three letters that change direction.
+        -- Look for three consecutive one-letter seats that go up and then down, or the reverse, such as A, C, B.
+        if (a .. b .. c):find "^%a%a%a$" and (a < b) ~= (b < c) then
             return notes:note(row.where, nil, "the seats of row %s are not in alphabetical order; their order was kept",
                 report.quote(row.name))
         end
     end
 end
 
---- Puts a row's seats into physical order. If every seat has coordinates, these decide the order. Otherwise the order
---- of the seat numbers is checked, and corrected if the numbers were sorted as text (1, 10, 2). Gaps in the numbers may
---- become aisles. A row that was `drawn` as a grid is already in physical order.
+--- Puts a row's seats into physical order. If every seat has coordinates, the coordinates decide the order. Otherwise
+--- the seats keep their order from the file, unless their numbers were sorted as text (1, 10, 2). Large gaps in the
+--- numbers then become aisles, unless the file has an aisle column. A row from a spreadsheet that is laid out like the
+--- venue (`row.drawn`) is not checked for order or gaps.
 local function arrange(row, notes)
     local all_have_coordinates, all_numeric = true, true
     for _, seat in ipairs(row.seats) do
@@ -144,7 +148,8 @@ local function arrange(row, notes)
         all_numeric = all_numeric and seat.number:find "^%d+$" ~= nil
     end
     if all_have_coordinates then
-        if all_numeric then table.sort(row.seats, by_number) end -- So that the row starts at its low-numbered end.
+        -- Sort by number first, so that the arranged row starts at the end with the lowest number.
+        if all_numeric then table.sort(row.seats, by_number) end
         physical_order.arrange(row.seats)
     elseif all_numeric and not row.drawn then
         if is_sorted_as_text(row.seats) then
@@ -158,7 +163,8 @@ local function arrange(row, notes)
     end
 end
 
---- Adds a warning if a row has a single seat that may have been meant as a number of seats, such as 12 for 1-12.
+--- Warns about a row with a single seat, because the author may have meant a seat count, such as 12 for 1-12. It warns
+--- if the other rows are longer, or if the seat has no label and its number is not 1.
 function Rows:note_single_seat(row)
     if #row.seats ~= 1 or row.counted then return end -- A row that was given as a range or count is unambiguous.
     local seat = row.seats[1]
@@ -172,27 +178,30 @@ end
 
 --- Returns whether one form of seat number, such as "plain" (12) or "suffix" (12A), is rare enough in this plan to be a
 --- probable mistake. shape_of lists the forms.
-function Rows:is_suspect(class)
-    if class == "unusual" then return true end
-    local count, plain = self.shapes[class].count, self.shapes.plain
+function Rows:is_suspect(form)
+    if form == "unusual" then return true end
+    local count, plain = self.shapes[form].count, self.shapes.plain
     local under_a_third = 3 * count < self.seats
-    -- Plain numbers are suspect only in a plan that also has seats with letters.
-    if class == "plain" then return under_a_third and self.shapes.letter ~= nil end
-    return under_a_third or plain ~= nil and count <= plain.count -- Rare, or no more common than plain numbers.
+    -- Plain numbers such as "12" can be a mistake only if the plan also has one-letter seats such as "C".
+    if form == "plain" then return under_a_third and self.shapes.letter ~= nil end
+    -- Any other form is a probable mistake if under a third of the seats have it, or if plain numbers are at least as
+    -- common.
+    return under_a_third or plain ~= nil and count <= plain.count
 end
 
 --- Sorts the seats of each row into physical order, and adds warnings about single-seat rows and unusual seat numbers.
 --- Call it once, after the last seat has been added.
 function Rows:finish()
     for _, row in ipairs(self.rows) do
-        if row.lines then -- Only the rows of a table have `lines`. Typed rows are kept as they were written.
+        -- Only rows from a spreadsheet or CSV file have `lines`. A row typed as "A 1-24" is kept as it was written.
+        if row.lines then
             arrange(row, self.notes)
             self:note_single_seat(row)
         end
     end
-    for _, class in ipairs { "plain", "serial", "letter", "suffix", "prefix", "unusual" } do
-        local examples = self.shapes[class]
-        if examples and self:is_suspect(class) then
+    for _, form in ipairs { "plain", "serial", "letter", "suffix", "prefix", "unusual" } do
+        local examples = self.shapes[form]
+        if examples and self:is_suspect(form) then
             for _, example in ipairs(examples) do
                 self.notes:note(example.line, example.column,
                     "%s is an unusual seat number for this plan and was kept as it is", report.quote(example.number))

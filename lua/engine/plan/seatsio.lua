@@ -3,8 +3,8 @@
 ---     {"A-1": [{"label": "A-1", "labels": {"own": {"label": "1"}, "parent": {"label": "A", "type": "row"},
 ---         "section":}, "categoryLabel":, "objectType": "seat", ...}]}
 ---
---- A seat keeps the label by which seats.io books it. The order of a row comes from `leftNeighbour` and
---- `rightNeighbour`, or else from the labels.
+--- Each seat keeps its seats.io label, which is its ID in bookings there. The seats of a row are ordered by
+--- `leftNeighbour` and `rightNeighbour`, or else by their labels.
 local report = require "engine.plan.report"
 local words = require "engine.plan.words"
 
@@ -28,7 +28,8 @@ function M.is_report(source)
     return is_object(first) or type(first) == "table" and is_object(first[1])
 end
 
---- Returns a label that is given as text, as a number, or as an object with a member `label`.
+--- Returns the text of a label that is given as a string, as a number, or as an object with the field `label`. Returns
+--- "" for any other value.
 local function text_of(value)
     if type(value) == "table" then value = value.label end
     return (type(value) == "string" or type(value) == "number") and words.normalize(tostring(value)) or ""
@@ -38,6 +39,7 @@ end
 --- does not matter. Of several objects with the same label, only the first is kept.
 local function objects_of(source, notes)
     local out, seen = {}, {}
+    -- Adds one object or a list of objects to `out`. `where` is their location in the report, for messages.
     local function add(list, where)
         if type(list) ~= "table" then
             return notes:note(where, nil, "this is not an object of the report and was ignored")
@@ -80,7 +82,9 @@ local function arrange(seats)
     for _, seat in ipairs(seats) do -- Start at each seat that has no left neighbour.
         if not (seat.left and by_label[seat.left]) then follow(seat) end
     end
-    for _, seat in ipairs(seats) do follow(not done[seat] and seat or nil) end -- Remaining seats form rings.
+    -- Add the seats whose links form a circle, as at a round table. The loop above missed them, because each has a left
+    -- neighbour.
+    for _, seat in ipairs(seats) do follow(not done[seat] and seat or nil) end
     out[#out].aisle_after = nil
     return out
 end
@@ -106,7 +110,8 @@ end
 ---@return LabelRow[] rows
 ---@return table[] areas
 function M.read(source, notes)
-    local rows, areas, row_by_key, others, parents = {}, {}, {}, {}, {}
+    -- `has_seats` is the set of the labels of all rows and dining tables that have seats.
+    local rows, areas, row_by_key, non_seats, has_seats = {}, {}, {}, {}, {}
     for _, object in ipairs(objects_of(source, notes)) do
         local labels = type(object.labels) == "table" and object.labels or {}
         local kind, parent = object.objectType or "seat", text_of(labels.parent)
@@ -118,19 +123,19 @@ function M.read(source, notes)
             if not row then
                 row = { name = clean(parent), section = section ~= "" and section or "main", seats = {},
                     where = "object " .. report.quote(object.label) }
-                row_by_key[key], rows[#rows + 1], parents[parent] = row, row, true
+                row_by_key[key], rows[#rows + 1], has_seats[parent] = row, row, true
             end
             row.seats[#row.seats + 1] = read_seat(object, parent)
         else
-            others[#others + 1] = { object = object, kind = kind }
+            non_seats[#non_seats + 1] = { object = object, kind = kind }
         end
     end
     -- Skip a dining table if the file also lists its individual seats. It would otherwise be sold twice, as seats and
     -- as an area.
-    for _, other in ipairs(others) do
+    for _, other in ipairs(non_seats) do
         local object = other.object
         local is_table_with_seats = other.kind == "table"
-            and parents[text_of(type(object.labels) == "table" and object.labels.own)]
+            and has_seats[text_of(type(object.labels) == "table" and object.labels.own)]
         if not is_table_with_seats then
             if other.kind == "generalAdmission" and not math.tointeger(object.capacity) then
                 notes:note("object " .. report.quote(object.label), nil,
@@ -144,6 +149,7 @@ function M.read(source, notes)
         local linked = false -- Whether any seat names its left or right neighbour.
         for _, seat in ipairs(row.seats) do linked = linked or seat.left ~= nil or seat.right ~= nil end
         if linked then row.seats = arrange(row.seats) end
+        -- Remove the fields that are no longer needed.
         for _, seat in ipairs(row.seats) do seat.id, seat.left, seat.right, seat.number = nil, nil, nil, nil end
         if row.name == "" then row.name = "1" end
     end
