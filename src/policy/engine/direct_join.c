@@ -3,9 +3,11 @@
  * saves about two fifths of the leader's CPU time per join.
  *
  * The Lua code (lua/engine/room/visit.lua) still defines the behavior, and handles every other
- * case: a known visitor, rules or groups for joining, and a room that has to advance.
+ * case: the visitor has joined before, the policy has rules or groups for joining, or the room is
+ * due to hold its draw or to admit visitors.
  *
- * DJ1: The response and effects equal those of the Lua command (see test_direct_take.c). */
+ * Invariant DJ1: The response and the state changes equal those of the Lua command (see
+ * test_direct_take.c). */
 #include "policy/engine/engine.h"
 
 #include <endian.h>
@@ -23,7 +25,9 @@
 #include "policy/vm/vm_values.h"
 
 #define JOINED_MAX      5000000 /* The same limit as in visit.lua. */
-#define GROUP           1       /* The fast path runs only if every visitor is in this group. */
+/* A policy can sort visitors into numbered groups. The fast path handles only waiting rooms whose
+ * visitors are all in this group. */
+#define GROUP           1
 #define HASH_DIGITS     (SHA256_HEX_BYTES - 1)
 #define SIGNATURE_BYTES 16
 /* Enough for any key, record or token in this file, because IDs have at most ID_BYTES_MAX bytes. */
@@ -32,13 +36,18 @@
 struct join_call {
     const struct event *event;
     struct span customer;
-    /* These members are fields of the stored room (lua/engine/room/data.lua). */
-    int64_t serial, called, due;
-    char commitment[HASH_DIGITS];
-    bool has_draw, awaits_seed;
-    int64_t opens;
-    int64_t number;              /* The number of the new entry. */
-    char head[SHA256_HEX_BYTES]; /* The hash of the list. */
+    /* The next members are read from the stored waiting room (lua/engine/room/data.lua). The draw
+     * is the lottery that orders the visitors who joined before the room opened. */
+    int64_t serial; /* Distinguishes the room from those of earlier events with the same ID. */
+    int64_t called; /* Visitors up to this position have been offered their turn. */
+    int64_t due;    /* The time at which the leader next updates the room. */
+    char commitment[HASH_DIGITS]; /* The hash of the draw's secret seed. */
+    bool has_draw;                /* The list of participants in the draw is final. */
+    bool awaits_seed;             /* That list is final, but the seed is not revealed yet. */
+
+    int64_t opens;               /* The time at which the room opens, according to the policy. */
+    int64_t number;              /* The new visitor's number in the list, counted from 1. */
+    char head[SHA256_HEX_BYTES]; /* The newest hash in the hash chain over the list's entries. */
 };
 
 /* Returns an empty buffer on the caller's stack. It must never have to grow. */
@@ -46,7 +55,7 @@ struct join_call {
 
 static void put_text(struct buf *out, struct span text) { buf_put(out, text.data, text.len); }
 
-/* Replaces the contents of `key` with `prefix` and the event's ID, and returns them. */
+/* Sets `key` to `prefix` followed by the event's ID, and returns the result as a span. */
 static struct span room_key(struct buf *key, const char *prefix, const struct join_call *j)
 {
     buf_clear(key);
@@ -55,8 +64,8 @@ static struct span room_key(struct buf *key, const char *prefix, const struct jo
     return buf_span(key);
 }
 
-/* Replaces the contents of `key` with the prefix of the room's visitors (`kind` is 'v') or entries
- * ('e'). */
+/* Sets `key` to the common prefix of the store keys for one kind of record in the waiting room.
+ * `kind` is 'v' for the visitors' records, or 'e' for the entries of the room's list. */
 static void begin_record_key(struct buf *key, const struct join_call *j, uint8_t kind)
 {
     (void)room_key(key, POLICY_INTERNAL_PREFIX "room-data:", j);
@@ -86,7 +95,9 @@ static bool read_integer(struct json_scan *s, int64_t *out)
     return is_integer;
 }
 
-/* Reads the value of the room's member whose key the scanner has just read. */
+/* Reads the value of one member of the waiting room's JSON object into `j`. The scanner has just
+ * read the member's name. Values that the fast path does not need are skipped. Returns false if the
+ * value is malformed. */
 static bool read_room_member(struct json_scan *s, struct join_call *j)
 {
     struct span name = s->text, skipped;
@@ -102,12 +113,14 @@ static bool read_room_member(struct json_scan *s, struct join_call *j)
     if (span_is(name, "due")) {
         return read_integer(s, &j->due);
     }
+    /* For these two members, it only matters whether they are present. */
     j->has_draw = j->has_draw || span_is(name, "draw");
     j->awaits_seed = j->awaits_seed || span_is(name, "fixed_index");
     const char *value_start = s->p;
     return json_skip(s, json_next(s), value_start, &skipped);
 }
 
+/* Reads the stored waiting room, a JSON object, into `j`. Returns false if it is malformed. */
 static bool read_room(struct span json, struct join_call *j)
 {
     struct json_scan s;
@@ -120,8 +133,10 @@ static bool read_room(struct span json, struct join_call *j)
     return ok;
 }
 
-/* Reads the list's summary, [joined, joined_at, head, sizes]. Returns false unless all its entries
- * are in group 1. */
+/* Reads the summary of the waiting room's list of visitors, and sets j->head and j->number. The
+ * summary is the JSON array [number of entries, time of the last join, hash of the list, sizes of
+ * the visitor groups]. Returns false if it is malformed, if the list is full, or if any visitor is
+ * outside the first group. */
 static bool read_list(struct span json, struct join_call *j)
 {
     struct json_scan s;
@@ -136,11 +151,14 @@ static bool read_list(struct span json, struct join_call *j)
     return ok;
 }
 
-/* Asks the policy when the room opens. Returns false if the event has no room, or if the policy has
- * rules or groups for joining. [-0, +0] */
+/* Sets j->opens to the waiting room's opening time, by calling the policy's `opens` function.
+ * Returns false if the event has no waiting room or no opening time. Also returns false if the
+ * policy has rules for joining, or sorts visitors into groups. [-0, +0] */
 static bool read_policy(lua_State *L, struct join_call *j)
 {
     const struct ruleset *set = ruleset_of(L, j->event);
+    /* The ruleset's table is pushed first, and then its `waiting_room` table, at index
+     * `settings`. */
     int top = lua_gettop(L), settings = top + 2;
     lua_rawgeti(L, LUA_REGISTRYINDEX, set->ref);
     bool ok = !set->has_rules[VERB_JOIN] && lua_getfield(L, -1, "waiting_room") == LUA_TTABLE &&
@@ -180,12 +198,15 @@ static bool read_call(lua_State *L, struct join_call *j)
     begin_record_key(&key, j, 'v');
     put_text(&key, j->customer);
     int64_t now = (int64_t)p->now_ms;
+    /* The Lua command also handles a room that is due for an update or waits for its draw's seed,
+     * and a visitor who has joined before. */
     if (j->due <= now || j->awaits_seed || store_kv(p->store, buf_span(&key), &visitor) ||
         !read_policy(L, j)) {
         return false;
     }
-    /* After the draw, someone must be waiting ahead, or the visitor might be admitted at once.
-     * Before the draw, the opening must still be in the future, or the draw would be due. */
+    /* The draw is the lottery that orders the visitors when the room opens. After the draw, a
+     * visitor with nobody waiting ahead might be admitted at once. Before the draw, reaching the
+     * opening time triggers the draw. The Lua command handles both cases. */
     return j->has_draw ? j->number > j->called + 1 : now < j->opens;
 }
 
@@ -199,7 +220,8 @@ static void set_record(lua_State *L, const struct buf *key, struct buf *value)
     buf_clear(value);
 }
 
-/* Appends a new entry of group 1, whose ID consists of two random 63-bit numbers. */
+/* Appends the text of a new entry for the waiting room's list: "1:" for the visitor's group,
+ * followed by a random ID. The ID consists of two 63-bit numbers in hex. */
 static void put_entry(lua_State *L, struct buf *out)
 {
     buf_put_str(out, "1:");
@@ -216,11 +238,12 @@ static void put_entry(lua_State *L, struct buf *out)
     }
 }
 
-/* Returns the entry's number within its group, or 0 if the visitor joins after the draw. */
+/* Returns the new visitor's number within their group. Returns 0 if the visitor is too late for the
+ * draw, the lottery that orders the waiting room's visitors. */
 static int64_t number_in_group(const struct join_call *j) { return j->has_draw ? 0 : j->number; }
 
-/* Appends three numbers, with `separator` after each: the entry's number in the list, its group,
- * and its number within that group. */
+/* Appends three numbers, with `separator` after each: the new visitor's number in the waiting
+ * room's list, the visitor's group, and the visitor's number within that group. */
 static void put_receipt_numbers(struct buf *out, const struct join_call *j, uint8_t separator)
 {
     const int64_t numbers[] = { j->number, GROUP, number_in_group(j) };
@@ -230,10 +253,12 @@ static void put_receipt_numbers(struct buf *out, const struct join_call *j, uint
     }
 }
 
-/* Extends the list's hash by a new entry, and stores the summary, the entry and the visitor. */
+/* Adds the new visitor to the waiting room's list. Updates the list's hash in j->head, and stores
+ * three records: the list's summary, the new entry and the visitor. */
 static void append(lua_State *L, struct join_call *j)
 {
     struct buf hashed = STACK_BUF(), key = STACK_BUF(), value = STACK_BUF();
+    /* The new hash is the SHA-256 of "OLD_HASH:ENTRY". */
     buf_put(&hashed, j->head, HASH_DIGITS);
     buf_put_u8(&hashed, ':');
     size_t entry_at = hashed.len;
@@ -241,6 +266,7 @@ static void append(lua_State *L, struct join_call *j)
     hash_sha256_hex(hashed.data, hashed.len, j->head);
     struct span head = span_make(j->head, HASH_DIGITS);
 
+    /* The summary is [number of entries, time of the last join, hash, [size of group 1]]. */
     (void)room_key(&key, POLICY_INTERNAL_PREFIX "room-list:", j);
     buf_put_u8(&value, '[');
     json_put_int(&value, j->number);
@@ -253,11 +279,13 @@ static void append(lua_State *L, struct join_call *j)
     buf_put_str(&value, "]]");
     set_record(L, &key, &value);
 
+    /* The entry's text is stored under its number. */
     begin_record_key(&key, j, 'e');
     json_put_int(&key, j->number);
     json_put_string(&value, span_make((char *)hashed.data + entry_at, hashed.len - entry_at));
     set_record(L, &key, &value);
 
+    /* The visitor's record is [number, group, number within the group, hash]. */
     begin_record_key(&key, j, 'v');
     put_text(&key, j->customer);
     buf_put_u8(&value, '[');
@@ -269,13 +297,15 @@ static void append(lua_State *L, struct join_call *j)
 
 /* ---- The response ---- */
 
-/* Appends the member "token" (docs/reference/draw.md) to the response. */
+/* Appends the JSON member "token" to the response. The token is a signed receipt for the visitor's
+ * entry in the list (see docs/reference/draw.md). */
 static void put_token(lua_State *L, struct buf *out, const struct join_call *j)
 {
     struct buf text = STACK_BUF();
     (void)room_key(&text, "token:", j);
     buf_put_u8(&text, ':');
-    size_t token_at = text.len; /* The signature also covers the text before the token. */
+    /* The token starts here. The prefix "token:EVENT:" is signed too, but is not sent. */
+    size_t token_at = text.len;
     put_receipt_numbers(&text, j, '.');
     buf_put(&text, j->head, HASH_DIGITS);
     buf_put_u8(&text, '.');
@@ -293,7 +323,8 @@ static void put_token(lua_State *L, struct buf *out, const struct join_call *j)
     json_field_string(out, "token", span_make((char *)text.data + token_at, text.len - token_at));
 }
 
-/* Writes the response. Its members are sorted by name, like those of a Lua table. */
+/* Writes the JSON response. The members are in the same order as in the response of the Lua
+ * command. */
 static void respond(lua_State *L, const struct join_call *j)
 {
     struct policy *p = vm_of(L);
@@ -317,9 +348,11 @@ static void respond(lua_State *L, const struct join_call *j)
     put_token(L, out, j);
     json_field_int(out, "index", (int64_t)vm_response_index(p));
     buf_put_u8(out, '}');
+    /* Record the length of the `,"index":N}` that ends the response. */
     facts_put_index_member(&p->out->facts, out->len, vm_response_index(p));
 }
 
+/* Executes a simple `join` in C. Returns false if the Lua command must handle the call instead. */
 bool direct_join(lua_State *L)
 {
     struct join_call j = { 0 };

@@ -24,7 +24,7 @@ struct contact_check {
 };
 
 struct policy_engine {
-    struct policy vm;          /* Must be the first member, because engine_of() casts to it. */
+    struct policy vm;          /* Must be first, because engine_of() casts its address. */
     struct registry *registry; /* Receives the command definitions. Not owned. */
     char *lua_dir;             /* Folder of overrides for compiled-in files, or NULL. */
     uint64_t budget;           /* Instructions allowed per call. */
@@ -55,11 +55,11 @@ struct policy_engine {
     struct direct_command direct_book, direct_hold;
     char expiring[ID_BYTES_MAX]; /* ID of the order being expired. */
     size_t expiring_len;
-    /* Selects whose `expire` or `tick` hook runs next: 0 for the policy's, and n for that of the
-     * nth plugin that has the hook. */
+    /* Selects which `expire` or `tick` hook runs next. 0 selects the policy's hook. A number n > 0
+     * selects the hook of the nth plugin, counting only plugins that define the hook. */
     size_t hook_turn;
-    /* The store key of the partly served waiting list that was continued most recently. One pass
-     * over a waiting list is called a round. */
+    /* A round is one pass over a waiting list, and may take several transactions. This is the store
+     * key that holds the position of the round that waiting_find_round() selected last. */
     char round[KV_KEY_BYTES_MAX];
     size_t round_len;
     char tick_cursor[KV_KEY_BYTES_MAX]; /* The key after which policy_tick() resumes. */
@@ -71,26 +71,26 @@ static inline struct policy_engine *engine_of(struct policy *p)
     return (struct policy_engine *)p;
 }
 
-/* Runs `f` in the VM's coroutine with a budget of instructions. Returns 0, or an error code and
- * details in `e`. A rejection caught by engine_catch_errors() goes into the response instead. Never
- * raises. */
+/* Runs `f` in the VM's coroutine, for at most `budget` Lua instructions. Returns 0, or returns an
+ * error code and fills `e`. An error that `f` catches with engine_catch_errors() is written to the
+ * response, and not to `e`. This function never raises a Lua error. */
 int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error *e);
 
-/* Runs `f`, which calls a hook outside of any client request. `turn` is stored in `hook_turn` to
- * select the policy or a plugin. If `f` fails, this undoes its effects and saves the error for
- * policy_failed(). */
+/* Runs `f`, which calls a hook outside of any client request. `turn` is 0 for the policy's hook, or
+ * n for the hook of the nth plugin that has one. If `f` fails, its state changes are undone, and
+ * the error is saved for policy_failed(). */
 void engine_run_hook(struct policy *p, lua_CFunction f, enum hook hook, size_t turn);
 
-/* Begins a call, which invalidates the objects of the previous one and clears the read-only and
+/* Begins a call. Invalidates the Lua objects of the previous call, and clears the read-only and
  * dry-run flags. `call` and `user` may be NULL. All arguments must stay valid until engine_end().
- * Neither function raises a Lua error. */
+ * Neither engine_begin() nor engine_end() raises a Lua error. */
 void engine_begin(struct policy *p, struct store *s, const struct call *call,
                   const struct policy_user *user, uint64_t now_ms, uint64_t index,
                   struct policy_response *out);
 void engine_end(struct policy *p);
-/* Calls `f` without arguments and turns any error that it raises into the response. Use it only as
- * `return engine_catch_errors(L, f)` in the function passed to engine_run(), because Lua does not
- * return to the caller after a yield. */
+/* Calls `f` without arguments, and writes any error that `f` raises to the response. Use this
+ * function only as `return engine_catch_errors(L, f)` in the function passed to engine_run(). Code
+ * after the call would be skipped if `f` yields, because the yield discards the C stack. */
 int engine_catch_errors(lua_State *L, lua_CFunction f);
 
 /* ---- Fast paths (direct_take.c, direct_join.c) ----------------------------------------------- */
@@ -99,7 +99,9 @@ int engine_catch_errors(lua_State *L, lua_CFunction f);
  * response, or raises the rejection. Returns false, with the store unchanged, if the command's Lua
  * `run` function must handle the call instead. [-0, +0] */
 bool direct_take(lua_State *L);
-/* The same for a `join` that only appends a new visitor to a waiting room. [-0, +0] */
+/* The fast path for a `join` that only appends a new visitor to a waiting room. Executes the call,
+ * writes the response and returns true. Returns false if the Lua command must handle the call
+ * instead. [-0, +0] */
 bool direct_join(lua_State *L);
 
 /* ---- Guests (guest_request.c) ---------------------------------------------------------------- */
@@ -117,11 +119,12 @@ int tx_guest_forms(lua_State *L);
 /* Offers the seats that the current call has released to the waiting lists of their events. This is
  * a separate Lua run, so a failure undoes only the waiting lists' changes and not the call's. */
 void waiting_serve(struct policy *p);
-/* Selects an unfinished round (a pass over one waiting list), rotating among the events. Returns
- * false if there is none. */
+/* Selects a waiting list that is only partly served, for waiting_continue_round(). Successive calls
+ * take such lists in turn. Returns false if there is none. */
 bool waiting_find_round(struct policy *p, const struct store *s);
-/* Continues serving the waiting list that waiting_find_round() selected. If that makes no progress,
- * it deletes the saved position in the list. */
+/* Continues serving the waiting list that waiting_find_round() selected. If the event is closed or
+ * no progress is made, deletes the list's saved position, so that the list is not retried
+ * forever. */
 void waiting_continue_round(struct policy *p);
 
 /* ---- The `tx` methods for deployed policies and installed plugins (bundles/) ----------------- */

@@ -27,11 +27,13 @@ static void push_attributes(lua_State *L, const struct event *ev)
     lua_json_decode(L, ev->attributes);
 }
 
-/* Pushes `starts_at`, `time_zone` or `utc_offset_ms`, or nil if the event lacks it. [-0, +1] */
+/* Pushes the event's `starts_at`, `time_zone` or `utc_offset_ms`, as selected by `field`. Pushes
+ * nil if the event has no start time. The last two fields are also nil if it has no time zone. [-0,
+ * +1] */
 static void push_time_field(lua_State *L, const struct event *ev, int field)
 {
     struct event_time time;
-    /* Count the estimated work toward the script's instruction budget. */
+    /* Parsing the attributes costs one instruction of the script's budget per 16 bytes. */
     sandbox_charge(L, ev->attributes.len / 16 + 1);
     event_time_read(ev->attributes, vm_of(L)->venue_zone, &time);
     if (!time.known || (field != FIELD_starts_at && time.zone[0] == 0)) {
@@ -43,7 +45,8 @@ static void push_time_field(lua_State *L, const struct event *ev, int field)
     }
 }
 
-/* Pushes a field of the Lua object for an event. Returns false if the field is nil. */
+/* Pushes a field of the Lua object for an event. Returns false if the field is unknown or cannot be
+ * read, which Lua code sees as nil. */
 bool event_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);
@@ -54,7 +57,7 @@ bool event_field(lua_State *L, const struct object *o, int field)
     case FIELD_attributes_text: vm_push_span(L, ev->attributes); return true;
     case FIELD_ruleset: vm_push_span(L, ev->ruleset); return true;
     case FIELD_currency: vm_push_span(L, ev->currency); return true;
-    case FIELD_zone:
+    case FIELD_zone: /* The attribute "zone". */
         push_attributes(L, ev);
         if (lua_istable(L, -1)) {
             lua_pushliteral(L, "zone");
@@ -70,7 +73,8 @@ bool event_field(lua_State *L, const struct object *o, int field)
     case FIELD_index: lua_pushinteger(L, (lua_Integer)ev->index); return true;
     case FIELD_seats_total: lua_pushinteger(L, chart_seats(ev->chart)); return true;
     case FIELD_event: object_push_event(L, ev); return true;
-    case FIELD_start: /* This raises a rejection if the event has no start time. */
+    /* The getter, a Lua function, raises a rejection if the event has no start time. */
+    case FIELD_start:
         lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->event_start);
         object_push_event(L, ev);
         lua_call(L, 1, 1);
@@ -127,6 +131,7 @@ bool area_field(lua_State *L, const struct object *o, int field)
     case FIELD_overbook: lua_pushboolean(L, ruleset_of(L, ev)->overbook); return true;
     case FIELD_event: object_push_event(L, ev); return true;
     case FIELD_area: object_push_area(L, o->event, o->number); return true;
+    /* In a list of places, an area object stands for one ticket. */
     case FIELD_count: lua_pushinteger(L, 1); return true;
     default: return false;
     }
@@ -178,7 +183,7 @@ static int event_rows(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
     uint32_t n = chart_rows(ev->chart);
-    sandbox_charge(L, n);
+    sandbox_charge(L, n); /* Each row costs one instruction of the script's budget. */
     lua_createtable(L, (int)n, 0);
     for (uint32_t i = 0; i < n; i++) {
         object_push_row(L, ev->number, i);
@@ -213,7 +218,8 @@ static int event_categories(lua_State *L)
     return 1;
 }
 
-/* Appends the seats [first, end) as one list to the list at index `list`. */
+/* Creates a list of the seats [first, end), and appends it as one element to the list at stack
+ * index `list`. */
 static void add_run(lua_State *L, int list, const struct event *ev, uint32_t first, uint32_t end)
 {
     lua_createtable(L, (int)(end - first), 0);
@@ -224,15 +230,16 @@ static void add_run(lua_State *L, int list, const struct event *ev, uint32_t fir
     lua_rawseti(L, list, (lua_Integer)lua_rawlen(L, list) + 1);
 }
 
-/* event:runs{min=, category=} returns the runs of adjacent free seats. A run never crosses an
- * aisle. */
+/* event:runs{min=, category=} returns a list of runs. A run is a list of at least `min` adjacent
+ * free seats in one row, and never crosses an aisle. If `category` is given, only seats of that
+ * category count. */
 static int event_runs(lua_State *L)
 {
     enum { OPTION_MIN, OPTION_CATEGORY };
     static const char *const names[] = { "min", "category", NULL };
     const struct event *ev = object_event(L, 1);
     lua_Integer min = 1;
-    int64_t category = -1;
+    int64_t category = -1; /* -1 matches every category. */
     lua_settop(L, 2);
     if (!lua_isnil(L, 2)) {
         luaL_checktype(L, 2, LUA_TTABLE);
@@ -255,7 +262,7 @@ static int event_runs(lua_State *L)
     for (uint32_t r = 0; r < rows; r++) {
         struct chart_row row = chart_row(ev->chart, r);
         uint32_t end = row.first + row.count, start = row.first;
-        /* Count the estimated work toward the script's instruction budget. */
+        /* Scanning the row costs one instruction of the script's budget per 4 seats. */
         sandbox_charge(L, row.count / 4 + 1);
         for (uint32_t i = row.first; i < end; i++) {
             bool matches = store_seat(s, ev, i) == SEAT_FREE &&

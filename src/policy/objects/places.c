@@ -50,6 +50,7 @@ static int reject_unknown_label(lua_State *L, const struct event *ev, struct spa
 int vm_reject_category(lua_State *L, const struct event *ev, struct span name)
 {
     struct error e;
+    /* The comma-separated names. The list is cut off if it does not fit. */
     char list[ERROR_HINT_BYTES / 2] = "";
     size_t n = 0;
     for (uint32_t i = 0; i < chart_categories(ev->chart) && n < sizeof list; i++) {
@@ -64,8 +65,8 @@ int vm_reject_category(lua_State *L, const struct event *ev, struct span name)
     return vm_reject(L, &e);
 }
 
-/* Returns the number of the seat or area (PLACE_AREA | area) with this label, or -1 if there is
- * none. */
+/* Returns the number of the seat or standing area with this label, or -1 if there is none. The
+ * number of an area has the flag PLACE_AREA set. */
 static int64_t find_number(const struct event *ev, struct span label)
 {
     int64_t n = chart_find(ev->chart, label);
@@ -76,14 +77,15 @@ static int64_t find_number(const struct event *ev, struct span label)
     return n < 0 ? -1 : n | PLACE_AREA;
 }
 
-/* Looks up a label among an order's places. Returns its event and sets `*number`, or returns NULL
- * if the order has no such place. Raises BADARG if the label matches at several events. */
+/* Finds the seat or standing area with this label among the order's places. Sets `*number` to the
+ * place's number and returns the place's event. Returns NULL if the order has no such place. Raises
+ * BADARG if the order has places with this label at several events. */
 static const struct event *find_in_order(lua_State *L, const struct order *o, struct span label,
                                          uint32_t *number)
 {
     struct store *s = vm_store(L);
     const struct event *found = NULL, *ev = NULL;
-    int64_t n = -1; /* The label's number in `ev`. */
+    int64_t n = -1; /* The number of the place with this label in `ev`, or -1 if there is none. */
     for (uint32_t i = 0; i < o->places_count; i++) {
         if (ev == NULL || ev->number != o->places[i].event) {
             ev = store_event_number(s, o->places[i].event);
@@ -115,9 +117,11 @@ static const struct event *only_event(lua_State *L, const struct order *o)
     return o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
 }
 
-/* Resolves a seat or area label in `ev` or, if that is NULL, in the order `o`. Returns the event
- * and sets `*number`, or raises an error. `script` is true if the label came from Lua code. A
- * missing event is then reported as a bug in that code, and not as a bad request. */
+/* Finds the seat or standing area with this label, sets `*number` and returns its event. Searches
+ * the event `ev`. If `ev` is NULL, searches the places of the order `o`, and then the order's event
+ * if it has only one. Raises an error if the label is unknown or no event can be determined.
+ * `script` is true if the label came from Lua code. A missing event is then reported as a bug in
+ * that code, and not as a bad request. */
 static const struct event *find_place(lua_State *L, struct span label, const struct event *ev,
                                       const struct order *o, bool script, uint32_t *number)
 {
@@ -147,8 +151,8 @@ static const struct event *find_place(lua_State *L, struct span label, const str
 
 /* ---- From seat arguments to place objects ---------------------------------------------------- */
 
-/* Appends a place object to the Lua list, and tracks whether the list is still in ascending
- * order. */
+/* Appends a place object to the Lua list. Updates list->ascending, which stays true while the
+ * places are in strictly ascending order of event and number. */
 static void append_place(lua_State *L, struct place_list *list, const struct place *p,
                          struct span type, struct span data)
 {
@@ -162,8 +166,9 @@ static void append_place(lua_State *L, struct place_list *list, const struct pla
     lua_rawseti(L, list->index, (lua_Integer)++list->n);
 }
 
-/* Appends a range of seats such as A1..A5 to `list`. It starts at the seat `first` and ends at the
- * seat with the label w->to. Both must be in the same row. */
+/* Appends a range of seats such as A1..A5 to `list`. The ends of the range are the seat `first` and
+ * the seat with the label w->to. They must be in the same row. The seats are appended in ascending
+ * order, even if the range is written backwards. */
 static void append_range(lua_State *L, struct place_list *list, const struct event *ev,
                          uint32_t first, const struct seat_word *w)
 {
@@ -258,6 +263,7 @@ struct places *places_new(lua_State *L, uint32_t count)
 {
     /* One allocation holds the struct, then the places, and then their ticket types. */
     size_t bytes = sizeof(struct places) + count * (sizeof(struct place) + sizeof(struct span));
+    /* The userdata has one user value, for keeping the strings or data of the places alive. */
     struct places *p = lua_newuserdatauv(L, bytes, 1);
     struct place *place = (struct place *)(p + 1);
     return places_init(p, count, place, (struct span *)(place + count));
@@ -284,8 +290,9 @@ static void set_place_type(lua_State *L, struct places *out, uint32_t i, int anc
     lua_rawseti(L, anchors, (lua_Integer)i + 1);
 }
 
-/* Pops a JSON string and makes it the custom data of place `i`. The table at stack index `anchors`
- * keeps it alive. `out->data` is allocated on first use, because few places have data. [-1, +0] */
+/* Pops a JSON string and makes it the custom data of place `i`. The string is stored in the table
+ * at stack index `anchors`, so that it is not garbage-collected. `out->data` is allocated on first
+ * use, because few places have data. [-1, +0] */
 static void set_place_data(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
     ensure_anchor_table(L, anchors);
@@ -294,13 +301,15 @@ static void set_place_data(lua_State *L, struct places *out, uint32_t i, int anc
         memset(out->data, 0, out->count * sizeof(*out->data));
         lua_rawseti(L, anchors, 0);
     }
-    /* In the table, key 0 holds the array, and the negative keys hold the places' data. */
+    /* In the table at `anchors`, key 0 holds the array out->data, and key -(i + 1) holds the data
+     * of place i. The positive keys are used for ticket types. */
     out->data[i] = vm_to_span(L, -1);
     lua_rawseti(L, anchors, -(lua_Integer)i - 1);
 }
 
-/* Fills place `i` from the seat, area or place object on top of the stack. The table at stack index
- * `anchors` keeps its strings alive. */
+/* Fills place `i` of `out` from the seat, area or place object on top of the stack. The object's
+ * ticket type and data are stored in the table at stack index `anchors`, so that they are not
+ * garbage-collected. */
 static void place_of_object(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
     const struct object *o = lua_touserdata(L, -1);
@@ -319,7 +328,8 @@ static void place_of_object(lua_State *L, struct places *out, uint32_t i, int an
         return;
     }
     int top = lua_gettop(L);
-    /* A place object's user values, if it has any, are 1: its ticket type and 2: its data. */
+    /* A place object has either no Lua user values, or its ticket type as user value 1 and its data
+     * as user value 2. */
     int type = lua_getiuservalue(L, top, 1);
     if (type == LUA_TSTRING) {
         set_place_type(L, out, i, anchors);
@@ -340,15 +350,17 @@ static struct span push_json_text(lua_State *L)
     return vm_to_span(L, -1);
 }
 
-/* Returns argument 1 indexed with argument 2. */
+/* A Lua function f(t, key) that returns t[key]. It allows indexing a table under lua_pcall(). */
 static int index_table(lua_State *L)
 {
     lua_gettable(L, 1);
     return 1;
 }
 
-/* Pushes a field of a seat's table, and returns its type. An __index function cannot change the
- * state, because the callers hold pointers to events and charts. [-0, +1] */
+/* Pushes the field `name` of the table at stack index `table`, and returns the field's Lua type. If
+ * the table has a metatable, the lookup may run a script's __index function, so it runs in
+ * read-only mode. A state change could invalidate the callers' pointers to events and charts. [-0,
+ * +1] */
 static int push_seat_option(lua_State *L, int table, const char *name)
 {
     if (!lua_getmetatable(L, table)) {
@@ -370,8 +382,9 @@ static int push_seat_option(lua_State *L, int table, const char *name)
     return lua_type(L, -1);
 }
 
-/* Replaces the table {seat=|area=, event=, type=, count=, data=} on top of the stack with a place
- * object. */
+/* Replaces the table on top of the stack with a place object. The table has the field `seat` or
+ * `area`, and optionally `event`, `type`, `count` and `data`. A label is looked up in the table's
+ * `event`, or else in `ev`. */
 static void place_of_table(lua_State *L, const struct event *ev)
 {
     enum { OPTION_SEAT, OPTION_AREA, OPTION_EVENT, OPTION_TYPE, OPTION_COUNT, OPTION_DATA };
@@ -389,19 +402,21 @@ static void place_of_table(lua_State *L, const struct event *ev)
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, table, names, "a seat")) >= 0; lua_pop(L, 1)) {
         const struct object *o = lua_touserdata(L, -1);
-        /* The first two options, `seat` and `area`, accept an object or a label. */
-        if (i <= OPTION_AREA && o != NULL && (o->kind == OBJECT_SEAT || o->kind == OBJECT_AREA)) {
+        /* The options `seat` and `area` accept an object or a label. The options `event` and
+         * `data` were read above. */
+        bool names_place = i <= OPTION_AREA;
+        if (names_place && o != NULL && (o->kind == OBJECT_SEAT || o->kind == OBJECT_AREA)) {
             (void)object_check(L, -1, (enum object_kind)o->kind);
             p.event = o->event;
             p.number = o->kind == OBJECT_AREA ? o->number | PLACE_AREA : o->number;
             has_object = true;
-        } else if (i <= OPTION_AREA && object_test(L, -1, OBJECT_PLACE) != NULL) {
+        } else if (names_place && object_test(L, -1, OBJECT_PLACE) != NULL) {
             o = object_check(L, -1, OBJECT_PLACE);
             p.event = o->event;
             p.number = o->number;
             p.count = o->count;
             has_object = true;
-        } else if (i <= OPTION_AREA) {
+        } else if (names_place) {
             label = vm_check_span(L, -1, "seat");
         } else if (i == OPTION_TYPE) {
             type = vm_check_span(L, -1, "type");
@@ -432,7 +447,7 @@ static void resolve_to_objects(lua_State *L, int index, const struct event *ev)
     lua_Integer total = (lua_Integer)lua_rawlen(L, index);
     for (lua_Integer i = 1; i <= total; i++) {
         int type = lua_rawgeti(L, index, i);
-        /* A string may denote several seats, which places_resolve() appends to the list itself. */
+        /* A string may denote several seats. places_resolve() appends all of them to `list`. */
         if (type == LUA_TSTRING) {
             places_resolve(L, &list, vm_to_span(L, -1), false, ev, NULL);
             lua_pop(L, 1);
@@ -467,9 +482,10 @@ struct places *places_read(lua_State *L, int index, const struct event *ev)
     return places_read_into(L, index, ev, NULL);
 }
 
-/* Reads the seat or the list of seats at stack index `index` into a struct places. Uses `storage`
- * if it is not NULL and the places fit into it. Rejects the request if the list is empty. Pushes
- * one value, which keeps the result alive. */
+/* Reads the seat or the list of seats at stack index `index` into a struct places. Labels are
+ * looked up in `ev`. The value at `index` may be replaced by a list of objects. The result is built
+ * in `storage` if that is not NULL and large enough. Rejects the request if the list is empty or
+ * too long. Pushes one value, which keeps the result from being garbage-collected. */
 struct places *places_read_into(lua_State *L, int index, const struct event *ev,
                                 struct places_storage *storage)
 {
@@ -508,7 +524,8 @@ struct places *places_read_into(lua_State *L, int index, const struct event *ev,
         lua_pop(L, 1);
     }
     if (allocates) {
-        lua_setiuservalue(L, -2, 1); /* Attach that table to the userdata. */
+        /* Pop the `anchors` table into the userdata of `p`, so that the userdata keeps it alive. */
+        lua_setiuservalue(L, -2, 1);
     }
     return p;
 }
@@ -523,7 +540,9 @@ void places_push(lua_State *L, const struct places *p)
     }
 }
 
-/* Returns the JSON that a per-ticket field holds for one ticket, or an empty span. */
+/* Returns one ticket's JSON from an order field that has a record for each ticket. `tag` identifies
+ * the field, `value` is its encoded content, and `ticket` is counted from 0. Returns an empty span
+ * if the ticket has no record. */
 static struct span ticket_json(enum order_field tag, struct span value, uint32_t ticket)
 {
     struct order_row row;
@@ -539,8 +558,8 @@ void places_push_order(lua_State *L, const struct order *o)
     struct span data = store_order_field(s, o, ORDER_TICKET_DATA);
     struct span answers = store_order_field(s, o, ORDER_TICKET_ANSWERS);
     lua_createtable(L, o->places_count, 0);
-    /* `ticket` is the position of the place's first ticket in the order. A place with several
-     * tickets gets no answers, because each ticket has its own. */
+    /* `ticket` is the position of place i's first ticket among all tickets of the order. Checkout
+     * answers are stored per ticket, so they are included only for a place that has one ticket. */
     for (uint32_t i = 0, ticket = 0; i < o->places_count; ticket += o->places[i++].count) {
         struct span type = { NULL, 0 };
         if (o->places[i].type != 0) {
@@ -576,6 +595,7 @@ struct places *places_of_order(lua_State *L, const struct order *o)
  * regardless of type. A request that only changes a ticket type therefore neither adds nor releases
  * a place. */
 
+/* Returns true if `a` and `b` are the same seat or standing area of the same event. */
 static bool same_place(const struct place *a, const struct place *b)
 {
     return a->event == b->event && a->number == b->number;
@@ -587,9 +607,9 @@ static bool same_type(const struct places *a, uint32_t i, const struct places *b
     return span_eq(a->type[i], b->type[k]);
 }
 
-/* Subtracts the matching places of `other` from place `i` of `out`. unmatched[k] is the number of
- * tickets in place k of `other` that are still unmatched. If `typed` is true, the ticket types must
- * match too. */
+/* Reduces the ticket count and the price of place `i` of `out` by the tickets that `other` has for
+ * the same seat or area. If `typed` is true, the ticket types must match too. unmatched[k] is the
+ * number of tickets in place k of `other` that have not been subtracted yet, and is updated. */
 static void subtract_matches(struct places *out, uint32_t i, const struct places *other,
                              uint32_t *unmatched, bool typed)
 {
@@ -631,7 +651,8 @@ struct places *places_minus(lua_State *L, const struct places *all, const struct
     if (all->data != NULL) {
         out->data = lua_newuserdatauv(L, all->count * sizeof(*out->data), 0);
         memcpy(out->data, all->data, all->count * sizeof(*out->data));
-        lua_setiuservalue(L, -3, 1); /* `out`, which is below `unmatched`, keeps the array alive. */
+        /* Pop the new array into the userdata of `out` (at index -3), which keeps it alive. */
+        lua_setiuservalue(L, -3, 1);
     }
     /* unmatched[k] is the number of tickets of other->place[k] that are still to be subtracted. */
     for (uint32_t k = 0; k < other->count; k++) {

@@ -12,7 +12,8 @@
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 
-/* Returns the name of the plugin that owns a key, or an empty span. */
+/* Returns the name of the plugin that owns `key`, or an empty span if no plugin does. A plugin's
+ * keys start with PLUGIN_DATA_PREFIX, the plugin's name and a slash. */
 static struct span owner_of(struct span key)
 {
     size_t n = strlen(PLUGIN_DATA_PREFIX);
@@ -55,7 +56,8 @@ void plugin_quota_charge(lua_State *L, struct span key, size_t value_bytes)
             "the plugin %.*s may store at most %d MiB; it must delete keys before it adds more",
             SPAN_ARG(name), PLUGIN_DATA_BYTES_MAX >> 20);
     }
-    /* Store the new size. If the plugin has no data left, the empty value deletes the key. */
+    /* Store the new size, used + growth. If it is not positive, f.text stays empty, which deletes
+     * the key that holds the size. */
     if (used > -growth) {
         (void)snprintf(text, sizeof text, "%lld", (long long)(used + growth));
         f.text = span_of(text);

@@ -24,6 +24,7 @@
 static void charge_running_rule(struct policy *p)
 {
     struct rule_costs *c = &p->rule_state.costs;
+    /* running.instructions holds the value of the instruction counter at the last update. */
     uint64_t used = p->sb.spent - c->running.instructions;
     c->running.instructions = p->sb.spent;
     if (used == 0 || c->running.name[0] == 0) {
@@ -37,7 +38,8 @@ static void charge_running_rule(struct policy *p)
         }
         cheapest = c->list[i].instructions < c->list[cheapest].instructions ? i : cheapest;
     }
-    /* The rule is not in the list yet. */
+    /* The rule is not in the list yet. Append it if there is space. Otherwise it replaces the
+     * cheapest entry, if it has used more instructions than that entry. */
     if (c->count < RULE_COSTS_MAX || c->list[cheapest].instructions < used) {
         struct rule_cost *cost = &c->list[c->count < RULE_COSTS_MAX ? c->count++ : cheapest];
         *cost = c->running;
@@ -70,8 +72,8 @@ static int begin_rule(lua_State *L)
     return 0;
 }
 
-/* Returns the rule that has used the most instructions in this run, or NULL if no rule has used a
- * quarter of them. */
+/* Returns the rule that has used the most instructions in this run. Returns NULL if no rule
+ * accounts for at least a quarter of all instructions in the run. */
 const struct rule_cost *rules_costliest(struct policy *p)
 {
     const struct rule_costs *c = &p->rule_state.costs;
@@ -128,6 +130,7 @@ void rules_open(lua_State *L, bool is_builtin)
     if (is_builtin) {
         rule_state->denial_of = ref_function(L, "denial_of");
         rule_state->read_charges = ref_function(L, "read_charges");
+        /* Call ask_metatable(tx), which returns the metatable for request tables. */
         lua_getfield(L, -1, "ask_metatable");
         lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
         lua_call(L, 1, 1);
@@ -146,8 +149,10 @@ void rules_call_nested(lua_State *L, int args, int results, int *depth)
     }
 }
 
-/* Calls a rule, price or score function like lua_pcall(). The function cannot change the state.
- * `name` is the stack index of the name of the rule that the cost is counted for, or 0. */
+/* Calls a rule, price or score function like lua_pcall(). The called function is not allowed to
+ * change the state. `name` is the stack index of a rule's name, and the call's instructions are
+ * counted as that rule's cost. If `name` is 0, they count for the rule that is already running, if
+ * any. */
 static int try_call(lua_State *L, int args, int results, int name)
 {
     struct policy *p = vm_of(L);
@@ -165,12 +170,13 @@ static int try_call(lua_State *L, int args, int results, int name)
     int status = diagnostics_pcall(L, args, results);
     p->rule_state.depth--;
     charge_running_rule(p);
-    /* Further costs count for the calling rule again. */
+    /* From here on, count instructions for the rule that was running before this call. */
     memcpy(running->name, caller.name, sizeof caller.name);
     return status;
 }
 
-/* Calls a rule, price or score function like lua_call(). The function cannot change the state. */
+/* Calls a rule, price or score function like lua_call(). The called function is not allowed to
+ * change the state. */
 void rules_call(lua_State *L, int args, int results)
 {
     if (try_call(L, args, results, 0) != LUA_OK) {
@@ -188,8 +194,9 @@ void rules_complete_ask(lua_State *L, int ask)
         lua_pop(L, 1);
         return;
     }
-    /* If the field `after` is set, only the metatable is missing. Otherwise Lua completes the
-     * table. */
+    /* A complete table has a metatable and the field `after`, the status that the seats will have.
+     * If `after` is already set, attach the metatable here. Otherwise the Lua function complete()
+     * sets both. */
     if (shortcuts_allowed(p) && lua_getfield(L, ask, "after") != LUA_TNIL) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.ask_metatable);
         lua_setmetatable(L, ask);
@@ -202,8 +209,9 @@ void rules_complete_ask(lua_State *L, int ask)
     lua_settop(L, top);
 }
 
-/* Sets `*has_rules` to whether any of the places' events has rules for requests of the kind `verb`.
- * Sets `*has_prices` to whether any of those events has a price function or charges. */
+/* Examines the events that the places in `seats` belong to. Sets `*has_rules` to whether any of
+ * these events has rules for requests of the kind `verb`. Sets `*has_prices` to whether any of them
+ * has a price function or charges (fees, taxes or discounts). */
 void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *has_rules,
                       bool *has_prices)
 {
@@ -220,7 +228,8 @@ void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, 
     }
 }
 
-/* Returns true if the places include a standing area, and all such areas may be overbooked. */
+/* Returns true if `seats` includes at least one standing area, and every standing area in `seats`
+ * may be overbooked. */
 bool rules_overbook(lua_State *L, const struct places *seats)
 {
     bool has_area = false;
@@ -237,17 +246,19 @@ bool rules_overbook(lua_State *L, const struct places *seats)
 
 /* ---- Evaluating rules ------------------------------------------------------------------------ */
 
-/* Returns whether the rule at stack index `rule` must be run by engine/rule_runner.lua, and not
- * just by a call of its `check` function. That is the case if it has a `seat` function, or the user
- * may be exempt from it. */
+/* Returns whether the rule at stack index `rule` must be run by engine/rule_runner.lua. This is
+ * necessary if the rule has a `seat` function, or if the user may be exempt from the rule. For any
+ * other rule, it is enough to call its `check` function. `ask` is the stack index of the request
+ * table. */
 static bool needs_runner(lua_State *L, int ask, int rule)
 {
     const struct policy *p = vm_of(L);
     int top = lua_gettop(L);
     bool needs = lua_getfield(L, rule, "seat") != LUA_TNIL;
     if (!needs && lua_getfield(L, rule, "exempts") != LUA_TNIL) {
-        /* The user may have an exempting role if they have any role at all. A script that has
-         * accessed `ask.user` or `tx.user` may also have added roles. */
+        /* Users with certain roles are exempt from this rule. Assume that the user may be exempt if
+         * they have any role. Assume the same if the table `ask.user` or `tx.user` has been created
+         * in this call, because a script may have added roles to it. */
         lua_pushliteral(L, "user");
         needs = lua_rawget(L, ask) != LUA_TNIL || p->user_table.epoch == p->epoch ||
                 (p->user != NULL && p->user->roles != NULL && p->user->roles[0] != NULL);
@@ -256,8 +267,9 @@ static bool needs_runner(lua_State *L, int ask, int rule)
     return needs;
 }
 
-/* Calls the `check` function of the rule on top of the stack. If it rejects the request, replaces
- * the rule with the rejection and returns false. Otherwise pops the rule. */
+/* Calls the `check` function of the rule on top of the stack, for the request table at stack index
+ * `ask`. If the rule allows the request, pops the rule and returns true. Otherwise replaces the
+ * rule with the rejection and returns false. */
 static bool passes_check(lua_State *L, int ask)
 {
     const struct policy *p = vm_of(L);
@@ -268,15 +280,17 @@ static bool passes_check(lua_State *L, int ask)
     lua_pushvalue(L, ask);
     bool returned = try_call(L, 2, LUA_MULTRET, name) == LUA_OK;
     bool passes = returned && lua_type(L, results) == LUA_TBOOLEAN && lua_toboolean(L, results);
-    /* Any outcome other than `true` goes to the Lua function denial_of(tx, rule, returned, results
-     * or error...), which returns the rejection, or nil if the request is allowed. */
+    /* `check` raised an error or returned something other than `true`. Let the Lua function
+     * denial_of(tx, rule, returned, ...) interpret the results or the error. It returns the
+     * rejection, or nil if the request is allowed. */
     if (!passes) {
         luaL_checkstack(L, LUA_MINSTACK, NULL);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.denial_of);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
         lua_pushvalue(L, rule);
         lua_pushboolean(L, returned);
-        lua_rotate(L, results, 4); /* Move these four values below the results of `check`. */
+        /* Move denial_of and its first three arguments below the results or error of `check`. */
+        lua_rotate(L, results, 4);
         if (try_call(L, lua_gettop(L) - results, 1, name) != LUA_OK) {
             lua_error(L);
         }
@@ -293,24 +307,26 @@ static bool plugins_have_rules(const struct policy *p)
     return memchr(p->plugins.rules.verbs, true, VERBS) != NULL;
 }
 
-/* Skips the first `*passed` rules and runs the following ones, until it reaches a rule that needs
- * more than a call of its `check` function. Calling `check` from C is much cheaper than using
- * engine/rule_runner.lua. If the request is now decided, pushes the rejection or nil and returns
- * true. Otherwise updates `*passed`, pushes nothing and returns false. */
+/* Runs simple rules directly from C, which is much cheaper than using engine/rule_runner.lua.
+ * Starts after the first `*passed` rules, and stops at a rule for which needs_runner() is true. If
+ * a rule rejects the request, pushes the rejection and returns true. If no rules are left to run,
+ * pushes nil and returns true. Otherwise sets `*passed` to the number of rules that have passed,
+ * pushes nothing and returns false. */
 static bool run_plain_rules(lua_State *L, int ask, int *passed)
 {
-    /* Five values are pushed: the event, the verb, the event's ruleset, the ruleset's table
-     * `judges`, and the list of rules judges[verb]. */
-    int top = lua_gettop(L), list = top + 5;
+    /* The code below pushes five values: the event, the verb (the kind of request), the event's
+     * ruleset, the ruleset's table `judges`, and the list of rules judges[verb]. */
+    int top = lua_gettop(L), event = top + 1, verb = top + 2, list = top + 5;
     luaL_checkstack(L, LUA_MINSTACK, NULL);
-    if (lua_getfield(L, ask, "event") != LUA_TUSERDATA) { /* The request has several events. */
+    /* A request for several events has no `event` field, and is left to the Lua code. */
+    if (lua_getfield(L, ask, "event") != LUA_TUSERDATA) {
         lua_settop(L, top);
         return false;
     }
     lua_getfield(L, ask, "verb");
-    lua_rawgeti(L, LUA_REGISTRYINDEX, ruleset_of(L, object_event(L, top + 1))->ref);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, ruleset_of(L, object_event(L, event))->ref);
     lua_getfield(L, -1, "judges");
-    lua_pushvalue(L, top + 2);
+    lua_pushvalue(L, verb);
     lua_gettable(L, -2);
     rules_complete_ask(L, ask);
     bool rejected = false;
@@ -319,8 +335,8 @@ static bool run_plain_rules(lua_State *L, int ask, int *passed)
         rejected = !passes_check(L, ask);
         ++*passed;
     }
-    /* The top of the stack is now the rejection, or nil if all of the policy's rules have passed.
-     * In the second case, the rules of plugins may still have to run. */
+    /* The top of the stack is now the rejection, a rule that C cannot run, or nil. Nil means that
+     * all of the policy's rules have passed, but the rules of plugins may still have to run. */
     bool decided = rejected || (lua_isnil(L, -1) && !plugins_have_rules(vm_of(L)));
     lua_copy(L, -1, top + 1);
     lua_settop(L, decided ? top + 1 : top);
@@ -371,13 +387,15 @@ void rules_enforce_after(lua_State *L, int ask, int passed)
         lua_pushvalue(L, ask);
         lua_pushvalue(L, denial);
         rules_call(L, 3, 0);
+        /* Raise the rejection, which is on top of the stack again. */
         lua_error(L);
     }
     lua_pop(L, 1);
 }
 
-/* Evaluates the `seat` rules for one seat. Pushes whether the seat is allowed and, if it is not,
- * the name of the rule that rejects it. */
+/* Runs the `seat` functions of the rules on one seat, for the request table at stack index `ask`.
+ * Pushes two values: whether the seat is allowed, and the name of the rule that rejects it, if
+ * any. */
 void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat)
 {
     struct policy *p = vm_of(L);
@@ -413,7 +431,8 @@ static int64_t call_price(lua_State *L, int ask, const struct ruleset *set,
     lua_pushvalue(L, ask);
     object_push_place(L, &all->place[i], all->type[i], place_data(all, i));
     rules_call(L, 3, 1);
-    /* Numeric strings such as "5" are not accepted as prices. */
+    /* Check the type first, because lua_tointegerx() would also accept a string such as "5".
+     * lua_tointegerx() then clears `is_integer` if the number is not whole. */
     int is_integer = lua_type(L, -1) == LUA_TNUMBER;
     lua_Integer ticket_price = is_integer ? lua_tointegerx(L, -1, &is_integer) : 0;
     if (!is_integer || ticket_price < 0 || ticket_price > TICKET_PRICE_MAX) {
@@ -423,18 +442,21 @@ static int64_t call_price(lua_State *L, int ask, const struct ruleset *set,
     return ticket_price;
 }
 
-/* Returns the price of element `i` of `all`, which is a seat or several tickets for a standing
- * area. That is the ticket price from the policy and the plugins, times the number of tickets. */
+/* Returns the total price of place `i` of `all`. A place is one seat, or several tickets for a
+ * standing area. The policy sets the price per ticket, and plugins may then adjust it. `ask` is the
+ * stack index of the request table. */
 static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
                            const struct places *all, uint32_t i)
 {
     struct policy *p = vm_of(L);
     int64_t ticket_price = shortcuts_price(L, set, &all->place[i], all->type[i]);
-    /* The price list gave no usable price. */
+    /* If the lookup in the ruleset's price list gave no valid price, call the price function. */
     if (ticket_price < 0 || ticket_price > TICKET_PRICE_MAX) {
         ticket_price = call_price(L, ask, set, all, i);
     }
-    if (p->plugins.has_price) { /* engine/plugin_runner.lua validates the plugins' results. */
+    /* Let the plugins adjust the price. engine/plugin_runner.lua validates their results, so no
+     * check is needed here. */
+    if (p->plugins.has_price) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->plugins.price);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
         lua_pushvalue(L, ask);
@@ -447,11 +469,11 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
     return ticket_price * all->place[i].count;
 }
 
-/* Returns whether the ruleset has a price function that can read its argument `ask`. */
+/* Returns whether pricing with this ruleset may run Lua code that reads the request table `ask`. */
 static bool price_reads_ask(const struct policy *p, const struct ruleset *set)
 {
-    /* A price list (`zones`) is looked up in C without `ask`, unless a plugin adjusts prices or
-     * this call must not take shortcuts. */
+    /* If the ruleset has a price list (`zones`), C looks the price up and does not need `ask`. Lua
+     * code still runs if a plugin adjusts prices, or if C may not replace Lua code in this call. */
     return set->price != LUA_NOREF &&
            (set->zones == LUA_NOREF || p->plugins.has_price || !shortcuts_allowed(p));
 }
@@ -461,15 +483,17 @@ bool rules_price_reads_ask(lua_State *L, const struct places *seats)
 {
     bool reads = false;
     for (uint32_t i = 0; i < seats->count && !reads; i++) {
-        /* Look up the ruleset only when the event changes. */
+        /* Skip a place that has the same event as the previous one, because the result is the
+         * same. */
         reads = (i == 0 || seats->place[i].event != seats->place[i - 1].event) &&
                 price_reads_ask(vm_of(L), ruleset_of(L, vm_event(L, seats->place[i].event)));
     }
     return reads;
 }
 
-/* Sets each place's price by calling the price function of its event, and returns the total. `ask`
- * is the stack index of the table that describes the request. */
+/* Sets each place's price by calling the price function of its event, and returns the total. A
+ * place keeps its price if its event has no price function. `ask` is the stack index of the table
+ * that describes the request. */
 int64_t rules_price(lua_State *L, int ask, struct places *seats)
 {
     int64_t total = 0;
@@ -511,7 +535,8 @@ void rules_try_price(lua_State *L, int ask, struct places *seats)
     if (lua_pcall(L, 2, 0, 0) == LUA_OK) {
         lua_pushnil(L);
     } else if (lua_type(L, -1) != LUA_TTABLE) {
-        /* Rejections are tables, so this is a script error or an exhausted budget. */
+        /* The error is not a rejection, because rejections are tables. It is a script error or an
+         * exhausted instruction budget, so raise it again. */
         lua_error(L);
     }
 }

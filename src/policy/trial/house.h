@@ -1,5 +1,6 @@
 /* A Lua library that exposes the policy VM and the store to policy specs. lua/usher/test is built
- * on it. It is linked into `usher policy test`, and built as usher_house.so for plain busted.
+ * on it. The library is linked into `usher policy test`. It is also built as usher_house.so, so
+ * that the test runner busted can load it directly. A bundle is a policy's files in one string.
  *
  * Functions of `require "usher.house"`:
  * - json is the json library that policies use.
@@ -36,13 +37,15 @@ __attribute__((visibility("default"))) int luaopen_usher_house(lua_State *L);
 
 /* ---- Shared with the debugger's library. All of these MAY_RAISE. ---- */
 
-/* Returns the policy of the VM at `index`. */
+/* Returns the struct policy of the Lua VM object at stack index `index`. */
 struct policy *house_check_policy(lua_State *L, int index);
-/* Converts the list of strings at `index` to an array of spans, and sets *count to their number.
- * The spans stay valid as long as the Lua list exists. [-0, +1] */
+/* Converts the list of strings at stack index `index` to an array of spans, and sets *count to
+ * their number. Pushes the userdata that owns the array. The spans stay valid as long as the Lua
+ * list exists. [-0, +1] */
 struct span *house_check_words(lua_State *L, int index, size_t *count);
-/* Converts the user table at `index` to a struct, or returns an admin if the value is nil. The
- * strings stay valid as long as the table exists. [-0, +1] */
+/* Converts the user table at stack index `index` to a struct, or returns an admin if the value is
+ * nil. Pushes the userdata that owns the struct. The strings stay valid as long as the table
+ * exists. [-0, +1] */
 struct policy_user *house_check_user(lua_State *L, int index);
 /* Pushes a command's outcome and returns the number of values. A success has four values: true, the
  * JSON response and two order IDs. A rejection has six: false, the code, the message, the hint, the

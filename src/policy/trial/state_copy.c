@@ -6,6 +6,7 @@
 
 #define EXPIRE_BATCH 256
 
+/* Creates the command registry and the policy VM of `c`. Returns 0 or an error code. */
 int state_copy_open(struct state_copy *c, const struct policy_options *o, struct error *e)
 {
     c->registry = registry_new();
@@ -13,6 +14,7 @@ int state_copy_open(struct state_copy *c, const struct policy_options *o, struct
                                : error_set(e, ERR_NOMEM, "out of memory");
 }
 
+/* Frees everything that `c` owns, including its store. */
 void state_copy_close(struct state_copy *c)
 {
     call_free(&c->call);
@@ -27,7 +29,8 @@ void state_copy_close(struct state_copy *c)
 int state_copy_load_policy(struct state_copy *c, struct error *e)
 {
     struct policy_record newest;
-    /* If the policy has filled the VM's memory, load everything again to free that memory. */
+    /* If the VM has hit its memory limit, reload the policy and the plugins even if they are
+     * unchanged. This frees the memory that they have accumulated. */
     bool exhausted = policy_exhausted(c->policy);
     (void)policy_load_plugins(c->policy, c->store, exhausted);
     if (store_policy(c->store, 0, &newest) && /* Version 0 selects the newest. */
@@ -41,20 +44,22 @@ int state_copy_load_policy(struct state_copy *c, struct error *e)
 
 struct description {
     struct buf *out;
-    /* The old and new status of the current group of seats, or -1 before the first group. */
+    /* Consecutive seats with the same status change are listed as one group. These are the old and
+     * new status of the current group, or -1 before the first group. */
     int from, to;
 };
 
 /* Appends the old and new status of the seats that were just listed, such as "booked -> free". */
 static void put_statuses(const struct description *d)
 {
-    if (d->from >= 0) { /* It is negative if no seat has been listed yet. */
+    if (d->from >= 0) { /* `from` is negative if no seat has been listed yet. */
         buf_printf(d->out, "%s -> %s", seat_status_name(d->from), seat_status_name(d->to));
     }
 }
 
-/* Appends one changed seat or area to the description. Consecutive places with the same old and
- * new status form one group. */
+/* Appends one changed seat or standing area to the struct description `arg`. Consecutive places
+ * with the same old and new status form one group, as in "gala:A1 gala:A2 free -> held". An area is
+ * followed by its number of tickets, as in "gala:pit*2". */
 static void put_change(void *arg, const struct change *change)
 {
     struct description *d = arg;
@@ -92,7 +97,8 @@ static bool keep_expiring(void *arg, const char *command, struct span effects)
     return true;
 }
 
-/* Expires all holds that are due at `now_ms`, in separate log entries that contain no commands. */
+/* Expires all holds that are due at `now_ms`. Each batch of expiries is committed as a log entry of
+ * its own. */
 static void expire_holds(struct state_copy *c, uint64_t now_ms)
 {
     size_t expired;
@@ -106,8 +112,9 @@ static void expire_holds(struct state_copy *c, uint64_t now_ms)
     } while (expired > 0);
 }
 
-/* If an earlier request had the same request ID, writes its stored result (or a CONFLICT error if
- * the arguments differ) to c->response and returns true. Otherwise returns false. */
+/* Checks whether the user has sent the current request ID before, and returns false if not.
+ * Otherwise writes the outcome to c->response and returns true. The outcome is a CONFLICT error if
+ * the arguments differ, and else the earlier request's error code or rebuilt response. */
 static bool repeat_result(struct state_copy *c, const struct policy_user *user, uint64_t index)
 {
     struct result known;
@@ -127,7 +134,8 @@ static bool repeat_result(struct state_copy *c, const struct policy_user *user, 
     return true;
 }
 
-/* Stores the current call's outcome under its request ID, so that a retry gets the same outcome. */
+/* Stores the current call's outcome under its request ID, so that a retry gets the same outcome.
+ * The outcome consists of the error code and, on success, up to two order IDs. */
 static void store_call_result(struct state_copy *c, const struct policy_user *user)
 {
     struct policy_response *response = &c->response;
@@ -145,7 +153,8 @@ static void store_call_result(struct state_copy *c, const struct policy_user *us
     }
 }
 
-/* Runs the current call as a log entry of its own, and describes the seats that it changed. */
+/* Runs the current call as a log entry of its own. Writes a text that lists the changed seats to
+ * c->changes. */
 static void run_write(struct state_copy *c, const struct policy_user *user, uint64_t now_ms)
 {
     uint64_t index = store_index(c->store) + 1;
@@ -168,7 +177,8 @@ static void run_write(struct state_copy *c, const struct policy_user *user, uint
     store_group_commit(c->store);
 }
 
-/* Runs a command on a private copy of the state, and stores the outcome in c->response. */
+/* Runs a command on a private copy of the state, and stores the outcome in c->response. Holds that
+ * are due expire first. */
 void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
                     const struct policy_user *user, uint64_t now_ms)
 {
@@ -190,7 +200,7 @@ void state_copy_run(struct state_copy *c, const struct span *argv, size_t argc,
     if (!user_may_run(user, def)) {
         response->code = error_set(&response->error, ERR_NOPERM, "`%s` needs the access level %s",
                                    def->name, access_name(def->access));
-    } else if (def->read != READ_NONE) {
+    } else if (def->read != READ_NONE) { /* A read-only command needs no log entry. */
         policy_evaluate(c->policy, c->store, &c->call, user, now_ms, store_index(c->store),
                         response);
     } else {

@@ -10,8 +10,8 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Pushes tx.user, {name=, access=, staff_role=, guest=, roles={"x", x=true}}, built once per call.
- * [-0, +1] */
+/* Pushes the table tx.user, {name=, access=, staff_role=, guest=, roles=}. `roles` is both a list
+ * and a set, as in {"x", x=true}. The table is built once per call and then cached. [-0, +1] */
 static void push_user(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -19,7 +19,8 @@ static void push_user(lua_State *L)
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->user_table.ref);
         return;
     }
-    /* While a command acts for a customer on a waiting list, it runs as an anonymous client. */
+    /* While a command acts for a customer on a waiting list, it runs as an anonymous client. Any
+     * other call without a user, such as the expiry of a hold, runs as an admin. */
     const struct policy_user *user = p->serves_waiting_list ? NULL : p->user;
     int anonymous_access = p->serves_waiting_list ? ACCESS_CLIENT : ACCESS_ADMIN;
     lua_createtable(L, 0, 3);
@@ -48,7 +49,8 @@ static void push_user(lua_State *L)
     p->user_table.epoch = p->epoch;
 }
 
-/* Pushes tx.policy, {version=, name=, rules={names}}. [-0, +1] */
+/* Pushes the table tx.policy, {version=, name=, rules=}. `rules` lists the names of the rules in
+ * the default ruleset, sets[0]. [-0, +1] */
 static void push_policy(lua_State *L)
 {
     const struct loaded_policy *a = &vm_of(L)->active;
@@ -88,12 +90,13 @@ static bool push_field(lua_State *L, int field)
     }
 }
 
-/* Implements tx[key] for keys that are not methods. Upvalue 1 maps field names to their numbers. */
+/* Implements tx[key] for keys that are not methods. Upvalue 1 is a table that maps each field name
+ * to its FIELD_* constant. */
 static int tx_index(lua_State *L)
 {
     lua_pushvalue(L, 2);
     int type = lua_rawget(L, lua_upvalueindex(1));
-    (void)vm_store(L);
+    (void)vm_store(L); /* Raises an error if no call is running. */
     if (type != LUA_TNUMBER) {
         return object_no_field(L, OBJECT_TX, 2);
     }
@@ -134,17 +137,19 @@ void tx_open(lua_State *L, const luaL_Reg *more)
     lua_pushcclosure(L, tx_index, 1);
     lua_setfield(L, -2, "__index");
     lua_setmetatable(L, -2);
+    /* Make the table of methods the __index of `tx`, and create the `tx` object itself. */
     object_class_open(L, OBJECT_TX);
     object_push_singleton(L, OBJECT_TX);
     p->tx = luaL_ref(L, LUA_REGISTRYINDEX);
-    lua_newtable(L);
+    lua_newtable(L); /* A placeholder that reserves the registry slot for tx.user. */
     p->user_table.ref = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
 /* ---- Managing the budget --------------------------------------------------------------------- */
 
-/* tx:attempt(f, ...) calls f(...) and returns true and its results. If f fails or would exhaust the
- * budget, its effects are undone, and this returns false and the error. */
+/* tx:attempt(f, ...) calls f(...), and returns true followed by f's results. If f raises an error,
+ * or the call's budget usage reaches POLICY_ATTEMPT_PERCENT, f's state changes are undone. The
+ * results are then false and the error. */
 static int tx_attempt(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -155,6 +160,7 @@ static int tx_attempt(lua_State *L)
         return luaL_error(L, "tx:attempt cannot be used in a read-only command");
     }
     size_t mark = store_tx_mark(s);
+    /* The stack holds tx, f and the arguments of f. */
     if (sandbox_pcall(L, lua_gettop(L) - 2, POLICY_ATTEMPT_PERCENT) != LUA_OK) {
         store_tx_undo_to(s, mark);
         lua_pushboolean(L, 0);
@@ -162,11 +168,12 @@ static int tx_attempt(lua_State *L)
         return 2;
     }
     lua_pushboolean(L, 1);
-    lua_replace(L, 1);
+    lua_replace(L, 1); /* `true` takes the slot of tx, directly below f's results. */
     return lua_gettop(L);
 }
 
-/* tx:used() returns the percentage of the call's instruction budget that has been used. */
+/* tx:used() returns how much of the call's budget has been used, in percent. This is the higher of
+ * the percentages for instructions and for CPU time. */
 static int tx_used(lua_State *L)
 {
     object_check_tx(L);

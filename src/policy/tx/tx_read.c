@@ -68,8 +68,9 @@ static int tx_chart(lua_State *L)
 static int tx_settings(lua_State *L)
 {
     object_check_tx(L);
+    /* sets[0] is the default ruleset. */
     const struct ruleset *set =
-        lua_isnone(L, 2) ? vm_of(L)->active.sets : ruleset_of(L, vm_check_event(L, 2));
+        lua_isnone(L, 2) ? &vm_of(L)->active.sets[0] : ruleset_of(L, vm_check_event(L, 2));
     lua_rawgeti(L, LUA_REGISTRYINDEX, set->ref);
     return 1;
 }
@@ -81,7 +82,7 @@ static int tx_rulesets(lua_State *L)
     object_check_tx(L);
     const struct loaded_policy *a = &vm_of(L)->active;
     lua_newtable(L);
-    for (size_t i = 1; i < a->sets_count; i++) {
+    for (size_t i = 1; i < a->sets_count; i++) { /* sets[0] is the default ruleset. */
         if (!span_is(span_of(a->sets[i].name), PRODUCTIONS_RULESET)) {
             lua_pushboolean(L, 1);
             lua_setfield(L, -2, a->sets[i].name);
@@ -97,10 +98,10 @@ static int tx_count(lua_State *L)
     object_check_tx(L);
     const struct event *ev = vm_check_event(L, 2);
     struct span customer = vm_check_span(L, 3, "customer");
-    int category = -1;
+    int category = -1; /* -1 counts all categories. */
     if (!lua_isnoneornil(L, 4)) {
         int64_t n = chart_find_category(ev->chart, vm_check_span(L, 4, "category"));
-        if (n < 0) {
+        if (n < 0) { /* The category does not exist, so both counts are 0. */
             lua_pushinteger(L, 0);
             lua_pushinteger(L, 0);
             return 2;
@@ -129,7 +130,7 @@ static int tx_tickets(lua_State *L)
 static int tx_random(lua_State *L)
 {
     object_check_tx(L);
-    lua_remove(L, 1);
+    lua_remove(L, 1); /* Remove `tx`, so that only the arguments for math.random remain. */
     return sandbox_random(L);
 }
 
@@ -181,12 +182,14 @@ static void collect_begin(lua_State *L, struct collect *c, lua_Integer limit)
     c->left = limit;
 }
 
-/* Pushes the collected IDs as a list, converting each one with `push`. [-0, +1] MAY_RAISE */
+/* Pushes a list with one element for each collected ID. `push` pushes the Lua value for an ID. May
+ * raise a Lua error. [-0, +1] */
 static void push_collected(lua_State *L, const struct collect *c,
                            void (*push)(lua_State *L, struct span id))
 {
     struct reader r;
-    /* Hand the borrowed scratch buffer back to the VM first, so that a Lua error cannot leak it. */
+    /* c->ids is the VM's scratch buffer, and may have been reallocated while collecting. Store it
+     * back in the VM first, so that a Lua error cannot leak it. */
     vm_of(L)->scratch = c->ids;
     if (c->ids.failed) {
         vm_rejectf(L, ERR_NOMEM, "out of memory for a list");
@@ -200,8 +203,9 @@ static void push_collected(lua_State *L, const struct collect *c,
     }
 }
 
-/* Returns the order status that the string on top of the stack names, or -2 for "live". Rejects any
- * other string. */
+/* Returns the order status that the string on top of the stack names. For "live" (held or booked),
+ * returns -2, which is how struct order_filter represents it. Rejects the request if the string is
+ * not a status. */
 static int order_status_arg(lua_State *L)
 {
     struct span name = vm_check_span(L, -1, "status");
@@ -216,9 +220,10 @@ static int order_status_arg(lua_State *L)
  * followed by true if there are more. */
 static int tx_orders(lua_State *L)
 {
+    enum { OPTION_CUSTOMER, OPTION_EVENT, OPTION_STATUS, OPTION_SINCE, OPTION_AFTER };
     static const char *const names[] = { "customer", "event", "status", "since",
                                          "after",    "limit", NULL };
-    struct order_filter filter = { .status = -1 };
+    struct order_filter filter = { .status = -1 }; /* -1 matches any status. */
     lua_Integer limit = LIST_MAX;
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
@@ -226,19 +231,21 @@ static int tx_orders(lua_State *L)
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, 2, names, "tx:orders")) >= 0; lua_pop(L, 1)) {
         switch (i) {
-        case 0: filter.customer = vm_check_span(L, -1, "customer"); break;
-        case 1: filter.event = vm_check_event(L, -1); break;
-        case 2: filter.status = order_status_arg(L); break;
-        case 3: filter.since_ms = (uint64_t)vm_check_integer(L, -1, "since"); break;
-        case 4: filter.after = vm_check_span(L, -1, "after"); break;
+        case OPTION_CUSTOMER: filter.customer = vm_check_span(L, -1, "customer"); break;
+        case OPTION_EVENT: filter.event = vm_check_event(L, -1); break;
+        case OPTION_STATUS: filter.status = order_status_arg(L); break;
+        case OPTION_SINCE: filter.since_ms = (uint64_t)vm_check_integer(L, -1, "since"); break;
+        case OPTION_AFTER: filter.after = vm_check_span(L, -1, "after"); break;
         default: limit = check_limit(L, lua_gettop(L)); break;
         }
     }
     struct collect c;
+    /* Read one order beyond the limit, to find out whether there are more. */
     collect_begin(L, &c, limit > 0 ? limit + 1 : 0);
     store_orders(vm_store(L), &filter, collect_order, &c);
     push_collected(L, &c, object_push_order);
     lua_Integer n = (lua_Integer)lua_rawlen(L, -1);
+    /* Count each order as 4 instructions of the script's budget. */
     sandbox_charge(L, (uint64_t)n * 4);
     if (n <= limit) {
         return 1;
@@ -261,15 +268,16 @@ static int next_order(lua_State *L)
         lua_pushcfunction(L, tx_orders);
         lua_pushvalue(L, lua_upvalueindex(TX));
         lua_pushvalue(L, lua_upvalueindex(FILTER));
-        (void)lua_rawgeti(L, lua_upvalueindex(PAGE), at - 1);
+        (void)lua_rawgeti(L, lua_upvalueindex(PAGE), at - 1); /* The page's last order. */
         vm_push_span(L, order_id(object_order(L, -1)));
-        lua_setfield(L, -3, "after");
+        lua_setfield(L, -3, "after"); /* The filter is below that order and its ID. */
         lua_pop(L, 1);
         lua_call(L, 2, 1);
         lua_copy(L, -1, lua_upvalueindex(PAGE));
         at = 1;
         (void)lua_rawgeti(L, -1, at);
     }
+    /* The result is now on top of the stack: the next order, or nil if there is none. */
     lua_pushinteger(L, at);
     lua_replace(L, lua_upvalueindex(POSITION));
     return 1;
@@ -279,23 +287,26 @@ static int next_order(lua_State *L)
  * without a limit. */
 static int tx_each_order(lua_State *L)
 {
+    enum { TX = 1, FILTER, FILTER_COPY }; /* Stack indexes. */
     object_check_tx(L);
-    luaL_checktype(L, 2, LUA_TTABLE);
-    lua_settop(L, 2);
+    luaL_checktype(L, FILTER, LUA_TTABLE);
+    lua_settop(L, FILTER);
     lua_newtable(L); /* Copy the filter, because the caller may reuse it. */
     lua_pushnil(L);
-    while (lua_next(L, 2)) {
-        lua_pushvalue(L, -2);
+    while (lua_next(L, FILTER)) {
+        lua_pushvalue(L, -2); /* Duplicate the key, which lua_next() needs again. */
         lua_insert(L, -2);
-        lua_rawset(L, 3);
+        lua_rawset(L, FILTER_COPY);
     }
     lua_pushinteger(L, EACH_PAGE);
-    lua_setfield(L, 3, "limit");
-    lua_replace(L, 2);
+    lua_setfield(L, FILTER_COPY, "limit");
+    lua_replace(L, FILTER);
+    /* Read the first page with tx:orders(filter). */
     lua_pushcfunction(L, tx_orders);
-    lua_pushvalue(L, 1);
-    lua_pushvalue(L, 2);
+    lua_pushvalue(L, TX);
+    lua_pushvalue(L, FILTER);
     lua_call(L, 2, 1);
+    /* The iterator's four upvalues are tx, the filter, the page and the position 0. */
     lua_pushinteger(L, 0);
     lua_pushcclosure(L, next_order, 4);
     return 1;
@@ -309,7 +320,8 @@ static int tx_keys(lua_State *L)
     if (!lua_isnoneornil(L, 3)) {
         after = vm_check_span(L, 3, "after");
     }
-    /* Start after Usher's internal keys, so that they are not listed. */
+    /* An empty prefix would also match Usher's internal keys, which sort before the policy's keys.
+     * Skip them by starting after the last possible internal key. */
     if (prefix.len == 0 &&
         (after.len == 0 || (uint8_t)after.data[0] <= (uint8_t)POLICY_INTERNAL_PREFIX[0])) {
         after = span_of(POLICY_INTERNAL_PREFIX "\xff");
@@ -354,7 +366,8 @@ static int tx_charts(lua_State *L)
     return 1;
 }
 
-/* tx:events([after[, limit]]) returns a list of events. */
+/* tx:events([after[, limit]]) returns a list of the events that the user may see, starting after
+ * the event `after`. */
 static int tx_events(lua_State *L)
 {
     object_check_tx(L);
@@ -385,7 +398,8 @@ static int tx_raw(lua_State *L)
     struct error e;
     error_clear(&e);
     if (text.len == 0) {
-        /* Unset attributes or metadata are an empty string, which is not valid JSON. */
+        /* Attributes or metadata that were never set are read as an empty string. That is not valid
+         * JSON, so use null instead. */
         text = span_of("null");
     }
     if (lua_json_check(text, &e) != 0) {

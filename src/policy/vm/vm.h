@@ -37,7 +37,8 @@ struct object_cache {
     int table;
     size_t count;
     uint64_t epoch; /* Identifies the call that last used the cache. */
-    /* Registry reference to the table of object_charts.c, and the call that it belongs to. */
+    /* `charts` is a registry reference to the table in which object_charts.c numbers the seating
+     * charts. The table is valid only during the call that `charts_epoch` identifies. */
     int charts;
     uint64_t charts_epoch;
 };
@@ -49,9 +50,9 @@ struct rule_costs {
     struct rule_cost {
         char name[64];
         uint64_t instructions;
-        /* `list` has each rule's cost in instructions. `running` names the current rule, and
-         * `running.instructions` is the value of the instruction counter up to which that rule has
-         * been charged. */
+        /* In `list`, `instructions` is the rule's total cost. `running` names the rule that is
+         * running now. `running.instructions` is not a cost, but the value that the VM's
+         * instruction counter had when `list` was last updated. */
     } running, list[RULE_COSTS_MAX];
     size_t count;
 };
@@ -60,12 +61,17 @@ struct rule_costs {
 #define RULE_TOTALS_MAX 128
 struct diagnostics {
     bool in_spec; /* The VM runs a policy's test (a spec), so `print` writes to standard output. */
-    bool in_response; /* The current call is an operator's dry run. */
-    bool is_traced;   /* The debugger collects the printed text (engine/line_trace.h). */
-    bool is_sample;   /* The current call is measured for the metrics. */
-    bool truncated;   /* The collected output of `print` has reached its size limit. */
-    struct buf printed, traceback; /* Lines, each of which ends with a newline. */
-    char error[128];               /* The start of the message that `traceback` belongs to. */
+    /* True if the diagnostics, such as printed text, are added to the response. This is done for
+     * dry runs by an operator or admin. */
+    bool in_response;
+    bool is_traced; /* The debugger collects the printed text (engine/line_trace.h). */
+    bool is_sample; /* The current call is measured for the metrics. */
+    bool truncated; /* The collected output of `print` has reached its size limit. */
+    /* The collected output of `print`, and the traceback of the latest error. Every line ends with
+     * a newline. */
+    struct buf printed, traceback;
+    /* The first bytes of the message of the error that `traceback` describes. */
+    char error[128];
     uint64_t requests;
     struct rule_total {
         struct rule_cost cost;
@@ -78,8 +84,9 @@ struct diagnostics {
  * engine/rule_runner.lua, and the current nesting depths of rules and hooks. */
 struct rule_state {
     int judge, complete, filter, alternative, charges;
-    /* True if C may skip built-in Lua code (see shortcuts.c). It is false if files in lua_dir may
-     * have replaced that code, and the three references below are then not set. */
+    /* True if C code may run in place of built-in Lua code (see shortcuts.c). False if files in the
+     * directory `lua_dir` may have replaced the built-in code. The three registry references below
+     * are set only if this flag is true. */
     bool has_shortcuts;
     int ask_metatable, denial_of, read_charges;
     int depth, hook_depth;
@@ -98,8 +105,8 @@ struct freed_events {
 /* The cached `tx.user` table, which src/policy/tx builds once per call. */
 struct user_table {
     int ref;
-    /* The call for which the table was built (see `epoch` in struct policy), or 0 to force a
-     * rebuild. */
+    /* The value that `epoch` in struct policy had when the table was built. Setting it to 0 forces
+     * a rebuild. */
     uint64_t epoch;
 };
 
@@ -111,15 +118,15 @@ struct pregenerated_ids {
 
 /* The counters with which tx:enqueue generates job IDs and limits the jobs per transaction. */
 struct job_counters {
-    /* `sequence` is the next sequence number for a job ID, and `index` is the log index to which it
-     * applies. `enqueued` is the number of jobs that the current call has added, and `epoch`
-     * identifies that call. */
+    /* `sequence` is the number for the next job ID within the log entry `index`. `enqueued` counts
+     * the jobs added so far by the call that `epoch` identifies. */
     uint64_t index, epoch;
     uint32_t sequence, enqueued;
 };
 
-/* The most recent split of an order for which the `split` hook was skipped. Such a split is the
- * first step when only some seats of a hold are released. */
+/* Records the most recent split of an order that did not run the `split` hook. To release only some
+ * seats of a hold, the engine splits them off into a new order without the hook, and then releases
+ * the new order. */
 struct unhooked_split {
     uint64_t epoch; /* Identifies the call that made the split. */
     char from[ID_BYTES_MAX], to[ID_BYTES_MAX];
@@ -129,13 +136,13 @@ struct unhooked_split {
 /* Selects the discount and presale codes that tx:codes currently omits. */
 enum hidden_codes {
     HIDE_NO_CODES,
-    /* Omit the codes in the table `hidden`, even if they are stored with the order. */
+    /* Omit the codes in the Lua table of code_effects.hidden, even those stored with the order. */
     HIDE_LISTED_CODES,
     /* Omit the request's discount and presale codes, except those that the order already has. */
     HIDE_REQUEST_CODES,
 };
 
-/* Tracks which of the request's discount and presale codes had an effect
+/* Tracks which of the request's discount and presale codes made a difference to its outcome
  * (tx/orders/code_effects.c). The members `applied` and `hidden` hold no data. Their addresses
  * serve as Lua registry keys for two tables of the form {code = true}. */
 struct code_effects {
@@ -160,8 +167,8 @@ struct policy {
     int event_start;           /* Registry reference to the getter of event.start. */
     const char *venue_zone;    /* See policy_options. */
     uint64_t keep_contacts_ms; /* See policy_options. */
-    /* The address of this member is the Lua registry key of a dry run's trace. Its value is
-     * unused. */
+    /* This member holds no data. Its address is the Lua registry key of the table that records each
+     * rule's result during a dry run. */
     char trace;
     struct object_cache objects;
     struct rule_state rule_state;
@@ -173,23 +180,24 @@ struct policy {
     struct schedule schedule;
 
     /* The remaining fields describe the call being evaluated. */
-    uint64_t epoch; /* Incremented for each call, which invalidates older objects. */
-    struct store
-        *store; /* The store that the current call works on, or NULL if no call is running. */
+    /* Incremented at the start of each call. Lua objects from earlier calls then become invalid. */
+    uint64_t epoch;
+    /* The store that the current call works on, or NULL if no call is running. */
+    struct store *store;
     const struct call *call;        /* NULL while expiring an order or serving a waiting list. */
     const struct policy_user *user; /* The requesting user; NULL whenever `call` is. */
     uint64_t now_ms;                /* The log entry's time, which is equal on all nodes. */
     uint64_t index;                 /* Index of the log entry that the call may write. */
     struct policy_response *out;
     char response_ids[2][ID_BYTES_MAX]; /* Storage for out->order and out->order2. */
-    bool read_only;                     /* The command must not have effects. */
-    bool dry_run;                       /* The command's effects will be undone. */
-    bool wrote;                         /* The command has had effects. */
+    bool read_only;                     /* The command must not change the state. */
+    bool dry_run;                       /* The command's state changes will be undone. */
+    bool wrote;                         /* The command has changed the state. */
     /* The command is acting for a customer on a waiting list, with that customer's discount and
      * presale codes. tx:with_codes() sets this flag. */
     bool serves_waiting_list;
-    /* While `serves_waiting_list` is set, the time at which the customer joined the waiting list,
-     * or -1. */
+    /* The time at which the customer joined the waiting list, or -1 if tx:with_codes() was not
+     * given that time. Valid only while `serves_waiting_list` is set. */
     int64_t waiting_ms;
     struct freed_events freed;
     struct diagnostics diagnostics;

@@ -7,6 +7,7 @@
 #include "policy/vm/vm_values.h"
 #include "store/ledger/ledger.h"
 
+/* Sets the field `name` of the table on top of the stack to an integer. */
 static void set_integer(lua_State *L, const char *name, int64_t value)
 {
     lua_pushinteger(L, value);
@@ -121,7 +122,7 @@ bool order_field(lua_State *L, const struct object *o, int field)
     case FIELD_policy: lua_pushinteger(L, order->policy); return true;
     case FIELD_index: lua_pushinteger(L, (lua_Integer)order->index); return true;
     case FIELD_unjudged: lua_pushboolean(L, order->unjudged); return true;
-    case FIELD_event: {
+    case FIELD_event: { /* The event of the order's first place. */
         const struct event *ev =
             order->places_count > 0 ? store_event_number(s, order->places[0].event) : NULL;
         if (ev == NULL) {

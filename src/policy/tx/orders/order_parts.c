@@ -1,11 +1,11 @@
 /* Selects places of an order by ticket type, for a partial release or a split.
  *
- * The release and split effects specify an event, place and count, but no ticket type. The store
- * removes a standing area's places from the start of the order's list of places
+ * The log records a release or a split with an event, place and count, but no ticket type. The
+ * store removes a standing area's tickets from the start of the order's list of places
  * (effect_split.c), and existing logs depend on that. To remove tickets of another type, this file
- * first moves them to the start of that list, in the order of the request. The reordering is a
- * reseat effect that changes nothing else, so it needs no rules or pricing, and every version of
- * Usher can read it.
+ * first moves them to the start of that list, in the sequence given in the request. The reordering
+ * is logged as an EFFECT_RESEAT, which every version of Usher can read. It changes nothing else, so
+ * it needs no rules or pricing.
  *
  * These invariants hold:
  * P1: If the request names no ticket type, the first matching tickets of any type are selected.
@@ -48,8 +48,8 @@ static void move_part(struct division *d, struct place *from, uint32_t count)
     from->price -= to->price;
 }
 
-/* Finds the order's tickets for the requested place `k` and moves them to d->selected. Returns the
- * number of requested tickets that the order does not have. */
+/* Finds the order's tickets for place `k` of d->want, and moves them from d->remaining to
+ * d->selected. Returns the number of requested tickets that the order does not have. */
 static uint32_t select_part(lua_State *L, struct division *d, uint32_t k)
 {
     const struct place *want = &d->want->place[k];
@@ -60,7 +60,8 @@ static uint32_t select_part(lua_State *L, struct division *d, uint32_t k)
             continue;
         }
         if (!type_fits(L, from, d->want->type[k])) {
-            /* The store would remove this entry first, although its type is wrong. */
+            /* This entry has the wrong ticket type. The store ignores types, and would remove it
+             * instead of a later entry that has the right type. */
             d->needs_reorder = true;
             continue;
         }
@@ -71,8 +72,8 @@ static uint32_t select_part(lua_State *L, struct division *d, uint32_t k)
     return left;
 }
 
-/* Raises NOTFOUND for a ticket type that the order lacks. The store rejects missing places itself,
- * but it ignores ticket types. */
+/* Raises NOTFOUND because the order has too few tickets of the type that place `k` of d->want
+ * requests. The store cannot detect this, because it ignores ticket types. */
 static void reject_missing_type(lua_State *L, const struct division *d, uint32_t k)
 {
     const struct place *want = &d->want->place[k];
@@ -102,6 +103,9 @@ static bool over_capacity(lua_State *L, const struct order *o)
 void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price)
 {
     const struct order *o = store_order(vm_store(L), id);
+    /* Keep the order's policy version, and its flag for skipped rules (`unjudged`). If one of its
+     * areas is already overbooked, set `overbook` so that the store accepts the same places
+     * again. */
     struct effect f = { .kind = EFFECT_RESEAT,
                         .id = id,
                         .places = all->place,
@@ -113,7 +117,8 @@ void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64
     do_effect(L, &f);
 }
 
-/* Rewrites an order's places so that the selected ones come first, without changing its price. */
+/* Rewrites an order's list of places so that the places in d->selected come first. The order's
+ * price does not change. */
 static void write_selected_first(lua_State *L, struct span id, struct division *d)
 {
     const struct order *o = d->o;
@@ -127,17 +132,19 @@ static void write_selected_first(lua_State *L, struct span id, struct division *
     parts_rewrite(L, id, all, o->price);
 }
 
-/* Moves the places listed in `want` to the front of the order's list, so that a partial release or
- * a split removes the right ticket types. Returns the total price of those places. */
+/* Prepares a partial release or a split of the places in `want`, and returns their total price. If
+ * the store would otherwise remove the wrong ticket types, moves these places to the front of the
+ * order's list. Returns 0 if the order is not held or booked. */
 int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want)
 {
     int top = lua_gettop(L);
     const struct order *o = store_order(vm_store(L), id);
     if (o == NULL || !order_live(o)) {
-        return 0; /* The store will reject the effect with the proper error. */
+        return 0; /* The store will reject the caller's release or split with the proper error. */
     }
     struct division d = { .o = o, .want = want };
-    /* Leave space for places that are divided, and for appending the remaining places later. */
+    /* d.selected needs at most one entry per requested place plus one per place of the order.
+     * write_selected_first() may then append up to one more per place of the order. */
     d.selected = places_new(L, want->count + 2u * o->places_count);
     d.remaining = places_new(L, o->places_count);
     d.selected->count = 0;

@@ -1,5 +1,5 @@
-/* Reprices an order after its seats change. The new prices are written as a reseat effect that
- * keeps the same seats, because every version of Usher can read that effect. */
+/* Reprices an order after its seats change. New prices of places are logged as an EFFECT_RESEAT
+ * that keeps the same seats, because every version of Usher can read that kind of log record. */
 #include "policy/tx/orders/order_changes.h"
 
 #include <string.h>
@@ -16,7 +16,7 @@ static int64_t sum_prices(const struct place *places, uint32_t count)
     return sum;
 }
 
-/* Sets the order's price. Records no effect if the price is unchanged. */
+/* Sets the order's price. Writes nothing to the log if the price is unchanged. */
 void price_set(lua_State *L, struct span id, int64_t price)
 {
     struct effect f = { .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = price };
@@ -31,8 +31,8 @@ int64_t price_excluding_places(const struct order *o)
     return o->price - sum_prices(o->places, o->places_count);
 }
 
-/* Returns the part of an order's price that was set manually, which is the total minus the prices
- * of the places and charges. */
+/* Returns the manual adjustment of an order's price: the order's total, minus the prices of its
+ * places, minus its charges (fees, taxes and discounts). */
 int64_t price_adjustment(lua_State *L, const struct order *o)
 {
     struct charges charges;
@@ -42,8 +42,9 @@ int64_t price_adjustment(lua_State *L, const struct order *o)
            charges_amounts(&charges, o->places, o->places_count, amounts);
 }
 
-/* Returns the event's ruleset, or NULL if the active policy does not define it. Older releases
- * could deploy such a policy, and releasing the event's seats must still work. */
+/* Returns the event's ruleset, or NULL if the event is gone or the active policy does not define
+ * its ruleset. Older versions of Usher could deploy a policy that lacks an event's ruleset, and it
+ * must still be possible to release that event's seats. */
 static const struct ruleset *known_ruleset(lua_State *L, uint32_t event)
 {
     const struct event *ev = store_event_number(vm_store(L), event);
@@ -67,10 +68,10 @@ static bool is_priced(lua_State *L, const struct places *party)
     return any;
 }
 
-/* Computes in `quote` what the places in the list `party` would cost as a new sale to the customer
- * of the order at stack index `order`. `quote->places` is NULL if no price or charges function
- * applies (see is_priced()), or if the policy rejects the places. Pushes the userdata that owns the
- * priced places, and then the policy's rejection or nil. */
+/* Computes what the places in `party` would cost as a new sale, and stores the result in `quote`.
+ * The buyer is the customer of the order at stack index `order`. Sets `quote->places` to NULL if
+ * is_priced() is false for the places, or if the policy rejects them. Pushes two values: the
+ * userdata that owns the priced places, and the policy's rejection or nil. */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *quote)
 {
     struct places *out = places_new(L, party->count);
@@ -100,7 +101,8 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
     if (lua_isnil(L, -1)) {
         charges_try(L, &ask, &quote->charges);
     }
-    /* Keep only the rejection, or nil, above the places. */
+    /* Remove the temporary values, so that the rejection or nil is directly above the userdata of
+     * `out`. */
     lua_replace(L, top + 1);
     lua_settop(L, top + 1);
     quote->places = lua_isnil(L, -1) ? out : NULL;
@@ -126,8 +128,9 @@ static int reject_negative_price(lua_State *L, struct span id, int64_t price)
         (int)id.len, id.data, (long long)price);
 }
 
-/* Copies the order's places to `*out`, and adjusts each place's price by the difference between its
- * prices in `new_quote` and in `old_quote`. Returns whether any price changed. [-0, +1] */
+/* Copies the order's places to a new list `*out`, and pushes the userdata that owns it. Adds to
+ * each place's price its price in `new_quote` minus its price in `old_quote`, but does not go below
+ * 0. Either quote may be NULL. Returns whether the quotes differ for any place. [-0, +1] */
 static bool reprice_places(lua_State *L, const struct order *o, const struct places *old_quote,
                            const struct places *new_quote, struct places **out)
 {
@@ -139,7 +142,7 @@ static bool reprice_places(lua_State *L, const struct order *o, const struct pla
         struct span type = p->type != 0 ? store_name(vm_store(L), p->type) : span_make(NULL, 0);
         int64_t before = old_quote != NULL ? unit_price(old_quote, p, type) : -1;
         int64_t now = new_quote != NULL ? unit_price(new_quote, p, type) : -1;
-        /* A negative unit price means that the quote has no price for this place. */
+        /* Skip the place if either list of quoted prices lacks it, which is indicated by -1. */
         if (before >= 0 && now >= 0 && before != now) {
             p->price += (now - before) * p->count;
             p->price = p->price < 0 ? 0 : p->price;
@@ -158,7 +161,8 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
     struct charges stored;
     int64_t amounts[ORDER_CHARGES_MAX];
     charges_of_order(vm_store(L), o, &stored);
-    /* A quote without places has no prices. */
+    /* `places` is NULL in a quote that could not be computed. The stored charges then stay as they
+     * are. */
     if (old_quote->places != NULL && new_quote->places != NULL &&
         charges_apply_difference(&stored, &old_quote->charges, &new_quote->charges)) {
         charges_save(L, order_id(o), &stored);
@@ -167,9 +171,9 @@ static int64_t reprice_charges(lua_State *L, const struct order *o, const struct
 }
 
 /* Adjusts an order's prices by the difference between `old_quote` and `new_quote`. `adjustment` is
- * the order's manual price adjustment. The total must not fall below 0, or below the previous total
- * if that was negative. If it does, the request is rejected when `strict` is true, and the total is
- * clamped otherwise. */
+ * the order's manual price adjustment. The minimum for the new total is 0, or the previous total if
+ * that was negative. For a total below the minimum, the request is rejected if `strict` is true.
+ * Otherwise the total is raised to the minimum. */
 void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
                    const struct quote *new_quote, int64_t adjustment, bool strict)
 {
@@ -198,13 +202,14 @@ struct reprice_args {
     bool quote; /* Whether to call the policy's price functions. */
 };
 
-/* Reprices the order at stack index 1, for use with pcall. Index 2 points to a struct
- * reprice_args. */
+/* Reprices an order after some of its places were removed. Called through lua_pcall() with two
+ * arguments: the order, and a pointer to a struct reprice_args. */
 static int reprice_remaining_entry(lua_State *L)
 {
     const struct reprice_args *args = lua_touserdata(L, 2);
     const struct places *after = places_of_order(L, object_order(L, 1));
-    /* Without quotes, the places keep their prices and only the total is recomputed. */
+    /* If args->quote is false, the price functions are not called. The places then keep their
+     * prices, and only the total is recomputed. */
     struct quote old_quote = { .places = NULL }, new_quote = { .places = NULL };
     if (args->quote) {
         party_quote(L, 1, args->before, &old_quote);
@@ -230,7 +235,8 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
     struct reprice_args args = { .before = before,
                                  .adjustment = adjustment,
                                  .quote = is_priced(L, before) };
-    /* The loop runs at most twice. Without charges and price functions, there is nothing to do. */
+    /* Make up to two attempts: one with the price functions, and one without if the first fails. An
+     * order that has neither charges nor price functions needs no attempt. */
     for (bool done = charges.count == 0 && !args.quote; !done;) {
         lua_settop(L, top);
         lua_pushcfunction(L, reprice_remaining_entry);
@@ -244,10 +250,10 @@ void party_reprice_remaining(lua_State *L, struct span id, struct places *before
     lua_settop(L, top);
 }
 
-/* Keeps fixed per-order charges from being paid twice after a split. Each such charge that still
- * applies to the original order `id` is removed from the new order `part`. From feature level 3 on,
- * the charge stays in `part` as a marker with a price of 0, so that a later move does not add it
- * again. */
+/* Keeps fixed per-order charges, such as a booking fee, from being paid twice after a split. Each
+ * such charge that still applies to the original order `id` is removed from the new order `part`.
+ * From feature level 3 on, the charge instead stays in `part` with a price of 0 and the flag
+ * `split_off`, so that a later change of seats does not add it again. */
 static void drop_shared_charges(lua_State *L, struct span id, struct span part)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -256,7 +262,8 @@ static void drop_shared_charges(lua_State *L, struct span id, struct span part)
     charges_of_order(vm_store(L), o, &all);
     for (uint32_t i = 0; i < all.count; i++) {
         struct charge c = all.list[i];
-        /* A fixed (not percentage) per-order charge that still applies to the original order. */
+        /* Check for a fixed (not percentage) per-order charge that still applies to at least one
+         * ticket of the original order. */
         if (c.rate == 0 && !c.per_ticket && charge_tickets(&c, o->places, o->places_count) > 0) {
             changed = c.split_off = true;
             c.price = 0;
@@ -270,15 +277,16 @@ static void drop_shared_charges(lua_State *L, struct span id, struct span part)
     }
 }
 
-/* Divides `total`, an order's price before a split, between the order `id` and the new order
- * `part`. */
+/* Sets the prices of the original order `id` and the new order `part` after a split. `total` is the
+ * original order's price before the split, and `adjustment` is the manually set part of that
+ * price. */
 void party_divide_price(lua_State *L, struct span id, struct span part, int64_t total,
                         int64_t adjustment)
 {
     drop_shared_charges(L, id, part);
     const struct order *o = store_order(vm_store(L), id);
-    /* The original order costs what its places and charges cost now, plus the `adjustment` that it
-     * had before the split. That is limited to between 0 and `total`, and `part` gets the rest. */
+    /* The original order's new price is the sum of its remaining places, its charges and
+     * `adjustment`. This price is clamped to the range 0 to `total`. `part` gets the rest. */
     int64_t price = o->price - price_adjustment(L, o) + adjustment;
     price = price < 0 ? 0 : price;
     price = price < total ? price : total;
@@ -306,6 +314,8 @@ void party_spread_price(lua_State *L, struct places *places, int64_t total)
     if (total < 0 || total > PRICE_MAX) {
         vm_rejectf(L, ERR_BADARG, "the price must be between 0 and %lld", PRICE_MAX);
     }
+    /* Pool all tickets and the whole price in `all`. Each place then takes its share from the
+     * pool. */
     struct place all = { .price = total };
     for (uint32_t i = 0; i < places->count; i++) {
         all.count += places->place[i].count;
@@ -316,11 +326,13 @@ void party_spread_price(lua_State *L, struct places *places, int64_t total)
     }
 }
 
-/* Copies the prices that were paid from an order's old places to its new places, for the events
- * that have no price function. */
+/* Carries the prices that were paid over from an order's old places, `before`, to its new places,
+ * `after`. A new place whose event has a price function gets the price 0 instead, because that
+ * function will price it. */
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before)
 {
     struct places *old_places = places_new(L, before->count);
+    /* unmatched[i] is the number of tickets of new place i that still need an old price. */
     uint32_t *unmatched = lua_newuserdatauv(L, (after->count + 1) * sizeof(*unmatched), 0);
     memcpy(old_places->place, before->place, before->count * sizeof(*old_places->place));
     /* First match the seats that the order has both before and after the move. Then match the
@@ -328,8 +340,8 @@ void party_keep_prices(lua_State *L, struct places *after, const struct places *
     for (int same_seat = 1; same_seat >= 0; same_seat--) {
         for (uint32_t i = 0; i < after->count; i++) {
             struct place *to = &after->place[i];
-            /* The first pass also initializes the place. Places that a price function prices get no
-             * old price. */
+            /* The first pass also initializes the price and unmatched[i]. If the event has a price
+             * function, none of the tickets needs an old price. */
             if (same_seat) {
                 bool priced = ruleset_of(L, vm_event(L, to->event))->price != LUA_NOREF;
                 unmatched[i] = priced ? 0 : to->count;
