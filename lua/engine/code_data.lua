@@ -54,10 +54,12 @@ end
 
 local function is_count(value) return math.type(value) == "integer" and value >= 1 and value <= 10 ^ 12 end
 
+--- Returns whether `value` is a time: an integer of milliseconds, or a string that usher.time can parse.
 local function is_time(value)
     return math.type(value) == "integer" or type(value) == "string" and pcall(require("usher.time").ms, value)
 end
 
+--- Returns whether `list` is a non-empty list of strings (event IDs), without gaps or named keys.
 local function is_event_list(list)
     if type(list) ~= "table" or #list == 0 or policy.list_fault(list) then return false end
     for _, id in ipairs(list) do
@@ -66,8 +68,8 @@ local function is_event_list(list)
     return true
 end
 
---- Returns true if `value` is a valid percentage for a discount. It must be positive, and charges.read must accept it
---- in a made-up charge.
+--- Returns true if `value` is a valid percentage for a discount. It must be positive and obey the same rules as the
+--- percentage of a charge. To check those rules, a dummy charge is passed to charges.read.
 local function is_percent(value)
     return type(value) == "number" and value > 0 and charges.read { { text = "-", percent = value } } ~= nil
 end
@@ -180,14 +182,15 @@ function M.used(tx, name, event) return tx:get(counter_key(name, event)) or 0 en
 --- Adds `change`, which may be negative, to a code's use counter or to a gift card's spent amount (see M.used).
 ---@param name string
 ---@param change integer
----@param event? string
+---@param event? string An event ID, to change the code's counter for that event instead of its overall counter.
 function M.add_used(tx, name, change, event)
     if change == 0 then return end
     local used = M.used(tx, name, event) + change
     tx:set(counter_key(name, event), used > 0 and used or nil)
 end
 
---- Returns the only currency in which a voucher, gift card or other redeemable code is valid, or nil if it has none.
+--- Returns the currency to which a voucher, gift card or other code is restricted, or nil if it is not restricted. A
+--- gift card that was defined without a currency is restricted to the currency in which it has already paid.
 ---@param name string
 ---@param code CodeSpec
 ---@return string|nil
@@ -226,7 +229,9 @@ local function check_not_declared(tx, name)
     end
 end
 
---- Creates or replaces a voucher or other code, and returns it as M.describe does.
+--- Creates or replaces a voucher or other code, and returns it in the form that M.describe returns. Rejects the request
+--- if the definition is invalid, if no event accepts codes, or if the policy declares this code. Once a code has been
+--- used, its `kind` and `per` cannot change.
 ---@param text string The code as it was typed.
 ---@param spec CodeSpec
 ---@return Code
@@ -234,7 +239,7 @@ function M.set(tx, text, spec)
     local name = M.normalize(text)
     local code, problem = M.read(name, spec)
     if not code then deny { code = "BADARG", message = tostring(problem) } end
-    -- Codes work only if the policy has the key `codes` or some price list exists.
+    -- No event accepts voucher codes unless the policy has the key `codes` or at least one price list exists.
     if not M.declared(tx) and not tx:key_at(require("engine.price_lists").PREFIX, 1) then
         deny { code = "CONFLICT", message = "no event accepts codes",
             hint = "give a production a price list, or add `codes = {}` to the policy and deploy it" }

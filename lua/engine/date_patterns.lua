@@ -9,6 +9,7 @@ local M = {}
 local WEEKDAYS = { "monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday" }
 local SPAN_DAYS_MAX, TIMES_MAX = 731, 48
 
+--- Rejects the request with BADARG. `message` is a format string for the remaining arguments. `hint` may be nil.
 local function reject(hint, message, ...)
     policy.deny { code = "BADARG", message = message:format(...), hint = hint }
 end
@@ -114,6 +115,7 @@ local function listed_dates(arguments)
     local all_lines = table.concat(arguments, "\n"):gsub("\u{a0}", " ") -- Replace no-break spaces.
     for line in all_lines:gmatch "%S[^\r\n]*" do
         local trimmed = line:match "^.*%S"
+        -- Put one space between the date and the time, and pad the hour to two digits.
         texts[#texts + 1] = trimmed:gsub("^([%d-]+)[%s,;]+(%d%d?):", function(day, hour)
             return ("%s %02d:"):format(day, tonumber(hour))
         end)
@@ -121,7 +123,8 @@ local function listed_dates(arguments)
     return texts
 end
 
---- Returns the start times that a request lists or describes, in ascending order.
+--- Returns the start times for `add-dates`, in ascending order. They are the dates in `req.dates`, plus those of the
+--- weekly pattern (--from, --to, --days, --times and --except) if the request has one.
 ---@param req { dates: string[], from?: string, to?: string, days?: string[], times?: string[], except?: string[] }
 ---@param zone string
 ---@param limit integer More dates than this are rejected with LIMIT.

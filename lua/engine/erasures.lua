@@ -11,8 +11,9 @@ local crypto = require "usher.crypto"
 local M = {}
 
 local PREFIX, PURGE, PURGE_TIME, PURGE_DUE = "\1erased/", "\1purge", "\1purge-time", "\1purge-due"
--- How long an automatic purge of erased data from the nodes' files is delayed. A purge discards the log entries that
--- the debugger replays, so all erasures within this time share one purge.
+-- How long an automatic purge of erased data from the nodes' files is delayed. A purge also discards the log entries
+-- that the debugger needs to replay requests. The delay keeps purges rare, because one purge covers all erasures that
+-- are made in the meantime.
 local PURGE_DELAY_MS = 12 * 3600 * 1000
 local DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 
@@ -49,7 +50,9 @@ function M.purge_if_due(tx)
     if (tx:get(PURGE_DUE) or math.huge) <= tx.now then M.request_purge(tx) end
 end
 
---- Records that a customer, email address, order or API key was erased, so that this can be repeated after a restore.
+--- Records that a customer, email address or order was erased, or that an API key was revoked. The record lets the
+--- operator repeat the erasure after restoring a backup. Except for an API key, it also schedules the removal of the
+--- erased data from the nodes' files.
 ---@param tx Tx
 ---@param erasure Erasure
 function M.record(tx, erasure)
@@ -58,12 +61,13 @@ function M.record(tx, erasure)
     if erasure.kind ~= "key" then M.schedule_purge(tx) end
 end
 
---- Adds a customer ID to the stored list of erasures. `tx:forget` calls this.
+--- Records that a customer's data was erased, by storing a hash of the customer ID. `tx:forget` calls this function.
 ---@param tx Tx
 ---@param customer string
 function M.record_customer(tx, customer) M.record(tx, { kind = "customer", hash = M.hash(customer) }) end
 
---- Returns whether this cluster has already carried out `erasure`, an entry of an exported list of erasures.
+--- Returns whether this cluster has already carried out `erasure`, an entry of an exported list of erasures. That is
+--- the case if the same data was erased at `erasure.time` or later. Returns false if `erasure` has no time.
 ---@param tx Tx
 ---@param erasure Erasure
 ---@return boolean
@@ -79,7 +83,8 @@ end
 ---@return Erasure[]
 function M.list(tx, after, limit)
     local list = {}
-    local keys = { after and PREFIX .. after } -- The previous page of keys. Its last key is the cursor for the next.
+    -- Each batch of keys starts after the last key of the previous batch. Treat `after` as the batch before the first.
+    local keys = { after and PREFIX .. after }
     repeat
         keys = tx:keys(PREFIX, keys[#keys], math.min(1000, limit - #list))
         for _, key in ipairs(keys) do

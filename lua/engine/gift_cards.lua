@@ -1,6 +1,8 @@
---- Pays for orders with gift cards, and credits refunds back to the cards. The ledger divides a card's payment when an
---- order is split, and decides from which payment a refund is made. This module therefore stores only which card made
---- each payment:
+--- Pays for orders with gift cards, and credits refunds back to the cards.
+---
+--- The payment ledger tracks the rest: it divides a payment between the parts of a split order, and chooses which
+--- payment to refund. This module therefore stores only which card made each payment. ENTRY is the ID of the payment's
+--- ledger entry.
 ---   \1code-payment:ENTRY  { code = CODE, amount = the part that has not been refunded }
 ---   \1code-payments       the number of payments, which makes their references unique
 local code_data = require "engine.code_data"
@@ -28,9 +30,9 @@ function M.pay(tx, order, name, card)
     return true
 end
 
---- Implements the `refund` hook for payments that were made with a gift card. If the ledger entry says that a refund is
---- owed, the hook makes the refund immediately. If the entry is a refund with the method "gift-card", the hook credits
---- the card. A refund that staff pay out by another method is not credited.
+--- Implements the `refund` hook for payments that were made with a gift card. An `entry` of the kind "refund_owed"
+--- means that money is due to the buyer, and the hook then makes that refund immediately. Any other entry is a
+--- completed refund. It is credited to the card if its method is "gift-card", but not if staff paid it out another way.
 ---@param order Order
 ---@param entry table The ledger entry.
 function M.refund(tx, order, entry)

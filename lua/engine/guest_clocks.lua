@@ -1,12 +1,13 @@
---- Keeps the guests at one address from restarting the time limit of a hold by releasing it and holding it again.
+--- Prevents the guests at one IP address from restarting a hold's time limit by releasing seats and holding them again.
 ---
---- A clock measures how long one address has held one place. A clock per guest would not be enough, because a guest can
---- delete the cookie. A single clock per address would be unfair, because many buyers may share an address. A new hold
---- continues the clocks of its places. These are the names of the clocks:
+--- A "clock" is a stored timer. It measures how long the guests at one address have held one place (a seat or a
+--- standing ticket). A new hold continues the clocks of its places. One clock per guest would not be enough, because a
+--- guest can delete the session cookie and become a new guest. One clock for a whole address would be unfair, because
+--- many buyers may share an address. The clocks have these names:
 ---   seat LABEL    a numbered seat
----   slot NUMBER   a standing place. Standing places are interchangeable, so an address has as many slots as its share
----                 has places, and uses them in turn. Buyers share a slot only after all others have been used.
----   guest ORDER   all standing places of one guest. ORDER is the guest's first order, so no customer ID is stored.
+---   slot NUMBER   a standing ticket. These have no labels, so each is assigned a numbered slot. An address that may
+---                 have N places has N slots. They are used in rotation, so a slot is reused as late as possible.
+---   guest ORDER   all standing tickets of one guest. ORDER is the guest's first order, so no customer ID is stored.
 local records = require "engine.guest_records"
 
 local M = {}
@@ -20,22 +21,24 @@ local M = {}
 local function key_of(scope, name) return records.key(scope.network, scope.event, "clock", name) end
 local function read(tx, scope, name) return records.read_clock(tx, tx:get(key_of(scope, name))) end
 
---- Returns whether a place that has been held for `held_ms` is so close to the limit `hold_max` that a new hold would
---- be uselessly short.
+--- Returns whether a seat or standing ticket that has been held for `held_ms` cannot be held again. That is the case if
+--- the time left until the limit `hold_max` is less than a tenth of a normal hold (`hold_ttl`).
 local function is_used_up(tx, scope, held_ms)
     local settings = tx:settings(scope.event)
     return (held_ms or 0) > settings.hold_max - settings.hold_ttl // 10
 end
 
---- Rejects the request because the guest's network has already held the place `label` for the maximum time.
+--- Rejects the request because guests at this IP address have already held the seat or standing area `label` for the
+--- maximum time.
 local function reject(label)
     deny { code = "LIMIT", rule = "guest_clock", seat = label,
         message = "SEAT has been held from your network for as long as a hold may last",
         hint = "choose other seats, or try again later" }
 end
 
---- Chooses clocks ("slots") for up to `count` standing places, and returns their names. It skips the clocks that are
---- running or have reached the time limit.
+--- Chooses up to `count` timers to measure how long standing tickets are held, and returns their names. Each IP network
+--- has the timers "slot 1" to "slot N", where N is `scope.limit`. The search starts after the slot at which the
+--- previous search ended, and wraps around. It skips timers that are running or have reached the time limit.
 local function next_slots(tx, scope, count)
     local key, names = records.key(scope.network, scope.event, "slot"), {}
     local number = (tx:get(key) or {}).number or 0
@@ -46,13 +49,15 @@ local function next_slots(tx, scope, count)
         if not is_running and not is_used_up(tx, scope, held_ms) then names[#names + 1] = "slot " .. number end
     end
     local settings = tx:settings(scope.event)
+    -- Store where the next search starts. By `expires_at`, the timers chosen now have been reset.
     tx:set(key, { number = number, expires_at = tx.now + settings.hold_max + settings.hold_ttl })
     return names
 end
 
---- Returns two values: the names of the clocks that time a hold's places at the event, and a map from each name to the
---- place's label. `running` lists the hold's current clocks, which are reused for its standing places. If `strict` is
---- true and too few clocks are available for the standing places, it rejects the request.
+--- Returns the names of the clocks (stored timers) that measure how long a hold's seats and standing tickets at the
+--- event have been held. The second result maps each name to the label of the seat or standing area. `running` lists
+--- the hold's current clocks. If `strict` is true and too few clocks are available for the standing tickets, the
+--- request is rejected.
 local function clock_names(tx, scope, order, running, strict)
     local names, labels, standing, area = json.list {}, {}, 0, nil
     local function add(name, label) names[#names + 1], labels[name] = name, label end
@@ -64,7 +69,9 @@ local function clock_names(tx, scope, order, running, strict)
         end
     end
     if standing == 0 then return names, labels end
+    -- One clock covers all of this guest's standing tickets. It is named after the guest's first order.
     add("guest " .. tx:orders { customer = order.customer, limit = 1 }[1].id, area)
+    -- Each standing ticket also needs a "slot" clock of its own. Reuse the hold's current ones before choosing more.
     for _, name in ipairs(running) do
         if standing > 0 and name:find "^slot " then
             add(name, area)
@@ -77,7 +84,8 @@ local function clock_names(tx, scope, order, running, strict)
     return names, labels
 end
 
---- Stops the clock that measures how long `order` has held a place, unless another order now uses that clock.
+--- Stops the stored timer `name`, which measures how long `order` has held a seat or standing ticket. Does nothing if
+--- another order now uses that timer.
 local function stop(tx, scope, order, name)
     local clock = tx:get(key_of(scope, name))
     if not clock or clock.order ~= order.id then return end
@@ -85,60 +93,65 @@ local function stop(tx, scope, order, name)
     tx:set(key_of(scope, name), clock)
 end
 
---- Shortens a hold because the guest's network has held some of its places before. `added_ms` is the longest time for
---- which a newly added place has been held, and `held_ms` is the longest time for any place of the hold. `expired_at`
---- is the hold's expiry before the request, or nil if the hold is new.
-local function shorten(tx, scope, order, added_ms, held_ms, expired_at)
+--- Shortens a hold to account for the time that guests at the same IP address have already held its seats.
+--- `added_held_ms` is the longest such time among the seats that this request added. `longest_held_ms` is the longest
+--- among all seats of the hold. `previous_expiry` is the hold's expiry time before the request, or nil for a new hold.
+local function shorten(tx, scope, order, added_held_ms, longest_held_ms, previous_expiry)
     local settings, expires_at = tx:settings(scope.event), order.expires_at
     local ttl = expires_at - tx.now
-    -- A new hold gets the time that the earlier one had left. If that is too short for a checkout, the new hold counts
-    -- as an extension instead, which the guest could have requested anyway.
-    if not expired_at and ttl - added_ms >= ttl // 3 then expires_at = expires_at - added_ms end
-    if added_ms > 0 then expires_at = math.min(expires_at, tx.now - added_ms + settings.hold_max) end
-    if expired_at then
-        expires_at = math.min(expires_at, math.max(expired_at, tx.now - held_ms + settings.hold_max))
+    -- Subtract the time for which the seats were already held from a new hold's duration. Skip this if less than a
+    -- third of the duration would remain, which is too short for a checkout. The guest gains nothing from this
+    -- exception, because the guest could have extended the earlier hold.
+    if not previous_expiry and ttl - added_held_ms >= ttl // 3 then expires_at = expires_at - added_held_ms end
+    -- The added seats may be held for at most `hold_max` in total.
+    if added_held_ms > 0 then expires_at = math.min(expires_at, tx.now - added_held_ms + settings.hold_max) end
+    -- Apply the same limit to all seats of an existing hold, but let the hold keep the time that it already had.
+    if previous_expiry then
+        expires_at = math.min(expires_at, math.max(previous_expiry, tx.now - longest_held_ms + settings.hold_max))
     end
     if expires_at < order.expires_at then tx:extend(order, expires_at, { rules = false }) end
 end
 
---- Starts and stops the clocks that measure how long the guest's network has held each place of a new or changed hold.
---- Shortens the hold if the network has held its places before.
+--- Updates the clocks of a new or changed hold. A clock is a stored timer that measures how long guests at one IP
+--- address have held a seat or standing ticket. Clocks are stopped for removed seats, and started or resumed for added
+--- seats. If the seats were held from this address before, the hold is shortened or the request is rejected.
 ---@param tx Tx
 ---@param scope GuestScope
 ---@param order Order
 ---@param running string[] The clocks that ran for the hold before the request.
----@param reserves boolean Whether the command can add places. Only such a command is rejected.
----@param expired_at? integer The hold's expiry before the request, or nil if the hold is new.
+---@param adds_seats boolean Whether the command can add seats. If it is false, the request is never rejected.
+---@param previous_expiry? integer The hold's expiry before the request, or nil if the hold is new.
 ---@return string[] running The clocks that run for the hold now.
-function M.update(tx, scope, order, running, reserves, expired_at)
-    local names, labels = clock_names(tx, scope, order, running, reserves)
-    local was_running, added_ms, highest_ms = {}, 0, 0
+function M.update(tx, scope, order, running, adds_seats, previous_expiry)
+    local names, labels = clock_names(tx, scope, order, running, adds_seats)
+    local was_running, added_held_ms, longest_held_ms = {}, 0, 0
     for _, name in ipairs(running) do
         was_running[name] = true
-        if not labels[name] then stop(tx, scope, order, name) end
+        if not labels[name] then stop(tx, scope, order, name) end -- The hold no longer uses this clock.
     end
     for _, name in ipairs(names) do
         local held_ms = read(tx, scope, name) or 0
-        highest_ms = math.max(highest_ms, held_ms)
+        longest_held_ms = math.max(longest_held_ms, held_ms)
         if not was_running[name] then
-            if reserves and is_used_up(tx, scope, held_ms) then reject(labels[name]) end
-            if reserves then added_ms = math.max(added_ms, held_ms) end
+            if adds_seats and is_used_up(tx, scope, held_ms) then reject(labels[name]) end
+            if adds_seats then added_held_ms = math.max(added_held_ms, held_ms) end
+            -- Backdate the start, so that the clock resumes at `held_ms`. It resets `rest_ms` after the hold ends.
             tx:set(key_of(scope, name),
                 { order = order.id, since = tx.now - held_ms, rest_ms = tx:settings(scope.event).hold_ttl })
         end
     end
-    shorten(tx, scope, order, added_ms, highest_ms, expired_at)
+    shorten(tx, scope, order, added_held_ms, longest_held_ms, previous_expiry)
     return names
 end
 
---- Returns whether the network has held a seat for so long that it cannot hold it again.
+--- Returns whether guests from one IP network have held a seat for so long that they may not hold it again.
 ---@param tx Tx
 ---@param scope GuestScope
 ---@param label string
 ---@return boolean
 function M.is_seat_used_up(tx, scope, label) return is_used_up(tx, scope, (read(tx, scope, "seat " .. label))) end
 
---- Appends to `seats` every seat that the network has held for so long that it cannot hold it again.
+--- Appends to `seats` every seat that guests from one IP network have held for so long that they may not hold it again.
 ---@param tx Tx
 ---@param scope GuestScope
 ---@param seats Seat[]

@@ -1,12 +1,13 @@
 --- Stores the records that enforce `web.guests`, the limit on seats per IP address, and deletes the outdated ones.
 ---
---- A network is the keyed hash of an IPv4 address or an IPv6 /64. A record only points to an order or a waiting list
---- entry, whose current state decides whether it counts. Payments, expiry and changes by staff need no bookkeeping.
----   \1guests/NETWORK EVENT claim ID     a Claim: an order or a waiting list entry that counts toward the share
----   \1guests/NETWORK EVENT clock NAME   a Clock: how long the network has held a place (engine/guest_clocks.lua)
----   \1guests/NETWORK EVENT slot         the standing slot that the network used last, until `expires_at`
----   \1guests/NETWORK EVENT total        at least the sum of the network's claims, until `expires_at`
----   \1guests/                           the key after which the sweep continues
+--- A "network" is an IPv4 address or an IPv6 /64, stored as a keyed hash. A "claim" points to an order or a waiting
+--- list entry. The current state of that order or entry decides whether it counts toward the limit. A claim therefore
+--- needs no update when an order is paid, expires or is changed by staff. The keys are:
+---   \1guests/NETWORK EVENT claim ID     a Claim
+---   \1guests/NETWORK EVENT clock NAME   a Clock: how long the network has held a seat (engine/guest_clocks.lua)
+---   \1guests/NETWORK EVENT slot         the last clock number tried for a standing ticket; valid until `expires_at`
+---   \1guests/NETWORK EVENT total        a cached upper bound on the seats of all claims; valid until `expires_at`
+---   \1guests/                           the last key that M.sweep has examined
 local productions = require "engine.productions"
 
 local M = {}
@@ -25,11 +26,13 @@ local M = {}
 ---@field rest_ms integer How long after the end of the hold the clock is forgotten.
 
 local PREFIX, PAGE = "\1guests/", 200
-local UNDATED_MS = 90 * 86400000 -- How long a booking counts if its event has no start time.
--- The time for which a place has been held keeps increasing for this long after the hold has ended, so that a guest
--- gains nothing by releasing the place briefly.
+-- If an event has no start time, an unpaid or free booking counts toward the seat limit per IP address for this long.
+local UNDATED_MS = 90 * 86400000
+-- After a hold ends, its seats still count as held for this long when their total hold time is computed. A guest
+-- therefore gains no time by releasing a seat briefly.
 local OVERRUN_MS = 60000
-local USED_MAX = 10 -- The percentage of the transaction's budget that one call of M.sweep may use.
+-- The percentage of the transaction's work limit (see tx:used) that one call of M.sweep may use.
+local USED_MAX = 10
 
 --- Returns the storage key of a record about the guests from one IP network at an event. If `name` is "", it returns
 --- the prefix of all records of that kind.
@@ -61,7 +64,8 @@ function M.is_held(tx, order) return order.status == "held" and order.expires_at
 --- `event`. It counts until the event ends, or for UNDATED_MS if the event has no start time.
 local function is_counted_booking(tx, claim, order, event)
     if order.status ~= "booked" then return false end
-    if not claim.free and order.balance <= 0 then return false end -- It has been paid for.
+    -- A fully paid order does not count. An order that the guest booked at no charge (`claim.free`) does.
+    if not claim.free and order.balance <= 0 then return false end
     local booked_at = order.booked_at or order.first_held_at
     return tx.now < (productions.ends_at(event) or booked_at + UNDATED_MS)
 end
@@ -83,8 +87,9 @@ function M.places_of(tx, claim)
     return count
 end
 
---- Returns how long guests from one IP network have held a place, according to the stored record `clock`. Returns nil
---- if there is no record, if the place has been booked, or if it was released at least `clock.rest_ms` ago.
+--- Returns how long guests from one IP network have held a seat or standing ticket, according to the stored timer
+--- `clock`. Returns nil if the timer or its order does not exist, if the seat has been booked, or if the seat was
+--- released at least `clock.rest_ms` ago.
 ---@param tx Tx
 ---@param clock? Clock
 ---@return integer? held_ms
@@ -92,16 +97,21 @@ end
 function M.read_clock(tx, clock)
     local order = clock and tx:order(clock.order)
     if not clock or not order or order.status == "booked" and not clock.stopped_at then return nil end
+    -- The hold on the seat ends when the seat is removed from the order (`stopped_at`), or else when the order expires.
+    -- An order without an expiry time ended at its last change.
     local ends_at = clock.stopped_at or order.expires_at or order.changed_at
     if tx.now >= ends_at + clock.rest_ms then return nil end
+    -- The timer runs on for OVERRUN_MS after the end, so that releasing a seat briefly gains no time.
     local held_ms = math.min(tx.now, ends_at + OVERRUN_MS) - clock.since
     return held_ms, not clock.stopped_at and M.is_held(tx, order)
 end
 
 --- Returns whether a stored record about a guest's IP network no longer affects any limit, and so can be deleted.
 local function is_outdated(tx, record)
-    if record.since then return not M.read_clock(tx, record) end -- A Clock, which times how long a place is held.
-    if record.event then return M.places_of(tx, record) == 0 end -- A Claim: an order or a waiting list entry.
+    -- A record with `since` is a timer that measures how long a seat has been held.
+    if record.since then return not M.read_clock(tx, record) end
+    -- A record with `event` points to an order or a waiting list entry.
+    if record.event then return M.places_of(tx, record) == 0 end
     return record.expires_at <= tx.now
 end
 
@@ -110,17 +120,19 @@ end
 ---@param tx Tx
 ---@param most integer
 function M.sweep(tx, most)
-    local cursor, stop = tx:get(PREFIX), tx:used() + USED_MAX
-    local after = cursor
+    -- The cursor is stored under the key PREFIX itself. tx:used() is the percentage of the work limit used so far.
+    local stored_cursor, used_limit = tx:get(PREFIX), tx:used() + USED_MAX
+    local after = stored_cursor
     repeat
         local limit = math.min(most, PAGE)
         local keys = tx:keys(PREFIX, after or PREFIX, limit)
         for _, key in ipairs(keys) do
             if is_outdated(tx, tx:get(key)) then tx:set(key, nil) end
         end
-        after, most = keys[limit], most - limit -- `after` is nil if the page was not full, so the end was reached.
-    until not after or most == 0 or tx:used() >= stop
-    if after ~= cursor then tx:set(PREFIX, after) end
+        -- If fewer than `limit` keys were found, no records remain, and `after` becomes nil.
+        after, most = keys[limit], most - limit
+    until not after or most == 0 or tx:used() >= used_limit
+    if after ~= stored_cursor then tx:set(PREFIX, after) end
 end
 
 return M

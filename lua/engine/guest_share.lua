@@ -1,20 +1,21 @@
---- Enforces the setting `web.guests`, which limits the part of an event that the guests at one address may have without
---- paying (docs/guides/hoarding.md).
+--- Enforces the setting `web.guests`, which limits how many unpaid seats the guests at one IP address may have at an
+--- event (docs/guides/hoarding.md).
 ---
---- The check compares the guest's orders before and after the command, so it works for any command, however that
---- chooses its seats. A rejection undoes the command.
+--- The check compares the guest's orders before and after the command. It therefore works for every command, no matter
+--- how the command chooses seats. If the limit is exceeded, the request is rejected and its changes are undone.
 local clocks = require "engine.guest_clocks"
 local records = require "engine.guest_records"
 local waiting_list = require "engine.waiting_list"
 
 local M = {}
 
--- During a rush, deleting outdated records once a minute is not enough. The requests in every SWEEP_EVERY-th log entry
--- therefore look for outdated records too. On average, they examine two records for each record that is added.
+-- Outdated records are deleted once a minute, which is not enough under heavy load. Guests' requests therefore delete
+-- them too, whenever the request's log index is a multiple of SWEEP_EVERY. On average, two records are examined for
+-- each record that is added.
 local SWEEP_EVERY = 8
--- If a network has more than MANY_CLAIMS orders and waiting list entries, the total of their places is cached, so that
--- not every request has to read them all. The cached total misses places that staff or other networks add to those
--- orders, so it expires after TOTAL_MS.
+-- If the guests at one IP address have more than MANY_CLAIMS orders and waiting list entries, their total number of
+-- seats is cached. This saves reading all those orders on every request. The cache is not updated when staff, or guests
+-- at another address, add seats to the orders. It therefore expires after TOTAL_MS.
 local MANY_CLAIMS, TOTAL_MS = 16, 60000
 
 --- The values of the setting `web.guests`, and the guest's orders as they were before the command.
@@ -25,7 +26,7 @@ local MANY_CLAIMS, TOTAL_MS = 16, 60000
 ---@field customer string
 ---@field orders table<string, { expires_at?: integer, places: table<Event, integer> }> The live orders, by ID.
 
---- Returns two values: a map from each event to the order's number of places there, and a list of those events.
+--- Counts an order's seats and standing tickets per event. Returns a map from event to count, and a list of the events.
 local function places_by_event(order)
     local counts, events = {}, {}
     for _, place in ipairs(order.seats) do
@@ -36,18 +37,19 @@ local function places_by_event(order)
     return counts, events
 end
 
---- Returns the request's network and `event`, with the most unpaid places that the network may have at that event.
+--- Returns a table with the request's IP network, the event, and the network's `limit` of unpaid seats at that event.
+--- The limit is a fraction of the event's capacity (`request.millionths`), but at least `request.seats`.
 ---@return GuestScope
 local function scope_of(request, event)
-    local places = event.seats_total
-    for _, area in ipairs(event:areas()) do places = places + area.capacity end
+    local capacity = event.seats_total
+    for _, area in ipairs(event:areas()) do capacity = capacity + area.capacity end
     return { network = request.network, event = event,
-        limit = math.max(request.seats, places * request.millionths // 1000000) }
+        limit = math.max(request.seats, capacity * request.millionths // 1000000) }
 end
 
---- Returns the number of unpaid places that the guests of one network (IP address range) have at an event. `added` is
---- the number of places that the request has added. A cached total, which may be too high, is used while it is within
---- the limit. Otherwise the network's records (claims) are counted, empty ones are deleted, and the cache is updated.
+--- Returns the number of unpaid seats and standing tickets that guests from one IP network have at an event. `added` is
+--- the number that this request contributes. The result comes from a cached total if that total stays within the limit.
+--- It may then be too high. Otherwise the function counts exactly and updates the cache.
 local function count_places(tx, scope, added)
     local total_key = records.key(scope.network, scope.event, "total")
     local total = tx:get(total_key)
@@ -56,12 +58,13 @@ local function count_places(tx, scope, added)
         tx:set(total_key, total)
         return total.places
     end
+    -- Read the network's claims in batches. A claim is a record that points to an order or a waiting list entry.
     local prefix, count, claims, keys = records.key(scope.network, scope.event, "claim", ""), 0, 0, {}
     repeat
-        keys = tx:keys(prefix, keys[#keys])
+        keys = tx:keys(prefix, keys[#keys]) -- Continue after the last key of the previous batch.
         for _, key in ipairs(keys) do
             local places = records.places_of(tx, tx:get(key))
-            if places == 0 then tx:set(key, nil) end
+            if places == 0 then tx:set(key, nil) end -- Delete a claim that no longer counts.
             count, claims = count + places, claims + 1
         end
     until #keys == 0
@@ -69,7 +72,8 @@ local function count_places(tx, scope, added)
     return count
 end
 
---- Rejects the request if the network has more than its share of the event.
+--- Rejects the request if the guests from one IP network have more unpaid seats at the event than `scope.limit`.
+--- `added` is the number of seats that this request contributes.
 local function check_share(tx, scope, added)
     local count = count_places(tx, scope, added)
     if count <= scope.limit then return end
@@ -78,65 +82,74 @@ local function check_share(tx, scope, added)
         hint = "choose fewer seats, pay for the others first, or contact the box office" }
 end
 
---- Counts a new or changed order toward the network's seat limit at each of the order's events. Returns an estimate of
---- how many records it has stored.
+--- Counts a guest's new or changed order toward the seat limit of the guest's IP network, at each of the order's
+--- events. Rejects the request if a limit is exceeded. `declaration` is the `guest` field of the command's definition.
+--- Returns an estimate of the number of records stored.
 local function claim_order(tx, request, declaration, order)
-    local before, added = request.orders[order.id], 0
+    -- `old_order` describes the order as it was before the command. It is nil for a new order.
+    local old_order, record_count = request.orders[order.id], 0
     local counts, events = places_by_event(order)
     for _, event in ipairs(events) do
         local scope = scope_of(request, event)
+        -- A claim is the stored record that links the order to the network.
         local key = records.key(request.network, event, "claim", order.id)
-        local stored = tx:get(key)
-        local claim = stored or { event = event.id, order = order.id }
-        local has_grown = counts[event] > (before and before.places[event] or 0)
+        local stored_claim = tx:get(key)
+        local claim = stored_claim or { event = event.id, order = order.id }
+        local has_grown = counts[event] > (old_order and old_order.places[event] or 0)
         local is_free = order.status == "booked" and order.price == 0
-        local was_held = before and before.expires_at ~= nil
+        local was_held = old_order and old_order.expires_at ~= nil -- Only a hold has an expiry time.
+        -- If this command booked seats at no charge, mark the claim, so that they count although nothing is owed.
         if is_free and (has_grown or was_held) then claim.free = true end
         if records.places_of(tx, claim) > 0 then
             tx:set(key, claim)
-            -- A free booking counts toward the limit of the network that books it. That limit must therefore be checked
-            -- even if the seats were held from another network.
-            if has_grown or (claim.free and not stored) then check_share(tx, scope, counts[event]) end
+            -- Check the limit if seats were added. Also check it for a free booking that is new to this IP network.
+            -- That happens when a guest holds seats from one network and books them from another.
+            if has_grown or (claim.free and not stored_claim) then check_share(tx, scope, counts[event]) end
             if order.status == "held" then
+                -- Update the timers that limit how long the network may hold these seats.
                 claim.clocks = clocks.update(tx, scope, order, claim.clocks or {}, declaration.reserves or false,
-                    before and before.expires_at)
+                    old_order and old_order.expires_at)
                 tx:set(key, claim)
             end
-            added = added + counts[event] + 1
+            record_count = record_count + counts[event] + 1 -- One timer per seat, and the claim.
         end
     end
-    return added
+    return record_count
 end
 
---- Counts the guest's new waiting list entry toward the network's share. The hold that the entry leads to counts too.
+--- Counts the guest's new waiting list entry toward the seat limit of the guest's IP network, and rejects the request
+--- if the limit is exceeded. The network is stored in the entry, so that a hold that is offered later counts too.
 local function claim_waiting_list_entry(tx, request, event)
     local entry = waiting_list.find(tx, event, request.customer)
-    if not entry or entry.network then return end
+    if not entry or entry.network then return end -- An entry with a network has already been counted.
     waiting_list.set_network(tx, entry, request.network)
     tx:set(records.key(request.network, event, "claim", entry.key), { event = event.id, entry = entry.key })
     check_share(tx, scope_of(request, event), entry.count)
 end
 
---- Returns nil if the network may hold the seats that `best` has chosen. Otherwise returns all seats that it may not
---- hold, so that `best` can choose others.
+--- Checks the seats that the `best` command has chosen for a guest. Returns nil if the guest may hold them all.
+--- Otherwise returns every seat of the affected events that has been held from the guest's IP network for too long, so
+--- that `best` can choose other seats.
 local function seats_to_avoid(tx, request, chosen)
-    local avoided, seen = {}, {}
+    local avoided, events_done = {}, {}
     for _, seat in ipairs(chosen) do
-        local scope = not seen[seat.event] and scope_of(request, seat.event)
+        local scope = not events_done[seat.event] and scope_of(request, seat.event)
         if scope and clocks.is_seat_used_up(tx, scope, seat.label) then
-            seen[seat.event] = true
+            events_done[seat.event] = true
             clocks.add_used_up_seats(tx, scope, avoided)
         end
     end
     return avoided[1] and avoided or nil
 end
 
---- Notes the guest's orders before a command runs. For `best`, it also sets the function `req.seats_to_avoid`.
+--- Takes a snapshot of a guest's orders before a command runs, for M.enforce to compare with afterwards. For the `best`
+--- command, it also sets the callback `req.seats_to_avoid`, which reports seats that the guest may not hold.
 ---@param tx Tx
 ---@param req table
 ---@param command table The command's definition.
 ---@param customer string
----@param share string The user's `guest_share` (src/command/request.h).
+---@param share string Three words: a hash of the guest's IP address, `web.guests.share` in millionths, and
+--- `web.guests.seats`. This is the user's `guest_share` (src/command/request.h).
 ---@return GuestRequest
 function M.before(tx, req, command, customer, share)
     local network, millionths, seats = share:match "^(%S+) (%d+) (%d+)$"
@@ -153,22 +166,25 @@ function M.before(tx, req, command, customer, share)
     return request
 end
 
---- Records what a command has reserved, and rejects the request if the guest's network may not have it.
+--- Runs after a guest's command. Counts the seats that the command reserved toward the limits of the guest's IP
+--- network, and rejects the request if a limit is exceeded.
 ---@param tx Tx
 ---@param req table
 ---@param command table The command's definition.
 ---@param request GuestRequest
 ---@param response any The command's response. If it is an order, it counts even if it has another customer.
 function M.enforce(tx, req, command, request, response)
-    local declaration, changed, added = command.guest, {}, 1
+    local declaration, changed, record_count = command.guest, {}, 1
     for order in tx:each_order { customer = request.customer, status = "live" } do
-        if order.index == tx.index then changed[#changed + 1] = order end
+        if order.index == tx.index then changed[#changed + 1] = order end -- The current log entry changed the order.
     end
-    local is_order, customer = pcall(function() return tx:order(response.id) == response and response.customer end)
-    if is_order and customer and customer ~= request.customer then changed[#changed + 1] = response end
-    for _, order in ipairs(changed) do added = added + claim_order(tx, request, declaration, order) end
+    -- If the response is an order, get its customer. The response can be any value, so reading it may raise an error.
+    local ok, customer = pcall(function() return tx:order(response.id) == response and response.customer end)
+    if ok and customer and customer ~= request.customer then changed[#changed + 1] = response end
+    for _, order in ipairs(changed) do record_count = record_count + claim_order(tx, request, declaration, order) end
     if declaration.waiting_list and req.event then claim_waiting_list_entry(tx, request, req.event) end
-    if tx.index % SWEEP_EVERY == 0 then records.sweep(tx, 2 * SWEEP_EVERY * added) end
+    -- Occasionally delete outdated records. On average, this examines twice as many records as requests add.
+    if tx.index % SWEEP_EVERY == 0 then records.sweep(tx, 2 * SWEEP_EVERY * record_count) end
 end
 
 return M

@@ -1,5 +1,6 @@
 --- Formats any Lua value as readable text, including the values that JSON cannot represent: functions, cycles, and
---- tables with holes or mixed keys. It runs in the policy VM and in the script VM, whose `pairs` sorts keys.
+--- tables with holes or mixed keys. Keys appear in sorted order, because `pairs` sorts them in the policy VM and the
+--- script VM, where this module runs.
 local LINE_WIDTH = 72 -- A table that fits in this many columns stays on one line.
 local DEPTH_MAX = 20
 local VALUES_MAX = 10000 -- Limits the output, which can grow exponentially if tables share subtables.
@@ -14,15 +15,17 @@ local function escape(byte) return ESCAPES[byte] or ("\\x%02X"):format(byte:byte
 
 --- Returns a string as a Lua literal that is valid UTF-8 and has no control characters.
 local function quoted(text)
-    local to_escape = utf8.len(text) and '[%c"\\]' or '[%c"\\\128-\255]' -- In invalid UTF-8, also all non-ASCII bytes.
+    -- Escape control characters, quotes and backslashes. If the text is not valid UTF-8, escape non-ASCII bytes too.
+    local to_escape = utf8.len(text) and '[%c"\\]' or '[%c"\\\128-\255]'
     return '"' .. text:gsub(to_escape, escape) .. '"'
 end
 
 local format_value
 
---- Returns the text of each entry of a table. The keys 1, 2, 3 and so on are omitted, as in a Lua list.
+--- Formats each entry of a table as "key = value", and returns the list of these texts. Entries with the consecutive
+--- keys 1, 2, 3 and so on are formatted as just the value. After VALUES_MAX values, "..." replaces the rest.
 local function entries_of(state, value, path, depth)
-    local entries, position = {}, 1
+    local entries, next_index = {}, 1
     for key, member in pairs(value) do
         if state.values >= VALUES_MAX then
             entries[#entries + 1] = "..."
@@ -31,14 +34,14 @@ local function entries_of(state, value, path, depth)
         local is_name = type(key) == "string" and key:find "^[%a_][%w_]*$" and not RESERVED[key]
         local label = is_name and key or "[" .. format_value(state, key, path, depth + 1) .. "]"
         local text = format_value(state, member, path .. (is_name and "." or "") .. label, depth + 1)
-        if key == position then position = position + 1 else text = label .. " = " .. text end
+        if key == next_index then next_index = next_index + 1 else text = label .. " = " .. text end
         entries[#entries + 1] = text
     end
     return entries
 end
 
---- Formats a table, on one line if it fits. `path` is its position in the whole value, and state.open maps the
---- enclosing tables to their paths, so that cycles can be reported.
+--- Formats a table, on one line if it fits. `path` is the expression that leads to the table, such as "value.a[1]".
+--- `state.open` maps the enclosing tables to their paths, so that a cycle can be shown as the path that it returns to.
 local function format_table(state, value, path, depth)
     if state.open[value] then return ("<cycle: %s>"):format(state.open[value]) end
     if depth >= DEPTH_MAX then return "{ ... }" end
@@ -51,8 +54,9 @@ local function format_table(state, value, path, depth)
     return "{\n  " .. indent .. table.concat(entries, ",\n  " .. indent) .. "\n" .. indent .. "}"
 end
 
---- Formats a value of any type, and counts it toward the limit VALUES_MAX. `path` and `depth` say where the value is
---- nested in the outermost table.
+--- Formats a value of any type. `state.values` counts the formatted values, so that the output can be cut off after
+--- VALUES_MAX. `path` is the expression that leads to the value, such as "value.a[1]", and `depth` is its nesting
+--- level.
 function format_value(state, value, path, depth)
     local kind = type(value)
     state.values = state.values + 1

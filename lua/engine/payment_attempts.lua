@@ -3,7 +3,9 @@
 --- While an attempt is open, its orders carry the field `payment_lock`, and the engine rejects changes to their seats,
 --- price and customer (src/policy/rules/do_effect.c). Their holds last at least as long as the lock.
 ---
---- These keys are used. IDs start with the time of creation, so each range is sorted by age.
+--- An attempt is "unmatched" if money has arrived that could neither pay for its orders nor be refunded.
+---
+--- These keys are used. IDs start with the time of creation, so keys that end in an ID sort by age.
 ---   \1payment:ID                         the attempt
 ---   \1payment-order:ORDER:ID             one key for each of its orders
 ---   \1payment-open:PROVIDER:ID           exists while it is open
@@ -92,6 +94,7 @@ local function write(tx, attempt, keep)
     tx:set(open_prefix(attempt.provider) .. id, keep and attempt.status == "open" or nil)
     if attempt.status == "unmatched" then tx:set(UNMATCHED_PREFIX .. id, keep and not attempt.resolved or nil) end
     for _, part in ipairs(attempt.parts) do tx:set(order_prefix(part.order) .. id, keep) end
+    -- Either reference may be nil. `pairs` skips a nil, whereas `ipairs` would stop there.
     for _, reference in pairs { attempt.reference, (attempt.received or {}).reference } do
         tx:set(reference_key(attempt.provider, reference), keep and id)
     end
@@ -113,9 +116,11 @@ function M.add(tx, attempt)
     M.save(tx, attempt)
 end
 
---- Locks an order against changes until its last open payment attempt expires, or unlocks the order if no attempt is
---- open. A hold is extended to cover the lock. If the lock ends early, the hold's original expiry time is restored, but
---- the hold still lasts long enough for the buyer to try paying again.
+--- Locks an order against changes until its last open payment attempt expires. Unlocks the order if no attempt is open,
+--- or if the order no longer needs payment.
+---
+--- A hold is extended to last as long as the lock. If the lock ends early, the hold's original expiry time is restored,
+--- except that the buyer keeps up to `retry_ms` to try paying again.
 ---@param order Order
 ---@param retry_ms? integer How long the buyer has to try again. The default is RETRY_MS.
 function M.update_lock(tx, order, retry_ms)
@@ -126,10 +131,11 @@ function M.update_lock(tx, order, retry_ms)
         end
     end
     local is_held = order.status == "held" and order.expires_at > tx.now
-    -- `own_expiry` is when the hold would expire without the payment lock. If the order expires together with the lock,
-    -- that time was saved in the lock. Otherwise it is the order's current expiry time.
+    -- `own_expiry` is when the hold would expire without the payment lock. If the hold and the lock expire together,
+    -- the lock may have extended the hold, so use the original time that was saved in the lock.
     local own_expiry
     if is_held then own_expiry = order.expires_at == lock.expires_at and lock.hold_expires_at or order.expires_at end
+    -- Only an order on which a payment is still due is locked.
     local is_due = (is_held or order.status == "booked") and order.balance > 0
     local new_lock = locked_until and is_due and { expires_at = locked_until, hold_expires_at = own_expiry }
     tx:set_order_field(order, "payment_lock", new_lock or nil)
@@ -142,7 +148,7 @@ end
 
 --- Locks or unlocks each order of a payment attempt, depending on whether the order still has an open attempt.
 ---@param attempt Attempt
----@param retry_ms? integer As for `update_lock`.
+---@param retry_ms? integer How long an unlocked hold may outlast its original expiry, so that the buyer can try again.
 function M.update_locks(tx, attempt, retry_ms)
     for _, part in ipairs(attempt.parts) do
         local order = tx:order(part.order)
@@ -159,13 +165,14 @@ function M.close(tx, attempt, status)
     M.update_locks(tx, attempt)
 end
 
---- Deletes an open payment attempt and unlocks its orders. The holds are not extended to let the buyer try again,
---- because a deleted attempt does not count toward an order's limit of attempts.
+--- Deletes an open payment attempt and unlocks its orders. The buyer gets no extra hold time to try again. A deleted
+--- attempt does not count toward an order's limit of attempts, so extra time would let a buyer keep a hold forever by
+--- starting and discarding attempts.
 ---@param attempt Attempt
 function M.discard(tx, attempt)
     attempt.status, attempt.closed_at = "failed", tx.now
     write(tx, attempt, nil) -- Nil deletes it.
-    M.update_locks(tx, attempt, 1) -- Allow only 1 ms for another try.
+    M.update_locks(tx, attempt, 1) -- A retry time of 1 ms means that the holds get practically no extra time.
 end
 
 return M

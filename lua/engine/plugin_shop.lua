@@ -30,8 +30,9 @@ local function checked(section_name, key, value)
     error(("%s.%s must be %s"):format(section_name, key, MEMBERS[key].expected), 0)
 end
 
---- Validates a plugin's `shop` section and returns it, or raises an error. A member may be a function of `tx` that
---- returns the member's value, so that the value can depend on the plugin's settings.
+--- Validates a plugin's `shop` section and returns it, or raises an error. A field of the section may be a function of
+--- `tx` that returns the field's value, so that the value can depend on the plugin's settings. The result of such a
+--- function is validated later, by M.list.
 ---@param section table
 ---@return table
 function M.read(section)
@@ -50,10 +51,10 @@ end
 ---@return table[]
 function M.list(tx, sections)
     local out = json.list {}
-    for i, one in ipairs(sections) do
-        out[i] = { plugin = one.plugin }
-        for key, value in pairs(one.section) do
-            if type(value) == "function" then value = checked(one.plugin .. ": shop", key, (value(tx))) end
+    for i, entry in ipairs(sections) do
+        out[i] = { plugin = entry.plugin }
+        for key, value in pairs(entry.section) do
+            if type(value) == "function" then value = checked(entry.plugin .. ": shop", key, (value(tx))) end
             out[i][key] = value
         end
     end

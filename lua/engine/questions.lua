@@ -158,13 +158,15 @@ local function read_question(spec)
     local question = { name = spec[1], type = spec[2], label = spec.label or spec[1], help = spec.help,
         per = spec.per or "order", required = spec.required or false, default = spec.default, show = spec.show }
     problem = READ_LIMITS[question.type](question, spec)
-    for _, key in ipairs { "choices", "min", "max" } do -- READ_LIMITS has copied only those that apply to the type.
+    -- Reject keys that do not apply to this type of question. READ_LIMITS has not copied such keys to `question`.
+    for _, key in ipairs { "choices", "min", "max" } do
         if spec[key] ~= nil and question[key] == nil then
             problem = problem or ("a question of type %s has no %s"):format(question.type, key)
         end
     end
     if problem then return nil, problem end
-    local expected = spec.default ~= nil and M.expected(question, spec.default) -- Set only if it is invalid.
+    -- M.expected returns nil if the default is a valid answer, and otherwise describes the valid answers.
+    local expected = spec.default ~= nil and M.expected(question, spec.default)
     if expected then return nil, "the default must be " .. expected end
     return question
 end
@@ -176,6 +178,7 @@ end
 ---@return string|nil
 function M.read(list)
     local count = 0
+    -- Count all keys. The count differs from #list if the table has gaps or named keys.
     for _ in pairs(type(list) == "table" and list or {}) do count = count + 1 end
     if type(list) ~= "table" or count ~= #list or count > QUESTIONS_MAX then
         return nil, ("questions must be a list of at most %d questions"):format(QUESTIONS_MAX)

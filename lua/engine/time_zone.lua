@@ -14,7 +14,7 @@ local M = {}
 ---@return Tzdata
 local function tzdata() return require "engine.tzdata" end
 
---- Checks that a zone exists and can be loaded.
+--- Returns true if a time zone exists and can be loaded. Otherwise returns nil, a message, an error code and a hint.
 ---@param zone string
 ---@return true? known
 ---@return string? message
@@ -33,7 +33,8 @@ function M.named(name) return M.check(name) and name or nil end
 ---@return string? zone
 function M.read(bytes) return bytes:sub(1, 4) == "TZif" and M.named(bytes) or nil end
 
---- Returns the profile's `web.shop.time_zone`. Returns nil if that is not set, or outside the policy VM.
+--- Returns the venue's time zone, which is the configuration setting `web.shop.time_zone`. Returns nil if that is not
+--- set, or if the caller is not running in the policy VM.
 ---@return string? zone
 function M.venue() return tzdata().venue_zone end
 
@@ -94,12 +95,12 @@ function M.split(text) return text:match "^([%dTt:.,+ -]-%d[Zz]?) *%[?(%a[%a/_-]
 ---@return "BADARG"|"NOTFOUND"|"INTERNAL"|nil code BADARG if the text is not a time; otherwise as for M.check
 function M.resolve(text, zone) return tzdata().parse(text, zone) end
 
---- Parses a date and time, as M.resolve does when it is given no zone. Returns nil if the text is invalid, or if a
---- daylight saving change skips that time.
+--- Parses a date and time, which may end in a UTC offset or a time zone name. Without either, the time is in UTC.
+--- Returns nil if the text is invalid, or if a daylight saving change skips that time.
 ---@param text string
 ---@return integer? seconds since 1970
 ---@return integer? ms the fraction of a second, if there is one
----@return integer? offset of the zone that the text names, in seconds
+---@return integer? offset the zone's offset from UTC in seconds, if the text has a zone name
 function M.parse(text)
     local time = M.resolve(text)
     if not time or time.skipped then return nil end

@@ -1,19 +1,19 @@
 --- Waiting lists. Customers wait for seats at an event, and are offered seats that become free.
 ---
---- `serve` runs in the same transaction that frees seats or adds a customer. It also runs once a minute, because
---- time-based rules may have opened seats. The first customer whose party fits gets a hold on the best seats and leaves
---- the list. The hold lasts for `wait_ttl`, at most `hold_max`. If it expires, the seats go to the next customer, and
---- the first has to join again.
+--- M.serve makes the offers. It runs in the same transaction that frees seats or adds a customer. It also runs once a
+--- minute, because a time-based rule may have made more seats available. The first customer whose party fits gets a
+--- hold on the best seats and leaves the list. The hold lasts for `wait_ttl`, but no longer than `hold_max`. If the
+--- hold expires, the seats go to the next customer, and the first customer has to join again.
 ---
---- Fairness: a customer is never served while an earlier customer at that event could be, except during a round (see
---- below). A small party may overtake a large one that does not fit, and no seats are set aside for the large one.
---- Serving a customer can make a rule allow a request that it rejected before. Rejected customers are therefore retried
---- from the front until a whole pass serves no one.
+--- Customers are served in order of arrival, but those who cannot be served are skipped. A small party may therefore
+--- overtake a large one that does not fit. No seats are set aside for the large party. A customer whom a policy rule
+--- rejects is skipped too. Serving one customer can change a rule's decision about another, so rejected customers are
+--- retried from the front of the list until a whole pass serves no one.
 ---
---- One transaction serves at most 50 entries, evaluates at most 200, and uses about a quarter of its budget. A longer
---- list is processed in a "round" of several transactions, which the node runs in sequence. A rejected entry does not
---- block later ones. Seats that become free during a round are offered to every entry once, starting at the round's
---- cursor and wrapping around.
+--- One transaction serves at most 50 entries, evaluates at most 200, and uses about a quarter of its work limit. A
+--- longer list is processed in a "round" of several consecutive transactions. If seats become free during a round, they
+--- are offered to every entry once, starting at the round's cursor and wrapping around. In this case only, a customer
+--- may be served before an earlier customer who could have been served.
 ---
 --- The list is stored in the policy's key-value store. Entry numbers increase, so keys sort in order of arrival.
 ---   wait:EVENT:NUMBER      one entry
@@ -29,8 +29,8 @@ local helpers = require "engine.order_helpers"
 local M = {}
 
 local SERVE_MAX, TRIES_MAX, PAGE, PLACE_MAX = 50, 200, 500, 1000
--- The percentage of the transaction's budget after which no further waiting-list entry is tried. The rest is a reserve
--- for the entry that is in progress.
+-- Once a transaction has used this percentage of its work limit (see tx:used), it tries no more waiting-list entries.
+-- This leaves enough to finish the entry that is in progress.
 local USED_MAX = 25
 
 local function prefix_of(event) return "wait:" .. event.id .. ":" end
@@ -39,7 +39,8 @@ local function key_of(event, number) return ("%s%012d"):format(prefix_of(event),
 local function index_prefix(event_id) return "waitc:" .. event_id .. ":" end
 local function index_key(event_id, customer) return index_prefix(event_id) .. customer end
 
--- Returns the waiting-list entry that is stored under `key`, or nil if there is no valid entry.
+-- Returns the waiting-list entry that is stored under `key`, or nil if there is no valid entry. The result also has the
+-- field `key`. Its list of ticket types is dropped unless it has exactly one type per requested seat.
 local function read_entry(tx, key)
     local wait = tx:get(key)
     if type(wait) == "table" and type(wait.customer) == "string"
@@ -61,8 +62,8 @@ function M.list(tx, event, after, most)
     return out
 end
 
--- Returns the range of waiting-list entry numbers that the index by customer covers. The range includes `from` and
--- excludes `to`.
+-- Returns the range of waiting-list entry numbers that can be looked up by customer in the index. The range includes
+-- `from` and excludes `to`. It is empty if no valid range is stored.
 local function indexed_range(tx)
     local known = tx:get "waitc"
     if type(known) == "table" and math.type(known.from) == "integer" and math.type(known.to) == "integer" then
@@ -75,7 +76,7 @@ end
 -- unindexed entries since the last indexed one, the range restarts at `number`.
 local function extend_indexed_range(tx, number)
     local range, stored = indexed_range(tx), tx:get "waitc"
-    -- Leave the key unchanged if it holds something other than a range, because it is then a policy's own data.
+    -- A policy may use the key "waitc" for its own data. Write the key only if it is unset or already holds the range.
     if stored == nil or type(stored) == "table" and stored.to == range.to then
         tx:set("waitc", { from = range.to == number and range.from or number, to = number + 1 })
     end
@@ -83,15 +84,18 @@ end
 
 local NEXT, NUMBER_MAX = "\1wait", 100000000000
 
--- Returns two values: the number for the next waiting-list entry, and whether the key `wait` holds the waiting list's
--- counter rather than a policy's own data. The key holds the counter if it is unset, still has the value that this
--- module wrote, or was advanced by an older version of Usher.
+-- Returns the number for the next waiting-list entry, and whether the caller should also update the key "wait". The
+-- counter is stored twice: under the private key NEXT, and under "wait", which older versions of Usher use. A policy
+-- may keep its own data under "wait". The second result is then false, so that this data is not overwritten.
 local function next_number(tx, event)
-    local private_count, count = tx:get(NEXT) or 0, tx:get "wait"
-    if count == nil or count == private_count then return private_count, true end
-    if math.type(count) ~= "integer" or count < private_count or count > NUMBER_MAX then return private_count, false end
-    -- An older version has advanced the counter if the index or the event's latest entry agrees with it.
-    return count, indexed_range(tx).to == count or tx:get(key_of(event, count - 1)) ~= nil
+    local private_count, legacy_count = tx:get(NEXT) or 0, tx:get "wait"
+    if legacy_count == nil or legacy_count == private_count then return private_count, true end
+    if math.type(legacy_count) ~= "integer" or legacy_count < private_count or legacy_count > NUMBER_MAX then
+        return private_count, false
+    end
+    -- The key "wait" is ahead of the private counter. It is a real counter, and not a policy's data, if the indexed
+    -- range ends at that number or the event has an entry with the preceding number.
+    return legacy_count, indexed_range(tx).to == legacy_count or tx:get(key_of(event, legacy_count - 1)) ~= nil
 end
 
 -- Looks up the customer's entry through the index. The index may be stale, because older versions remove an entry
@@ -155,9 +159,10 @@ end
 ---@param contact? Contact The details to store with the customer's offer.
 ---@return table wait
 function M.join(tx, event, customer, count, category, codes, types, contact)
-    local number, shared = next_number(tx, event)
+    local number, updates_legacy_key = next_number(tx, event)
     tx:set(NEXT, number + 1)
-    if shared then tx:set("wait", number + 1) end -- Older versions of Usher read the counter from this key.
+    -- Older versions of Usher read the next entry number from the key "wait".
+    if updates_legacy_key then tx:set("wait", number + 1) end
     extend_indexed_range(tx, number)
     local wait = { customer = customer, count = count, category = category, codes = codes, at = tx.now,
         types = types, contact = contact }
@@ -192,7 +197,8 @@ function M.clear(tx, event)
     return helpers.drop_keys(tx, prefix_of(event)) and helpers.drop_keys(tx, index_prefix(event.id))
 end
 
---- Removes a customer from all lists, for the `forget` command. Returns whether there was anything to remove.
+--- Removes a customer from the waiting lists of all events, for the `forget` command. Returns whether there was
+--- anything to remove.
 function M.forget(tx, customer)
     local found = false
     helpers.each_event(tx, function(event)
@@ -206,7 +212,7 @@ function M.forget(tx, customer)
 end
 
 -- Returns the choices of seats or standing tickets that could be offered to a waiting customer, best first. The second
--- result is true if the list is empty and the only reason is that too few places are free.
+-- result is true if there are no choices, and the only reason is that too few seats and standing tickets are free.
 local function choices_for(tx, event, wait)
     local settings = tx:settings(event)
     local best = settings.best or {}
@@ -222,7 +228,7 @@ local function choices_for(tx, event, wait)
 end
 
 -- Holds seats for the waiting-list entry `wait`, removes the entry, and returns the order. If no hold can be created,
--- returns nil and whether the reason is that too few places are free.
+-- it returns nil. The second result is then true if the reason is that too few seats and standing tickets are free.
 local function offer(tx, event, wait)
     local choices, no_room = choices_for(tx, event, wait)
     local order = helpers.take_first(tx, choices, { customer = wait.customer, hold = tx:settings(event).wait_ttl,
@@ -259,31 +265,35 @@ local function new_work()
 end
 
 -- Tries to offer seats to one waiting-list entry. Returns false if the event is sold out, so that no later entry needs
--- to be tried. `round.refused` is the key of the last entry that a rule rejected. When an entry gets seats, that key is
--- copied to `round.again`. All entries up to that key must then be retried, because the rules may now allow them.
+-- to be tried. Otherwise returns true.
 local function try_entry(tx, event, round, work, wait)
     local category = wait.category or ""
+    -- Skip the entry if a party of the same size or smaller has already failed to fit in this category.
     if wait.count >= (work.too_large[category] or math.huge) then return true end
     tx:with_codes(wait.codes or {}, math.tointeger(wait.at) or 0) -- Rules see the waiting customer's voucher codes.
-    local done, order, no_room = tx:attempt(offer, tx, event, wait)
-    if done and no_room then
+    -- If `offer` is rejected, tx:attempt undoes its changes and `ok` is false.
+    local ok, order, no_room = tx:attempt(offer, tx, event, wait)
+    if ok and no_room then
         work.too_large[category] = wait.count
-        return wait.count > 1 or category ~= "" -- It is sold out if not even one place of any category is free.
+        -- Return false (sold out) if a request for one seat in any category did not fit.
+        return wait.count > 1 or category ~= ""
     end
     work.tries = work.tries + 1
-    if done and order then
+    if ok and order then
         work.made[wait.key], work.served = order, work.served + 1
+        -- The new hold may change the rules' decisions, so all entries up to the last rejected one must be retried.
         round.again = round.refused
     else
+        -- Remember the rejected entry that is furthest down the list.
         if wait.key > (round.refused or "") then round.refused = wait.key end
     end
     return true
 end
 
--- Serving a long waiting list takes several transactions, which together are called a round. Returns the stored
--- progress of the event's unfinished round, or {} if there is none. If `continues` is true, the round runs until its
--- planned end. Otherwise seats have just been freed, and the round is extended by one full lap of the list, so that
--- every entry is tried again.
+-- Returns the stored progress through an event's waiting list, or {} to start at the front. Progress is stored when a
+-- long list takes several transactions (a "round"). If `continues` is true, the round resumes unchanged. Otherwise
+-- seats may have been freed, so every entry must be tried again: the round resumes at its cursor `after`, wraps around
+-- at the end of the list, and stops when it is back at that cursor (`stop`).
 local function load_round(tx, event, continues)
     local round = tx:get(round_key(event))
     if type(round) ~= "table" then return {} end
@@ -291,9 +301,12 @@ local function load_round(tx, event, continues)
     return { after = round.after, stop = round.after }
 end
 
--- Tries to offer seats to each waiting list entry after the cursor `round.after`. Returns true if the event is sold
--- out, or false if this transaction has reached its work limits. Returns nil once the last entry, or the entry
--- `round.upto`, has been tried. If `round.stop` is set, the pass wraps around to the front and ends at that key.
+-- Tries to offer seats to each waiting list entry after the cursor `round.after`. The pass ends with the entry
+-- `round.upto` if that is set, and otherwise at the end of the list. If `round.stop` is set, the pass instead wraps
+-- around to the front and ends with the entry `round.stop`.
+--
+-- Returns nil if the pass is complete, true if the event is sold out, and false if the transaction has reached its work
+-- limits.
 local function run_pass(tx, event, round, work)
     while true do
         local keys = tx:keys(prefix_of(event), round.after, PAGE)
@@ -318,7 +331,9 @@ end
 -- otherwise false and the progress to store for the next transaction.
 local function run_round(tx, event, round, work)
     while true do
-        local is_sold_out = run_pass(tx, event, round, work) -- False at the work limits, and nil after a full pass.
+        -- The result is true if the event is sold out, false if the transaction has reached its work limits, and nil if
+        -- the pass is complete.
+        local is_sold_out = run_pass(tx, event, round, work)
         if is_sold_out ~= nil then return is_sold_out, round end
         if not round.again then return true end -- `again` is the last entry that needs another try.
         round = { upto = round.again, refused = round.refused }

@@ -16,7 +16,7 @@ local PARITY = {}
 for word in pairs(words.set "odd odds ungerade impair impairs impaires impar impares") do PARITY[word] = 1 end
 for word in pairs(words.set "even evens gerade pair pairs paires par pares") do PARITY[word] = 0 end
 
---- One seat (with `number`) or a range of seats (with `first`, `last` and `step`).
+--- A parsed seat or range of seats. A single seat has the field `number`. A range has `first`, `last` and `step`.
 ---@class SeatRun
 ---@field text string as it was written
 ---@field number? string
@@ -34,7 +34,8 @@ for word in pairs(words.set "even evens gerade pair pairs paires par pares") do 
 ---@field [integer] string
 ---@field at integer[] where each token starts in the text
 
---- Rewrites a whole number that a program wrote as 12.0, 1.2E+01 or with full-width digits. Other text is unchanged.
+--- Converts a whole number that is written as "12.0", as "1.2E+01" or with full-width digits to plain digits: "12". In
+--- any other text, only the full-width digits are converted.
 ---@param text string
 ---@return string
 function M.plain_number(text)
@@ -58,28 +59,32 @@ end
 --- Appends a word and its position to `tokens`. A word that completes a range such as "1 to 12" is merged into "1-12".
 local function push_token(tokens, word, at)
     local n = #tokens
-    -- If the last token is a word such as "to", classify its two sides. They must be of one kind, or as in "A1 to 6".
+    -- If the last token is a word such as "to", then the token before it and `word` may be the two ends of a range.
+    -- Both ends must have the same form, except that a label may be followed by a plain number, as in "A1 to 6".
     local left = n >= 2 and THROUGH[tokens[n]] and end_kind(tokens[n - 1])
     local right = left and end_kind(word)
     if left and (left == right or left == "label" and right == "number") then
+        -- Join the two ends into one token, and remove the "to".
         tokens[n - 1], tokens[n], tokens.at[n] = tokens[n - 1] .. "-" .. word, nil, nil
     elseif word ~= "" then
         tokens[n + 1], tokens.at[n + 1] = word, at
     end
 end
 
---- Splits text into words and punctuation marks, and records the byte position of each in `at`. A range such as "1 to
---- 12" becomes the single token "1-12".
+--- Splits text into a list of words and punctuation marks. The list's field `at` has the byte position of each token. A
+--- range such as "1 to 12" becomes the single token "1-12".
 ---@param text string
 ---@return SeatTokens
 function M.tokenize(text)
     local tokens, at = { at = {} }, text:find "%S"
     while at do
+        -- Read up to the next space or punctuation mark. A punctuation mark is a token by itself.
         local raw = text:match("^[^%s,;:|()%[%]+&]+", at) or text:sub(at, at)
         local word = raw
-        -- Normalize numbers such as "12.0" and "12.", and turn Unicode dashes, ".." and "~" into "-". The bytes 226
-        -- and 239 start the Unicode dashes and the full-width digits.
+        -- Only words with ".", "~" or certain UTF-8 characters need normalizing. Byte 226 starts a Unicode dash, and
+        -- byte 239 starts a full-width digit.
         if raw:find "[%.~\226\239]" then
+            -- Turn "12.0" and "12." into "12". Turn Unicode dashes, ".." and "~" into "-".
             word = M.plain_number(raw):gsub("\226..", DASHES):gsub("%.%.+", "-"):gsub("~", "-"):gsub("(%d)%.$", "%1")
         end
         local before, core, after = word:match "^(%-?)(.-)(%-?)$" -- A dash at either end becomes its own token.
@@ -118,16 +123,16 @@ local function parse_range(token)
     -- "1-12"
     local first, last = token:match "^(%d+)%-(%d+)$"
     if first then return number_range(token, first, last) end
-    local row, again
+    local row, last_row
     -- "A1-A6" or "A-1-A-6". Both ends must name the same row.
-    row, first, again, last = token:match("^(" .. LETTERS .. ")%-?(%d+)%-(" .. LETTERS .. ")%-?(%d+)$")
-    if row then return words.fold(row) == words.fold(again) and number_range(token, first, last, row) or nil end
+    row, first, last_row, last = token:match("^(" .. LETTERS .. ")%-?(%d+)%-(" .. LETTERS .. ")%-?(%d+)$")
+    if row then return words.fold(row) == words.fold(last_row) and number_range(token, first, last, row) or nil end
     -- "A1-6"
     row, first, last = token:match("^(" .. LETTERS .. ")(%d+)%-(%d+)$")
     if row then return number_range(token, first, last, row) end
     -- "1A-1F" or "1A-F", where the number is the row and the letters are the seats
-    row, first, again, last = token:match "^(%d+)(%u)%-(%d*)(%u)$"
-    if row then return (again == "" or again == row) and letter_range(token, first, last, row) or nil end
+    row, first, last_row, last = token:match "^(%d+)(%u)%-(%d*)(%u)$"
+    if row then return (last_row == "" or last_row == row) and letter_range(token, first, last, row) or nil end
     -- "A-F"
     first, last = token:match "^(%u)%-(%u)$"
     return first and letter_range(token, first, last) or nil
@@ -200,18 +205,20 @@ end
 ---@return boolean
 function M.is_price(word) return CURRENCIES[words.fold((word:gsub("[%d%.]+", "")))] == true end
 
---- Returns whether the seat or range `run` belongs to the same list of seats as `previous`. `separated` is true if a
---- separator such as a comma is between them, and `following` is the token after `run`.
+--- Returns whether the seat or range `run` belongs to the same list of seats as `previous`, the seat or range before
+--- it. `separated` is true if a separator such as a comma is between them. `following` is the token after `run`.
 local function continues(previous, run, separated, following)
     local is_amount = not run.first and following and (M.is_price(following) or words.SEAT[words.fold(following)])
-    if is_amount then return false end -- "25 EUR" or "24 seats"
+    -- A number that is a price ("25 EUR") or a quantity ("24 seats") is not a seat number.
+    if is_amount then return false end
+    -- Both must have the same row, and both must use numbers or both letters. An irregular name never continues a list.
     if run.unusual or run.row ~= previous.row or run.letters ~= previous.letters then return false end
     -- Without a separator, a range can only follow a range, and a single seat a single seat.
     return separated or (run.first ~= nil) == (previous.first ~= nil)
 end
 
---- Parses consecutive seat numbers and ranges, starting at token `i`. It marks an aisle on both sides of each range and
---- at each "|".
+--- Parses consecutive seat numbers and ranges, starting at token `i`. It sets `aisle_before` on each one that follows
+--- an aisle. An aisle is assumed at each "|", and between a range and its neighbor.
 ---@param tokens SeatTokens
 ---@param i integer
 ---@param mixed? boolean true to accept any seat after a separator, as in "1, A2, C", and not only similar ones
@@ -234,7 +241,8 @@ function M.scan(tokens, i, mixed)
     end
 end
 
---- Reads a cell that contains only seats. Returns nil if any part of it is something else.
+--- Parses the text of a spreadsheet cell into a list of single seats and seat ranges. Returns nil if the text contains
+--- anything other than seats.
 ---@param text string trimmed
 ---@return SeatRun[]|nil
 function M.read(text)
@@ -245,7 +253,7 @@ function M.read(text)
     if row and not words.SEAT[words.fold(row)] then return { { text = row .. number, number = number, row = row } } end
     local tokens = M.tokenize(text)
     local start = words.SEAT[words.fold(tokens[1] or "")] and 2 or 1 -- Skip the word in "Seats 1-12".
-    local runs, after = M.scan(tokens, start, true)
+    local runs, after = M.scan(tokens, start, true) -- True allows a mix of forms, as in "1, A2, C".
     if #runs == 0 or after <= #tokens then return nil end
     return runs
 end
@@ -269,11 +277,12 @@ function M.numbers(run)
     if not run.first then return { run.number } end
     local numbers = {}
     local format = assert(run.format)
+    -- For the plain format "%d", concatenation gives the same text as string.format.
     for n = run.first, run.last, run.step do numbers[#numbers + 1] = format == "%d" and n .. "" or format:format(n) end
     return numbers
 end
 
---- Returns the row names of a range such as A-F, AA-CC, AA-AF or 1-12, or nil if the text is not one.
+--- Expands a range of rows, such as A-F, AA-CC, AA-AF or 1-12, into a list of row names. Returns nil for other text.
 ---@param text string
 ---@return string[]|nil
 function M.row_range(text)
@@ -281,7 +290,7 @@ function M.row_range(text)
     -- "A-F" or "1-20"
     local first, last = (#tokens == 1 and tokens[1] or ""):match "^(%w+)%-(%w+)$"
     if not first or not words.is_row_name(first) or not words.is_row_name(last) then return nil end
-    if first:find "%d" or last:find "%d" then
+    if first:find "%d" or last:find "%d" then -- If one end is a number, the other must be a number too.
         local run = first:find "%d" and last:find "%d" and number_range(text, first, last)
         return run and M.numbers(run) or nil
     end
@@ -289,6 +298,7 @@ function M.row_range(text)
     -- In any other range, such as "AA-AF", only the last letter may differ.
     if #first ~= #last or not doubled and first:sub(1, -2) ~= last:sub(1, -2) then return nil end
     local names = M.numbers(letter_range(text, first:sub(-1), last:sub(-1)))
+    -- `names` has only the last letter of each row. Double that letter, or prepend the letters that all rows share.
     for i, letter in ipairs(names) do names[i] = (doubled and letter or first:sub(1, -2)) .. letter end
     return names
 end

@@ -14,6 +14,9 @@ M.CELLS_MAX = 2000000
 local COLUMNS_MAX, LINES_MAX = 16384, 1 << 24
 local SHEETS_MAX = 1000
 local TARGET_BYTES_LIMIT = 300 -- A link to an archive member is ignored unless its path is shorter than this.
+local LINE_COST = 4 -- A line or a merged range takes about as much memory as this many cells.
+local FORMAT_BYTES_MAX = 255 -- A longer number format is ignored.
+local PADDED_DIGITS_MAX = 15 -- A number is padded with zeros to at most this many digits.
 local NO_RESULT = "#FORMULA!" -- stands for a formula that was never calculated
 
 ---@class WorkbookSheet
@@ -43,7 +46,8 @@ end
 
 local function is_true(text) return text == "1" or text == "true" end
 
---- Writes a number as a spreadsheet shows it, without the noise of binary fractions.
+--- Rounds a number, given as text, to 15 significant digits, as a spreadsheet does for display. For example,
+--- "0.30000000000000004" becomes "0.3". Text that has only digits, or is not a number, is returned unchanged.
 local function number_text(text)
     local number = not text:find "^%d+$" and tonumber(text)
     return number and ("%.15g"):format(number) or text
@@ -75,7 +79,7 @@ end
 function Book:set(sheet, number, column, text, hidden)
     local line = sheet.by_number[number]
     if not line then
-        self:count(4) -- A line takes as much memory as several cells.
+        self:count(LINE_COST) -- The line itself counts toward the limit on cells.
         line = { number = number, sheet = sheet.name }
         local last = sheet.lines[#sheet.lines]
         if last and last.number > number then
@@ -84,7 +88,7 @@ function Book:set(sheet, number, column, text, hidden)
         sheet.by_number[number], sheet.lines[#sheet.lines + 1] = line, line
         if hidden and not sheet.hidden_line then sheet.hidden_line = line end
     end
-    self:count(math.max(1, column - #line))
+    self:count(math.max(1, column - #line)) -- Count this cell and the empty cells that are added before it.
     for blank = #line + 1, column - 1 do line[blank] = "" end
     line[column] = text
 end
@@ -94,7 +98,9 @@ function Book:fill_merges(sheet)
     local last_line = sheet.lines[#sheet.lines]
     for _, merge in ipairs(sheet.merges) do
         local text = (sheet.by_number[merge.top] or {})[merge.column] or ""
-        local bottom = text ~= "" and math.min(merge.bottom, last_line.number) or merge.top -- Skip an empty cell.
+        -- If the merged cell is empty, there is nothing to copy. `bottom` is then its top line, so the loop does not
+        -- run.
+        local bottom = text ~= "" and math.min(merge.bottom, last_line.number) or merge.top
         self:count(math.max(0, bottom - merge.top))
         for number = merge.top + 1, bottom do
             if sheet.by_number[number] then self:set(sheet, number, merge.column, text) end
@@ -105,8 +111,9 @@ end
 
 -- ---- .xlsx ----
 
---- Reads the links from the .xlsx archive member `part` to other members. Returns them as { type, path }, both in a
---- list and by relationship ID. `unpack` reads an archive member.
+--- Reads the links from one file of an .xlsx archive (`part`) to other files in the archive. Each link is a table {
+--- type, path }. The result is a list of the links, and also maps each link's ID to the link. The function `unpack`
+--- reads a file from the archive.
 local function relationships(unpack, part)
     local folder, file = part:match "^(.-)([^/]*)$"
     local name, found = folder .. "_rels/" .. file .. ".rels", {}
@@ -120,7 +127,8 @@ local function relationships(unpack, part)
                 -- Resolve the segments ".." and ".".
                 if segment == ".." then path[#path] = nil elseif segment ~= "." then path[#path + 1] = segment end
             end
-            local type_name = (attributes.Type or ""):match "^.*/(.*)" -- The end of a URL, such as "worksheet".
+            -- The Type attribute is a URL. Keep its last segment, such as "worksheet".
+            local type_name = (attributes.Type or ""):match "^.*/(.*)"
             local relationship = { type = type_name, path = table.concat(path, "/") }
             found[attributes.Id], found[#found + 1] = relationship, relationship
         end
@@ -135,13 +143,14 @@ local function path_of_type(list, wanted)
     end
 end
 
---- Reads a string up to the end of the element `parent`. It joins rich text and skips phonetic readings.
+--- Reads the text of an .xlsx string, up to the closing tag of the element `parent`. Pieces with different formatting
+--- are joined. Pronunciation hints, which Japanese workbooks store with the text, are skipped.
 local function read_string(next_event, parent)
     local parts, in_text, phonetic = {}, false, false
     for kind, value in next_event do
         if kind == "text" then
             if in_text and not phonetic then parts[#parts + 1] = value end
-        elseif value == "t" then -- <t> holds text, and <rPh> holds a phonetic reading.
+        elseif value == "t" then -- <t> holds text, and <rPh> holds a pronunciation hint.
             in_text = kind == "open"
         elseif value == "rPh" then
             phonetic = kind == "open"
@@ -150,10 +159,11 @@ local function read_string(next_event, parent)
         end
     end
     -- XLSX escapes characters by their code, as in "_x000D_".
-    return words.trim((table.concat(parts):gsub("_x(%x%x%x%x)_", function(hex)
+    local unescaped = table.concat(parts):gsub("_x(%x%x%x%x)_", function(hex)
         local code = tonumber(hex, 16)
         return (code < 0xd800 or code > 0xdfff) and utf8.char(code) or nil -- A UTF-16 surrogate stays escaped.
-    end)))
+    end)
+    return words.trim(unescaped)
 end
 
 --- Returns the list of shared strings of an .xlsx file, which is empty if `path` is nil. `unpack` reads an archive
@@ -162,7 +172,7 @@ local function read_shared_strings(book, unpack, path)
     if not path then return {} end
     local strings, next_event = {}, events(unpack(path), path)
     for kind, element in next_event do
-        if kind == "open" and element == "si" then
+        if kind == "open" and element == "si" then -- Each <si> element is one string.
             book:count(1)
             strings[#strings + 1] = read_string(next_event, "si")
         end
@@ -183,9 +193,9 @@ local function format_kind(id, code)
         end
         return false
     end
-    if #code > 255 then return false end
+    if #code > FORMAT_BYTES_MAX then return false end
     -- A format such as "000" pads numbers with zeros.
-    if code:find "^00+$" then return math.min(#code, 15) end
+    if code:find "^00+$" then return math.min(#code, PADDED_DIGITS_MAX) end
     -- Remove quoted text, escaped characters and parts such as "[Red]", whose letters are not date symbols.
     local symbols = code:gsub('"[^"]*"', ""):gsub("[\\_%*].", ""):gsub("%[[^%]]*%]", "")
     return symbols:find "[dmyhsDMYHS]" ~= nil and "date"
@@ -195,30 +205,34 @@ end
 --- the number of digits to pad to. Other styles are omitted. `unpack` reads an archive member.
 local function read_formats(unpack, path)
     if not path then return {} end
-    local codes, kinds, count, inside = {}, {}, 0, nil
+    local format_strings, kind_by_style, style_index, inside = {}, {}, 0, nil
     for kind, element, attributes in events(unpack(path), path) do
+        -- <numFmts> lists the custom number formats. <cellXfs> lists the cell styles, as one <xf> element each.
         if element == "numFmts" or element == "cellXfs" then
             inside = kind == "open" and element
         elseif kind == "open" and element == "numFmt" and inside == "numFmts" then
-            codes[attributes.numFmtId or ""] = attributes.formatCode
+            format_strings[attributes.numFmtId or ""] = attributes.formatCode
         elseif kind == "open" and element == "xf" and inside == "cellXfs" then
             local id = attributes.numFmtId or "0"
-            kinds[tostring(count)] = format_kind(tonumber(id) or 0, codes[id]) or nil
-            count = count + 1
+            kind_by_style[tostring(style_index)] = format_kind(tonumber(id) or 0, format_strings[id]) or nil
+            style_index = style_index + 1
         end
     end
-    return kinds
+    return kind_by_style
 end
 
 --- Converts a spreadsheet's date, which is a count of days, to YYYY-MM-DD. `from_1904` is true if the workbook counts
 --- from 1904 instead of 1900.
 local function date_text(serial, from_1904)
     local days = math.tointeger(math.max(0, math.min(serial, 2958465)) // 1) or 0 -- 2958465 is 9999-12-31.
-    -- This is the usual conversion from days to the Gregorian calendar, in eras of 400 years that start on 1 March.
-    local since_year_0 = days + (from_1904 and 1462 or 0) + 693899 -- Days since 0000-03-01.
+    -- Day 0 is normally 1899-12-30, which is 693899 days after 0000-03-01. In a 1904 workbook, it is 1462 days later.
+    local since_year_0 = days + (from_1904 and 1462 or 0) + 693899
+    -- The rest is Howard Hinnant's algorithm "civil_from_days". Its years start on 1 March, so that a leap day comes
+    -- last. An era is 400 years (146097 days). 1460 days are 4 years without the leap day, and 36524 are a century.
     local era, day_of_era = since_year_0 // 146097, since_year_0 % 146097
     local year = (day_of_era - day_of_era // 1460 + day_of_era // 36524 - day_of_era // 146096) // 365
     local day_of_year = day_of_era - (365 * year + year // 4 - year // 100)
+    -- From March on, the month lengths repeat every 5 months, which have 153 days.
     local month = (5 * day_of_year + 2) // 153 -- 0 is March, so 10 and 11 belong to the next calendar year.
     local day = day_of_year - (153 * month + 2) // 5 + 1
     return ("%04d-%02d-%02d"):format(era * 400 + year + (month >= 10 and 1 or 0), (month + 2) % 12 + 1, day)
@@ -250,7 +264,7 @@ local function read_xlsx_cell(next_event, attributes, context)
             formula = true
         end
     end
-    local text, cell_type = table.concat(parts), attributes.t or "n" -- "n" is a number.
+    local text, cell_type = table.concat(parts), attributes.t or "n" -- The type "n" is a number, and "b" a boolean.
     if inline then return inline end
     if text == "" then -- Only a formula that returns a string can have an empty result.
         return formula and cell_type ~= "str" and NO_RESULT or ""
@@ -266,24 +280,25 @@ local function read_xlsx_cell(next_event, attributes, context)
     if format == "date" and number then return date_text(number, context.from_1904) end
     text = words.trim(number_text(text))
     if not format or format == "date" or not text:find "^%d+$" then return text end
-    return ("0"):rep(format - #text) .. text -- Any other format is the number of digits to pad to.
+    -- Here `format` is a number of digits. Pad the text with leading zeros to that length.
+    return ("0"):rep(format - #text) .. text
 end
 
 --- Reads a worksheet's cells and merged ranges from the XML iterator `next_event` into `sheet`.
 local function read_xlsx_sheet(book, sheet, next_event, context)
-    local number, column, hidden = 0, 0, false
+    local line_number, column, hidden = 0, 0, false
     for kind, element, attributes in next_event do
         if kind == "open" and element == "c" then -- A cell. The optional attribute `r` is its position, such as "B3".
             column = attributes.r and cell_position(attributes.r) or column + 1
             local text = read_xlsx_cell(next_event, attributes, context)
-            if text ~= "" then book:set(sheet, number, column, text, hidden) end
+            if text ~= "" then book:set(sheet, line_number, column, text, hidden) end
         elseif kind == "open" and element == "row" then
-            number = positive(attributes.r, number + 1, LINES_MAX)
+            line_number = positive(attributes.r, line_number + 1, LINES_MAX)
             column, hidden = 0, is_true(attributes.hidden)
         elseif kind == "open" and element == "mergeCell" then
             local from, to = (attributes.ref or ""):match "^([^:]*):?(.*)$" -- "A1:A5", or only "A1".
             local left, top = cell_position(from)
-            book:count(4) -- A merged range takes as much memory as several cells.
+            book:count(LINE_COST) -- The merged range counts toward the limit on cells.
             local _, bottom = cell_position(to ~= "" and to or from)
             table.insert(sheet.merges, { column = left, top = top, bottom = bottom })
         end
@@ -295,22 +310,22 @@ end
 local function read_xlsx(book, unpack, is_wanted)
     local main = path_of_type(relationships(unpack, ""), "officeDocument")
     if not main or not main:find "%.xml$" then zip.damaged("it is not an .xlsx or .ods file") end
-    local parts, paths = relationships(unpack, main), {}
-    local context = { strings = read_shared_strings(book, unpack, path_of_type(parts, "sharedStrings")),
-        formats = read_formats(unpack, path_of_type(parts, "styles")) }
+    local links, path_by_sheet = relationships(unpack, main), {}
+    local context = { strings = read_shared_strings(book, unpack, path_of_type(links, "sharedStrings")),
+        formats = read_formats(unpack, path_of_type(links, "styles")) }
     for kind, element, attributes in events(unpack(main), main) do
         if kind == "open" and element == "workbookPr" then
             context.from_1904 = context.from_1904 or is_true(attributes.date1904)
         elseif kind == "open" and element == "sheet" then
-            local part = parts[attributes.id or ""]
-            if not part then zip.damaged("a sheet is missing") end
+            local link = links[attributes.id or ""]
+            if not link then zip.damaged("a sheet is missing") end
             local is_hidden = (attributes.state or "visible") ~= "visible"
             local sheet = book:add_sheet(attributes.name, is_hidden)
-            paths[sheet] = part.type == "worksheet" and part.path or nil
+            path_by_sheet[sheet] = link.type == "worksheet" and link.path or nil
         end
     end
     for index, sheet in ipairs(book.sheets) do
-        local path = is_wanted(sheet, index) and paths[sheet]
+        local path = is_wanted(sheet, index) and path_by_sheet[sheet]
         if path then read_xlsx_sheet(book, sheet, events(unpack(path), path), context) end
     end
 end
@@ -321,31 +336,33 @@ local INLINE = words.set "p h span a s tab line-break"
 
 --- Reads the value of an .ods cell (a <table:table-cell> element) as text, from the XML iterator `next_event`.
 local function read_ods_cell(next_event, attributes)
-    local parts, depth, skip_below = {}, 0, nil
+    -- While the parser is inside an element that is being skipped, `skipped_depth` is that element's depth.
+    local parts, depth, skipped_depth = {}, 0, nil
     for kind, value in next_event do
         if kind == "open" then
             depth = depth + 1
             if not INLINE[value] then -- Skip any element that is not part of the text, such as a comment.
-                skip_below = skip_below or depth
-            elseif not skip_below and value ~= "span" and value ~= "a" then -- A paragraph, space, tab or line break.
+                skipped_depth = skipped_depth or depth
+            elseif not skipped_depth and value ~= "span" and value ~= "a" then -- A paragraph, space, tab or line break.
                 parts[#parts + 1] = " "
             end
         elseif kind == "close" then
             if depth == 0 then break end -- The cell itself ends.
-            if depth == skip_below then skip_below = nil end
+            if depth == skipped_depth then skipped_depth = nil end
             depth = depth - 1
-        elseif depth > 0 and not skip_below then
+        elseif depth > 0 and not skipped_depth then
             parts[#parts + 1] = value
         end
     end
     local text, value_type = #parts > 0 and words.trim(table.concat(parts)) or "", attributes["value-type"]
     if value_type == "date" or value_type == "time" then
-        return (attributes["date-value"] or "1899-12-30"):sub(1, 10) -- A time without a date is on day 0.
+        -- A cell with only a time of day gets the date 1899-12-30, from which spreadsheets count days.
+        return (attributes["date-value"] or "1899-12-30"):sub(1, 10)
     end
     if value_type == "boolean" then return is_true(attributes["boolean-value"]) and "true" or "false" end
     if attributes.value and value_type ~= "string" and value_type ~= "error" then
-        -- Use the cell's displayed text, because it keeps leading zeros and prefixes (01, A1). If the displayed number
-        -- differs from the stored value, use the stored value.
+        -- Prefer the displayed text if it shows the stored number with only leading zeros or letters added (01, A1).
+        -- Otherwise use the stored number.
         local shown = value_type == "float" and text:match "^%a*(%d+)$"
         if shown and tonumber(shown) == tonumber(attributes.value) then return text end
         return words.trim(number_text(attributes.value))
@@ -356,31 +373,33 @@ local function read_ods_cell(next_event, attributes)
     return is_uncalculated and NO_RESULT or ""
 end
 
---- Reads an .ods row (a <table:table-row> element) into `sheet`, as `repeats` identical lines that start at line
---- `number`. If `sheet` is nil, the row is skipped.
-local function read_ods_row(book, sheet, next_event, number, repeats, hidden)
+--- Reads an .ods row (a <table:table-row> element), and stores it in `sheet` as `repeats` identical lines. The first of
+--- them has the line number `first_line`. If `sheet` is nil, the row is read but not stored.
+local function read_ods_row(book, sheet, next_event, first_line, repeats, hidden)
     local column, cells = 1, {}
     for kind, element, attributes in next_event do
         if kind == "open" then
-            local count = positive(attributes["number-columns-repeated"], 1, LINES_MAX)
+            local copies = positive(attributes["number-columns-repeated"], 1, LINES_MAX)
             local text = read_ods_cell(next_event, attributes)
             if text ~= "" and element == "table-cell" and sheet then
-                if column + count - 1 > COLUMNS_MAX then zip.damaged("a line has more than %d cells", COLUMNS_MAX) end
-                for at = column, column + count - 1 do cells[#cells + 1] = { column = at, text = text } end
+                if column + copies - 1 > COLUMNS_MAX then
+                    zip.damaged("a line has more than %d cells", COLUMNS_MAX)
+                end
+                for at = column, column + copies - 1 do cells[#cells + 1] = { column = at, text = text } end
                 local height = positive(attributes["number-rows-spanned"], 1, LINES_MAX)
                 if height > 1 then
-                    table.insert(sheet.merges, { column = column, top = number, bottom = number + height - 1 })
+                    table.insert(sheet.merges, { column = column, top = first_line, bottom = first_line + height - 1 })
                 end
             end
-            column = column + count
+            column = column + copies
         elseif kind == "close" then
             break
         end
     end
-    -- Counting too many cells raises the error for that limit. Do so now, instead of after copying the row many times.
+    -- If the repeated row alone exceeds the limit on cells, fail before copying it. book:count raises the error.
     if #cells * repeats > M.CELLS_MAX then book:count(#cells * repeats) end
     if #cells == 0 then return end
-    for line = number, number + repeats - 1 do
+    for line = first_line, first_line + repeats - 1 do
         for _, cell in ipairs(cells) do book:set(sheet, line, cell.column, cell.text, hidden) end
     end
 end
@@ -392,7 +411,7 @@ local function read_ods(book, content, is_wanted)
     local hidden_styles, style, sheet, row_number, is_spreadsheet = {}, nil, nil, 1, false
     for kind, element, attributes in next_event do
         if kind ~= "open" then element = nil end -- Only opening tags matter here.
-        if element == "style" then
+        if element == "style" then -- A sheet is hidden through its style. Styles are defined before the sheets.
             style = attributes.name
         elseif element == "table-properties" and style then
             hidden_styles[style] = attributes.display == "false"
@@ -401,6 +420,7 @@ local function read_ods(book, content, is_wanted)
         elseif element == "table" and is_spreadsheet and attributes.name then
             local is_hidden = hidden_styles[attributes["style-name"] or ""] == true
             sheet, row_number = book:add_sheet(attributes.name, is_hidden), 1
+            -- While `sheet` is nil, rows are read but not stored.
             sheet = is_wanted(sheet, #book.sheets) and sheet or nil
         elseif element == "table-row" then
             local repeats = positive(attributes["number-rows-repeated"], 1, LINES_MAX)
@@ -418,7 +438,7 @@ end
 function M.read(url, is_wanted)
     local bytes = codecs.crypto.unbase64(url:match "^data:[^,]*;base64,(%S*)%s*$" or "?") -- "?" is invalid base64.
     if not bytes then zip.damaged("the data: URL is not in base64") end
-    if bytes:sub(1, 4) == "\xd0\xcf\x11\xe0" then
+    if bytes:sub(1, 4) == "\xd0\xcf\x11\xe0" then -- The signature of Microsoft's older container format (OLE).
         zip.damaged("it is in the old .xls format or is protected by a password")
     end
     local book, unpack = setmetatable({ sheets = {}, cells = 0 }, Book), zip.open(bytes)

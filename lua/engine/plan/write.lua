@@ -4,50 +4,54 @@ local M = {}
 local COLUMNS = { "section", "row", "seat", "label", "alias", "category", "x", "y", "table", "accessible", "companion",
     "restricted", "aisle", "capacity" }
 
---- Formats a value as a CSV cell, quoting it if necessary.
+--- Formats a value as a CSV cell, quoting it if necessary. Nil becomes an empty cell, and true becomes "yes".
 local function cell(value)
     if value == nil then return "" end
     if value == true then return "yes" end
     local text = math.type(value) == "float" and ("%.9g"):format(value) or tostring(value)
-    -- The apostrophe stops a spreadsheet from treating the text as a formula.
+    -- Spreadsheets treat text that starts with =, +, - or @ as a formula. Prepend an apostrophe to prevent that. Do the
+    -- same if apostrophes already precede such a character, so that an import can always remove one.
     if type(value) == "string" and text:find "^'*[=+%-@]" then text = "'" .. text end
     return text:find '[",;\n\r]' and '"' .. text:gsub('"', '""') .. '"' or text
 end
 
---- Writes a table with a header and one line per seat. Empty columns are omitted.
+--- Returns a seating chart as CSV text: a header, one line per seat, and one line per standing area. Columns without
+--- any values are omitted, except `aisle`.
 ---@param plan Plan
 ---@return string
 function M.csv(plan)
-    local rows, lines = {}, {}
+    local records, lines = {}, {}
     local used = { aisle = true } -- Always written, or an import would read gaps in the seat numbers as aisles.
     for _, row in ipairs(plan.rows) do
         for _, seat in ipairs(row.seats --[[@as PlanSeat[] ]]) do
-            rows[#rows + 1] = { section = row.section, row = row.name, seat = seat.label:match "%d+$" or seat.label,
+            records[#records + 1] = { section = row.section, row = row.name,
+                seat = seat.label:match "%d+$" or seat.label,
                 label = seat.label, alias = seat.alias, category = seat.category, x = seat.x, y = seat.y,
                 table = seat.table, accessible = seat.accessible, companion = seat.companion,
                 restricted = seat.restricted, aisle = seat.aisle_after }
         end
     end
     for _, area in ipairs(plan.areas) do
-        rows[#rows + 1] = { label = area.name, category = area.category, capacity = area.capacity }
+        records[#records + 1] = { label = area.name, category = area.category, capacity = area.capacity }
     end
-    for _, row in ipairs(rows) do
-        for name in pairs(row) do used[name] = true end
+    for _, record in ipairs(records) do
+        for name in pairs(record) do used[name] = true end
     end
     local names = {}
     for _, name in ipairs(COLUMNS) do
         if used[name] then names[#names + 1] = name end
     end
     lines[1] = table.concat(names, ",")
-    for i, row in ipairs(rows) do
+    for i, record in ipairs(records) do
         local cells = {}
-        for k, name in ipairs(names) do cells[k] = cell(row[name]) end
+        for k, name in ipairs(names) do cells[k] = cell(record[name]) end
         lines[i + 1] = table.concat(cells, ",")
     end
     return table.concat(lines, "\n") .. "\n"
 end
 
---- Writes the numbers of a row as "1-12, 14-20". Returns nil if a label does not end in a number.
+--- Formats the seat numbers of one row as ranges, such as "1-12, 14-20". A new range starts after an aisle or a jump in
+--- the numbers. Returns nil if a seat's label does not end in a number.
 local function ranges_of(seats)
     local out, first, last = {}, nil, nil
     local function close()
@@ -67,8 +71,8 @@ local function ranges_of(seats)
     return table.concat(out, ", ")
 end
 
---- Writes one line per row, with only names, numbers and aisles. Returns nil if the chart has areas or seats without
---- numbers.
+--- Returns a seating chart as text with one line per row, such as "A: 1-12, 14-20". The text has only section names,
+--- row names, seat numbers and aisles. Returns nil if the chart has standing areas, or seats without numbers.
 ---@param plan Plan
 ---@return string|nil
 function M.ranges(plan)

@@ -1,7 +1,8 @@
---- What a visitor does in a waiting room: joining it, and asking for or claiming a position.
+--- Implements the visitor's commands for a waiting room: `join` enters the queue, and `place` returns the visitor's
+--- position. When it is the visitor's turn, either command issues a pass, which permits buying for a limited time.
 ---
---- If a `join` only appends a new visitor, and the policy has no rules or groups for joining, the engine runs a C
---- version of this code instead (src/policy/engine/direct_join.c).
+--- The simplest case of `join` has a faster implementation in C (src/policy/engine/direct_join.c). The engine uses it
+--- if the request only appends a new visitor, and the policy has no rules or groups for joining.
 local crypto = require "usher.crypto"
 local data = require "engine.room.data"
 local draw = require "engine.room.draw"
@@ -14,7 +15,8 @@ local LEVEL = 3
 local GROUP_MAX = 16
 local JOINED_MAX = 5000000
 
---- Returns the settings of an event's waiting room and the time at which it opens, or rejects the request.
+--- Returns the settings of an event's waiting room and the room's opening time. Rejects the request if the event has no
+--- waiting room, or if a node runs a version that does not support waiting rooms.
 ---@param tx Tx
 ---@param event Event
 ---@return RoomSettings settings
@@ -32,7 +34,8 @@ function M.settings(tx, event)
     return settings --[[@as RoomSettings]], opens --[[@as integer]]
 end
 
---- Returns the signed token with which a visitor can prove their entry in the waiting room's list.
+--- Returns a signed token that proves that a visitor has joined a waiting room. It is made from `receipt`, which
+--- identifies the visitor's entry in the room's list, and `commitment`, the hash of the seed for the random draw.
 ---@param tx Tx
 ---@param id string The event's ID.
 ---@param receipt Receipt
@@ -54,7 +57,7 @@ end
 ---@field key string The key of the visitor's record.
 ---@field visitor? Visitor
 
---- Reads the room and the customer's record.
+--- Loads the waiting room of the request's event, and the customer's visitor record if the customer has joined.
 ---@return Visit
 local function read_visit(tx, req)
     local event = req.event
@@ -68,33 +71,35 @@ end
 
 local function advance(tx, visit) flow.advance(tx, visit.event, visit.room, visit.settings, visit.opens) end
 
---- Advances the room if the leader's schedule has not done so yet, so that no visitor joins a draw after the opening or
---- claims a turn that has ended.
+--- Brings a waiting room up to date if the leader's scheduled update is late. Otherwise a visitor who joins after the
+--- opening time could still enter the random draw for queue positions, or a visitor could be admitted after their turn
+--- has expired.
 local function catch_up(tx, visit)
     local room, now = visit.room, tx.now
     local is_due = not room.due or room.due <= now
     if is_due or (not room.draw and visit.opens <= now) then advance(tx, visit) end
 end
 
---- Returns the response that describes a visitor. If `claims` is true and the visitor has been called, it first issues
---- the pass.
-local function describe(tx, visit, claims)
+--- Returns the response that reports a visitor's status in a waiting room. If `may_issue_pass` is true and it is the
+--- visitor's turn, the visitor first gets a pass, which permits buying until `visitor.until_ms`.
+local function describe(tx, visit, may_issue_pass)
     local room, visitor = visit.room, visit.visitor
     if not visitor then return { event = visit.id, customer = visit.customer, status = "absent" } end
     local position = visitor.position
     if not position and flow.is_drawn(room) then position = draw.position(room.draw, visitor) end
-    if claims and position and not visitor.until_ms then
+    if may_issue_pass and position and not visitor.until_ms then
+        -- Positions up to `room.called` have been given a turn. The turns up to `room.skipped` have expired.
         local is_called = position > room.skipped and position <= room.called
         if is_called then flow.claim(tx, visit, position) end
     end
     local out = { event = visit.id, customer = visit.customer, status = "waiting", number = visitor.number,
         group = visitor.group, slot = visitor.slot, head = visitor.head, position = position,
         token = M.token(tx, visit.id, visitor, room.commitment) }
-    if visitor.until_ms then
+    if visitor.until_ms then -- The visitor has a pass, which may have expired.
         out.status, out.until_ms = visitor.until_ms > tx.now and "admitted" or "over", visitor.until_ms
-    elseif not position then
+    elseif not position then -- The random draw has not assigned the positions yet.
         out.status, out.opens = "joined", visit.opens
-    elseif position <= room.skipped then
+    elseif position <= room.skipped then -- The visitor's turn has expired.
         out.status, out.missed = "over", true
     else
         out.ahead = math.max(position - room.called - 1, 0)
@@ -102,7 +107,8 @@ local function describe(tx, visit, claims)
     return out
 end
 
---- Returns the group that the policy puts the customer in.
+--- Returns the number of the customer's priority group in the waiting room, as chosen by the policy's `group` function.
+--- The default is 1.
 local function group_of(tx, visit)
     local group = visit.settings.group and visit.settings.group(tx, visit.event, visit.customer) or 1
     if math.type(group) ~= "integer" or group < 1 or group > GROUP_MAX then
@@ -125,16 +131,19 @@ local function append(tx, visit)
         deny { code = "LIMIT", message = ("the waiting room is full: %d visitors have joined"):format(JOINED_MAX) }
     end
     local entry = ("%d:%016x%016x"):format(group, tx:random(0, math.maxinteger), tx:random(0, math.maxinteger))
-    local slot = (list.sizes[group] or 0) + 1
+    local slot = (list.sizes[group] or 0) + 1 -- The entry's number within its priority group.
+    -- `list.head` is the running hash of all entries.
     list.joined, list.head, list.sizes[group] = list.joined + 1, draw.append(list.head, entry), slot
     list.joined_at = tx.now
+    -- A visitor who joins after the list was closed for the random draw gets slot 0, which is not part of the draw.
     visit.visitor = { number = list.joined, group = group, slot = room.draw and 0 or slot, head = list.head }
     data.save_list(tx, id, list)
     tx:set(data.entry_key(id, room, list.joined), entry)
     data.save_visitor(tx, visit.key, visit.visitor)
 end
 
---- Implements `place`, which returns a customer's status, and claims the turn if it has come.
+--- Implements the `place` command, which returns a customer's status in a waiting room. If it is the customer's turn,
+--- it also issues the pass that permits buying.
 ---@param tx Tx
 ---@param req { event: Event, customer: string }
 ---@return table
@@ -150,7 +159,8 @@ end
 ---@return table
 function M.again(tx, req) return describe(tx, read_visit(tx, req), false) end
 
---- Implements `join`, which adds a customer to the list unless they are waiting or have a valid pass.
+--- Implements the `join` command, which adds a customer to a waiting room and returns the customer's status. A customer
+--- who is already waiting, or is currently admitted to buy, is not added again.
 ---@param tx Tx
 ---@param req { event: Event, customer: string }
 ---@return table
@@ -160,7 +170,8 @@ function M.join(tx, req)
     local current = visit.visitor and describe(tx, visit, true)
     if current and current.status ~= "over" then return current end
     append(tx, visit)
-    -- If others are waiting, the room is already scheduled to advance.
+    -- If the new visitor is first in the queue, try to admit them now. If others are ahead, the leader has already
+    -- scheduled the next update of the queue.
     if flow.is_drawn(visit.room) and visit.visitor.number == visit.room.called + 1 then advance(tx, visit) end
     return describe(tx, visit, true)
 end
