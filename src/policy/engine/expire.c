@@ -11,7 +11,8 @@ static struct span expiring_id(struct policy *p)
     return span_make(engine_of(p)->expiring, engine_of(p)->expiring_len);
 }
 
-/* Runs the `expire` hook for the order that is being expired. */
+/* Runs one `expire` hook for the order that is being expired. The engine's `hook_turn` selects the
+ * hook: 0 is the policy's, and n is that of the nth plugin that has one. */
 static int run_expire_hook(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -46,7 +47,7 @@ static int refund_entry(lua_State *L) { return engine_catch_errors(L, refund_exp
 
 /* Returns true if the order that is being expired is no longer held or booked, and has payments
  * that have not been refunded. */
-static bool is_partly_paid(struct policy *p)
+static bool needs_refund(struct policy *p)
 {
     const struct order *o = store_order(p->store, expiring_id(p));
     return o != NULL && !order_live(o) && order_account(p->store, o).paid > 0;
@@ -56,12 +57,12 @@ static bool is_partly_paid(struct policy *p)
  * with hooks disabled, because the customer is owed the money in any case. */
 static void refund_payments(struct policy *p)
 {
-    unsigned hooks = p->active.hooks;
-    for (int attempt = 0; attempt < 2 && is_partly_paid(p); attempt++) {
+    unsigned enabled_hooks = p->active.hooks; /* One bit per hook. */
+    for (int attempt = 0; attempt < 2 && needs_refund(p); attempt++) {
         engine_run_hook(p, refund_entry, HOOK_REFUND, 0);
-        p->active.hooks = 0;
+        p->active.hooks = 0; /* Disable all hooks for the second attempt. */
     }
-    p->active.hooks = hooks;
+    p->active.hooks = enabled_hooks;
 }
 
 /* Completes the expiry of an order: runs the `expire` hooks, records a refund of any payments, and
@@ -77,9 +78,12 @@ static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, ui
         freed_record_order(p, o);
     }
     if (has_hook) {
+        /* Release the order's discount and presale codes in a separate run, so that they stay
+         * released even if a hook fails. */
         engine_run_hook(p, free_codes_entry, HOOK_EXPIRE, 0);
     }
-    /* Turn 0 is the policy's hook, and turn n is the nth plugin's. */
+    /* `turn` selects whose hook runs: 0 is the policy's, and n is that of the nth plugin that has
+     * an `expire` hook. */
     for (size_t turn = 0; has_hook && turn <= p->plugins.hooks_count[HOOK_EXPIRE]; turn++) {
         engine_run_hook(p, expire_entry, HOOK_EXPIRE, turn);
     }
@@ -89,8 +93,9 @@ static void finish_expiry(struct policy *p, struct store *s, uint64_t now_ms, ui
     policy_response_free(&out);
 }
 
-/* Continues serving one partly served waiting list in a new transaction, whose effects are passed
- * to `cb`. Returns the number of transactions, 0 or 1. */
+/* Offering seats to the customers on a waiting list can take several transactions. This runs the
+ * next transaction for one list that is unfinished, and passes the transaction's state changes to
+ * `cb`. Returns the number of transactions, 0 or 1. */
 static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t now_ms,
                                      uint64_t index, policy_transaction_cb *cb, void *arg)
 {
@@ -105,7 +110,9 @@ static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t
     engine_end(p);
     policy_response_free(&out);
     if (store_tx_effects(s).len == 0) {
-        store_tx_undo(s); /* Memory ran out, so the next event loop iteration retries. */
+        /* The transaction can be empty only if memory ran out. The next iteration of the event loop
+         * tries again. */
+        store_tx_undo(s);
         return 0;
     }
     (void)cb(arg, POLICY_SERVE, store_tx_effects(s));
@@ -113,8 +120,10 @@ static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t
     return 1;
 }
 
-/* Expires up to `most` holds that are due, and continues one partly served waiting list. Returns
- * the number of transactions, each of which is passed to `cb`. */
+/* Expires up to `most` holds whose deadline has passed, each in its own transaction. Then runs one
+ * more transaction if a waiting list is in the middle of being offered seats. Each transaction is
+ * passed to `cb`, which returns whether there is time to expire another hold. Returns the number of
+ * transactions. */
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_transaction_cb *cb, void *arg)
 {
@@ -135,7 +144,7 @@ size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_
         store_tx_begin(s);
         if (store_do(s, &f, &e) != 0) {
             store_tx_undo(s);
-            break; /* Memory ran out, so the next event loop iteration retries. */
+            break; /* Memory ran out. The next iteration of the event loop tries again. */
         }
         finish_expiry(p, s, now_ms, index);
         has_time = cb(arg, POLICY_EXPIRE, store_tx_effects(s));

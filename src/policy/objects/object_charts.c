@@ -1,23 +1,32 @@
-/* Tracks which chart the number in each seat, row, area or place object refers to.
+/* Detects Lua objects that became outdated because their event got another seating chart while a
+ * command was running. A seat, row, area or place object identifies its subject by a number, and
+ * that number can mean something else in another chart.
  *
- * An event's chart changes with an effect, and again if the effect is undone. Undoing the creation
- * of an event also frees its number for an event with another chart. From the first such effect on,
- * a call therefore gives each chart a number and stores it in new objects. Older objects have the
- * number 0, which stands for the chart that their event had at first.
+ * An event gets another chart when a command changes the chart, and again if that change is undone.
+ * Also, if the creation of an event is undone, a new event with another chart can reuse the event's
+ * number. Tracking therefore starts when a command first changes an event's chart or creates an
+ * event. From then on, each chart gets a number, and each new object stores the number of its chart
+ * in o->chart. Objects that were created before tracking started have 0 there, which stands for the
+ * chart that their event had at the start of the command.
  *
- * The call's table maps a chart's ID to its number and back, and the negated number of an event to
- * the ID of its first chart. */
+ * The tracking table is a Lua table that is valid for one command. It has the entries [chart ID] =
+ * chart number, [chart number] = chart ID, and [-event number] = the ID of the chart that the event
+ * had at the start of the command. */
 #include "policy/objects/object_charts.h"
 
 #include "policy/vm/vm_values.h"
 
-/* Pushes the call's table, with enough stack space to work with it. [-0, +1] */
+/* Pushes the Lua table that tracks the seating charts used by the running command. Also reserves
+ * stack space for working with that table. [-0, +1] */
 static void push_charts(lua_State *L)
 {
     luaL_checkstack(L, 4, NULL);
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->objects.charts);
 }
 
+/* Starts tracking seating charts for the running command, unless tracking has already started. If
+ * `ev` is not NULL, also remembers the event's current chart as its original chart, unless one is
+ * already remembered. [-0, +0] */
 void object_charts_track(lua_State *L, const struct event *ev)
 {
     struct policy *p = vm_of(L);
@@ -28,6 +37,8 @@ void object_charts_track(lua_State *L, const struct event *ev)
         p->objects.charts_epoch = p->epoch;
     }
     push_charts(L);
+    /* The tracking table is at top + 1. The key for an event is its negated number, because the
+     * positive keys are chart numbers. */
     if (ev != NULL && lua_rawgeti(L, top + 1, -(lua_Integer)ev->number) == LUA_TNIL) {
         vm_push_span(L, ev->chart_id);
         lua_rawseti(L, top + 1, -(lua_Integer)ev->number);
@@ -44,6 +55,9 @@ static const struct event *event_of(lua_State *L, const struct object *o)
     return in_chart ? store_event_number(vm_store(L), o->event) : NULL;
 }
 
+/* Sets o->chart to a small number that identifies the current seating chart of the object's event.
+ * A chart gets its number when the running command first needs one for it. Does nothing for objects
+ * that are not part of a chart. [-0, +0] */
 void object_charts_note(lua_State *L, struct object *o)
 {
     const struct event *ev = event_of(L, o);
@@ -52,6 +66,7 @@ void object_charts_note(lua_State *L, struct object *o)
     }
     push_charts(L);
     int charts = lua_gettop(L);
+    /* Look up charts[chart ID], and leave the chart ID on top of the stack. */
     vm_push_span(L, ev->chart_id);
     lua_pushvalue(L, -1);
     lua_Integer number = lua_rawget(L, charts) == LUA_TNIL ? 0 : lua_tointeger(L, -1);
@@ -61,6 +76,7 @@ void object_charts_note(lua_State *L, struct object *o)
         if (number > UINT16_MAX) {
             vm_rejectf(L, ERR_TOOBIG, "a command can use at most %d charts", UINT16_MAX);
         }
+        /* Set charts[number] = chart ID and charts[chart ID] = number. */
         lua_pushvalue(L, -1);
         lua_rawseti(L, charts, number);
         lua_pushinteger(L, number);
@@ -70,10 +86,11 @@ void object_charts_note(lua_State *L, struct object *o)
     lua_settop(L, charts - 1);
 }
 
-/* Gets the label or name that the object's number has in a chart. Returns false if the chart has no
- * such number. */
+/* Looks up the row, standing area or seat with the number o->number in the chart `c`, and sets
+ * *name to its name or label. Returns false if the number is out of range for that chart. */
 static bool name_in(const struct chart *c, const struct object *o, struct span *name)
 {
+    /* The bit PLACE_AREA marks the number of a standing area. */
     uint32_t n = o->number & ~PLACE_AREA;
     bool exists;
     if (o->kind == OBJECT_ROW) {
@@ -89,14 +106,22 @@ static bool name_in(const struct chart *c, const struct object *o, struct span *
     return exists;
 }
 
+/* Returns false if the object's number no longer refers to the same seat, row or area. To decide
+ * this, it compares the name under that number in two seating charts: the chart for which the
+ * object was created, and the event's current chart. [-0, +0] */
 bool object_charts_fit(lua_State *L, const struct object *o)
 {
     const struct event *ev = event_of(L, o);
     if (ev == NULL) {
-        return true; /* Using an object of a removed event raises NOTFOUND. */
+        /* There is no chart to compare. Either the object is not part of a chart, or its event has
+         * been removed, in which case using the object raises NOTFOUND elsewhere. */
+        return true;
     }
     const struct chart *original = ev->chart;
     push_charts(L);
+    /* Look up the ID of the chart for which the object was created. If o->chart is 0, the object
+     * was created before tracking started, and the ID is stored under the negated event number. If
+     * there is no entry, the event's chart has not changed. */
     if (lua_rawgeti(L, -1, o->chart != 0 ? o->chart : -(lua_Integer)o->event) != LUA_TNIL) {
         original = store_chart(vm_store(L), vm_to_span(L, -1));
     }

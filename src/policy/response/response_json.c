@@ -1,8 +1,9 @@
-/* Renders orders, events and places as JSON directly from the store, with the fields specified in
- * docs/reference/responses.md.
+/* Renders orders, events and places (seats or standing tickets) as JSON directly from the store,
+ * with the fields specified in docs/reference/responses.md.
  *
- * Every booking renders an order, so no Lua table is created for it. Other responses go through the
- * json library, which calls render_object() for the objects inside them. */
+ * Every booking renders an order, so this must be fast. Orders are therefore written without first
+ * building a Lua table. Other responses go through the json library, which calls render_object()
+ * for the objects inside them. */
 #include "policy/response/response_json.h"
 
 #include <string.h>
@@ -20,9 +21,12 @@
  *
  * The generic functions in base/json.h escape every key and check whether it needs a comma. Here,
  * keys are literals that include their commas, and buffer space is reserved once for each part of
- * the order: the head, each place, each line and the tail.
+ * the order: the opening members, each seat, each price line and the closing members.
  *
- * `to` is the write position, at or after b->len. It becomes NULL when memory runs out. */
+ * In this file, `to` is the write position in the output buffer. It can be ahead of the buffer's
+ * `len`, which is updated later. It becomes NULL when memory runs out.
+ *
+ * PUT_LITERAL copies a string literal to `to` and returns the position after the copy. */
 
 #define PUT_LITERAL(to, text)    ((uint8_t *)memcpy(to, text, sizeof(text) - 1) + sizeof(text) - 1)
 /* Worst-case size of a string in JSON, where one byte can become six (\u00xx). */
@@ -46,8 +50,9 @@ static inline uint8_t *reserve_space(struct buf *b, uint8_t *to, size_t more)
     return (size_t)(b->data + b->cap - to) >= more ? to : grow_buffer(b, to, more);
 }
 
-/* For the byte c, entry c - ' ' is c itself if a JSON string can contain it without escaping, and 0
- * otherwise. */
+/* A lookup table for the bytes that a JSON string can contain without escaping. The index for the
+ * byte c is (uint8_t)(c - ' '), so the table starts with the space character. The value is c
+ * itself, or 0 if c must go through put_escaped(). */
 static const char plain_json[256] = " !\0#$%&'()*+,-./0123456789:;<=>?"
                                     "@ABCDEFGHIJKLMNOPQRSTUVWXYZ[\0]^_"
                                     "`abcdefghijklmnopqrstuvwxyz{|}~";
@@ -56,7 +61,8 @@ static const char plain_json[256] = " !\0#$%&'()*+,-./0123456789:;<=>?"
  * it. */
 static uint8_t *put_escaped(uint8_t *to, struct span s)
 {
-    /* A buffer over the reserved space, with 2 extra bytes for the quotation marks. */
+    /* Wrap the memory at `to` in a struct buf for json_put_string(). The capacity includes 2 bytes
+     * for the quotation marks. */
     struct buf view = {
         .data = to, .len = 0, .cap = ESCAPED_BYTES_MAX(s.len) + 2, .failed = false
     };
@@ -65,14 +71,15 @@ static uint8_t *put_escaped(uint8_t *to, struct span s)
     return to + view.len;
 }
 
-/* Writes a JSON string, falling back to the generic encoder if it needs escaping. */
+/* Writes `s` as a quoted JSON string at `to`, which must have enough space. Returns the position
+ * after the string. Falls back to put_escaped() unless every byte is plain ASCII. */
 static inline uint8_t *put_text(uint8_t *to, struct span s)
 {
     uint8_t *at = to;
     *at++ = '"';
     for (size_t i = 0; i < s.len; i++) {
-        /* The table maps a byte to itself, or to 0 if it needs the generic encoder. Its first entry
-         * is for the space. */
+        /* `c` is the byte itself, or 0 if the byte may need escaping. The table starts at the space
+         * character, so ' ' is subtracted from the index. */
         char c = plain_json[(uint8_t)(s.data[i] - ' ')];
         if (c == 0) {
             return put_escaped(to, s);
@@ -97,14 +104,16 @@ static inline uint8_t *put_number(uint8_t *to, int64_t v)
     return to + view.len;
 }
 
-/* Writes a JSON string at `to`, or null if it is empty, and returns the position after it. */
+/* Writes `s` as a JSON string at `to`, or writes null if `s` is empty. Returns the new write
+ * position. */
 static inline uint8_t *put_text_or_null(uint8_t *to, struct span s)
 {
     return s.len > 0 ? put_text(to, s) : PUT_LITERAL(to, "null");
 }
 
-/* Writes a place as a JSON object with "event" and "seat", plus "count" for a standing area and
- * "type" if it has a ticket type. Returns the new write position, or NULL if memory runs out. */
+/* Writes a seat, or some tickets for a standing area, as a JSON object with "event" and "seat". If
+ * `number` has the bit PLACE_AREA, it refers to a standing area, and "count" is added. "type" is
+ * added if there is a ticket type. Returns the new write position, or NULL if memory runs out. */
 static uint8_t *put_place(struct buf *out, uint8_t *to, struct span event_id, struct span label,
                           uint32_t number, uint32_t count, struct span type)
 {
@@ -148,7 +157,7 @@ static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s,
     if (line->text.len > 0) {
         to = PUT_LITERAL(to, ",\"text\":");
         to = put_text(to, line->text);
-    } else if (line->event_id.len > 0) {
+    } else if (line->event_id.len > 0) { /* If the event is unknown, so is the category. */
         to = PUT_LITERAL(to, ",\"category\":");
         to = put_text(to, line->category);
     }
@@ -162,11 +171,11 @@ static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s,
     to = put_number(to, line->each);
     to = PUT_LITERAL(to, ",\"total\":");
     to = put_number(to, line->total);
-    if (line->included != 0) {
+    if (line->included != 0) { /* An amount that the ticket prices already contain, such as VAT. */
         to = PUT_LITERAL(to, ",\"included\":");
         to = put_number(to, line->included);
     }
-    if (line->kept) {
+    if (line->kept) { /* The venue keeps this amount if the order is cancelled. */
         to = PUT_LITERAL(to, ",\"refundable\":false");
     }
     return PUT_LITERAL(to, "}");
@@ -180,15 +189,16 @@ static uint8_t *put_lines(struct buf *out, uint8_t *to, struct store *s, const s
     struct order_lines lines;
     order_lines(s, o, &lines);
     for (uint32_t i = 0; i < lines.count && to != NULL; i++) {
-        /* The first line overwrites this comma, and later lines are written after it. */
+        /* Write a separating comma without a branch. For the first line (i == 0), the position is
+         * not advanced, so the line overwrites the comma. */
         *to = ',';
         to = put_line(out, to + (i > 0), s, &lines.line[i]);
     }
     return to;
 }
 
-/* Writes an order's places as comma-separated JSON objects at `to`. Returns the position after
- * them, or NULL if memory runs out. */
+/* Writes an order's seats and standing tickets as comma-separated JSON objects at `to`. Returns the
+ * position after them, or NULL if memory runs out. */
 static uint8_t *put_seats(struct buf *out, uint8_t *to, struct store *s, const struct order *o)
 {
     const struct event *ev = NULL;
@@ -200,7 +210,8 @@ static uint8_t *put_seats(struct buf *out, uint8_t *to, struct store *s, const s
         struct place_names names =
             ev != NULL ? (struct place_names){ .event = ev->id, .seat = place_label(ev, p->number) }
                        : removed_place_names(s, o, i);
-        /* The first place overwrites this comma, and later places are written after it. */
+        /* Write a separating comma without a branch. For the first object (i == 0), the position is
+         * not advanced, so the object overwrites the comma. */
         *to = ',';
         to = put_place(out, to + (i > 0), names.event, names.seat, p->number, p->count,
                        p->type != 0 ? store_name(s, p->type) : span_make(NULL, 0));
@@ -289,6 +300,7 @@ static void put_ticket_answers(struct buf *out, const struct order *o, struct sp
     buf_put_u8(out, '[');
     for (uint32_t i = 0; i < tickets; i++) {
         (void)order_row_next(ORDER_TICKET_ANSWERS, &rows[i], &row);
+        /* row.text[0] holds the ticket's answers as JSON text. */
         struct span answers = row.text[0].len > 0 ? row.text[0] : span_of("{}");
         json_put_comma(out);
         buf_put(out, answers.data, answers.len);
@@ -301,11 +313,14 @@ static void put_ticket_answers(struct buf *out, const struct order *o, struct sp
 static bool may_have_optional_fields(const struct order *o)
 {
     if (!order_typed(o) || o->fields_len == 0) {
-        return !order_typed(o); /* An older order keeps its fields in a separate value. */
+        /* An order from before feature level 3 is not "typed": it keeps its optional fields in a
+         * JSON note outside the order, so it may have some. A typed order gets here only if it has
+         * no fields at all. */
+        return !order_typed(o);
     }
     struct span fields = order_fields(o), charges = order_fields_find(fields, ORDER_CHARGES);
-    /* Fields are sorted by tag, and the optional ones come after the charges. There are none if the
-     * charges are last. */
+    /* An order's fields are sorted by tag, and the optional fields come after the field with the
+     * charges. So if the charges are the last field, the order has no optional fields. */
     return charges.len == 0 || charges.data + charges.len != fields.data + fields.len;
 }
 
@@ -323,6 +338,7 @@ static void put_optional_fields(struct buf *out, const struct store *s, const st
         json_put_key(out, "contact");
         order_row_put_json(out, ORDER_CONTACT, &row);
     }
+    /* row.text[0] holds the answers as JSON text. */
     if (store_order_row(s, o, ORDER_ANSWERS, &row) && row.text[0].len > 0) {
         json_put_key(out, "answers");
         buf_put(out, row.text[0].data, row.text[0].len);
@@ -334,13 +350,15 @@ static void put_optional_fields(struct buf *out, const struct store *s, const st
     }
 }
 
+/* Like render_order(), but omits the closing brace so that the caller can add members. */
 void render_order_unclosed(struct buf *out, struct store *s, const struct order *o, uint64_t index)
 {
     render_order_as_of(out, s, o, index, ledger_count(s));
 }
 
-/* Appends an order as JSON without the closing brace. The amounts paid and owed are those after the
- * ledger entry `last_entry`. The log index `index` is included unless it is 0. */
+/* Appends an order as JSON without the closing brace. The members "paid", "balance" and
+ * "refund_owed" have the values that they had just after the ledger entry `last_entry` was written.
+ * The log index `index` is included unless it is 0. */
 void render_order_as_of(struct buf *out, struct store *s, const struct order *o, uint64_t index,
                         uint32_t last_entry)
 {
@@ -364,7 +382,7 @@ void render_order_as_of(struct buf *out, struct store *s, const struct order *o,
     }
 }
 
-/* Appends an order as a complete JSON object. */
+/* Appends an order as a complete JSON object. The log index `index` is included unless it is 0. */
 void render_order(struct buf *out, struct store *s, const struct order *o, uint64_t index)
 {
     render_order_unclosed(out, s, o, index);
@@ -384,7 +402,7 @@ static void field_or_null(struct buf *out, const char *key, struct span text)
 
 /* Appends the JSON member "area_counts", with the free, held and booked places of all standing
  * areas together. An overbooked area counts as 0 free places, so it does not reduce the free places
- * of the others. */
+ * of the others. Appends nothing if the event has no standing areas. */
 static void put_area_counts(struct buf *out, struct store *s, const struct event *ev)
 {
     uint32_t n = chart_areas(ev->chart);
@@ -421,7 +439,8 @@ static void put_event_time(struct buf *out, const struct event *ev, const char *
     }
 }
 
-/* Appends an event as a JSON object, including its seat counts. */
+/* Appends an event as a JSON object, including its seat counts. The log index `index` is included
+ * unless it is 0. */
 void render_event(struct buf *out, struct store *s, const struct event *ev, const char *venue_zone,
                   uint64_t index)
 {
@@ -453,7 +472,8 @@ void render_event(struct buf *out, struct store *s, const struct event *ev, cons
 
 /* ---- Objects inside responses ---------------------------------------------------------------- */
 
-/* Returns the ticket type of the place object at `index`, which is empty if it has none. */
+/* Returns the ticket type of the Lua object at stack index `index`, which must be an OBJECT_PLACE.
+ * Returns an empty span if the object has no ticket type. */
 static struct span place_type(lua_State *L, int index)
 {
     struct span type = { NULL, 0 };
@@ -464,7 +484,7 @@ static struct span place_type(lua_State *L, int index)
     return type;
 }
 
-/* Appends one place as a JSON object. */
+/* Appends a seat, or `count` tickets for a standing area, as a JSON object. */
 static void render_place(struct buf *out, const struct event *ev, uint32_t number, uint32_t count,
                          struct span type)
 {
@@ -505,7 +525,7 @@ bool render_object_at(lua_State *L, int index, struct buf *out, uint64_t log_ind
         render_place(out, vm_event(L, o->event), o->number, o->count, place_type(L, index));
         break;
     case OBJECT_JSON:
-        lua_getiuservalue(L, index, 1);
+        lua_getiuservalue(L, index, 1); /* User value 1 is the JSON text. */
         buf_put(out, lua_tostring(L, -1), lua_rawlen(L, -1));
         lua_pop(L, 1);
         break;

@@ -1,9 +1,9 @@
-/* Implements the test fixture library for policy specs. The specs run in an ordinary Lua state with
- * all standard libraries. The policy runs in a separate, sandboxed state on a real store, exactly
+/* Implements the fixture library for policy tests. The tests run in an ordinary Lua state with all
+ * standard libraries. The policy runs in a separate, sandboxed Lua state on a real store, exactly
  * as on a node.
  *
- * Every C resource belongs to a userdata with __gc, so an error in a spec cannot leak it. The
- * specs' Lua state is never called between store_group_begin() and store_group_commit(). */
+ * Every C resource belongs to a userdata with __gc, so an error in a test cannot leak it. The
+ * tests' Lua state is never called between store_group_begin() and store_group_commit(). */
 #include "policy/trial/house.h"
 
 #include <lauxlib.h>
@@ -42,7 +42,8 @@ struct store_box {
     lua_Integer expired;
 };
 
-/* Returns the open policy VM at stack position `index`, or raises an error. */
+/* Returns the policy VM at stack index `index`. Raises an error if the value is not a VM, or if the
+ * VM has been closed. */
 static struct vm_box *vm_check(lua_State *L, int index)
 {
     struct vm_box *b = luaL_checkudata(L, index, VM_NAME);
@@ -54,7 +55,8 @@ static struct vm_box *vm_check(lua_State *L, int index)
 
 struct policy *house_check_policy(lua_State *L, int index) { return vm_check(L, index)->policy; }
 
-/* Returns the open store that is argument 1, or raises an error. */
+/* Returns the store in argument 1. Raises an error if the value is not a store, or if the store has
+ * been closed. */
 static struct store_box *store_check_box(lua_State *L)
 {
     struct store_box *b = luaL_checkudata(L, 1, STORE_NAME);
@@ -87,7 +89,8 @@ static int push_failure(lua_State *L, const struct error *e)
 
 /* ---- The VM ---------------------------------------------------------------------------- */
 
-/* Creates a policy VM with a fixed random seed, and returns it to Lua. */
+/* Creates a policy VM with a fixed random seed, and returns it to Lua. The environment variable
+ * USHER_LUA can name a folder of Lua files that override the built-in ones. */
 static int core_vm(lua_State *L)
 {
     struct error e;
@@ -113,7 +116,9 @@ static int vm_gc(lua_State *L)
     return 0;
 }
 
-/* Implements vm:load([bundle [, version]]). Returns true, or nil, a message and a hint. */
+/* Implements vm:load([bundle [, version]]), which makes a bundle (a policy's files) the VM's active
+ * policy. Without a bundle, it loads the default policy. Returns true on success, and otherwise
+ * nil, a message and a hint. */
 static int vm_load(lua_State *L)
 {
     struct vm_box *b = vm_check(L, 1);
@@ -136,7 +141,7 @@ static int vm_load(lua_State *L)
 static int vm_seed(lua_State *L)
 {
     struct vm_box *b = vm_check(L, 1);
-    /* The second word is an arbitrary constant. */
+    /* The seed has two 64-bit halves. The second half is an arbitrary constant. */
     uint64_t seed[2] = { (uint64_t)luaL_checkinteger(L, 2), 0x75736865722e7473ull };
     policy_reseed(b->policy, seed);
     return 0;
@@ -163,7 +168,7 @@ static int store_gc(lua_State *L)
 }
 
 /* Converts a command's arguments, the Lua list of strings at `index`, to an array of `*count`
- * spans. */
+ * spans. Pushes the userdata that owns the array. [-0, +1] */
 struct span *house_check_words(lua_State *L, int index, size_t *count)
 {
     luaL_checktype(L, index, LUA_TTABLE);
@@ -188,8 +193,8 @@ struct user_box {
     const char *roles[ROLES_MAX + 1];
 };
 
-/* Converts a policy test's user table at `index` to a struct. If the value is nil, the user is an
- * admin. */
+/* Converts the Lua table at `index`, which describes a user in a policy test, to a struct. If the
+ * value is nil, the user is an admin. Pushes the userdata that owns the struct. [-0, +1] */
 struct policy_user *house_check_user(lua_State *L, int index)
 {
     struct user_box *u = lua_newuserdatauv(L, sizeof *u, 0);
@@ -225,7 +230,9 @@ struct policy_user *house_check_user(lua_State *L, int index)
         u->user.guest_share = lua_tostring(L, -1);
     }
     if (lua_getfield(L, index, "staff_role") == LUA_TSTRING) {
-        u->user.access = ACCESS_PUBLIC; /* The staff role alone determines the permissions. */
+        /* Use the lowest access level, so that all of the user's permissions come from the staff
+         * role. */
+        u->user.access = ACCESS_PUBLIC;
         u->user.staff_role = staff_role_parse(span_of(lua_tostring(L, -1)));
         luaL_argcheck(L, u->user.staff_role > 0 && u->user.staff_role != STAFF_NONE, index,
                       "unknown staff role");
@@ -248,7 +255,8 @@ static void end_entry(struct store_box *b)
     store_group_commit(b->store);
 }
 
-/* Applies one effect as its own transaction in the open log entry. */
+/* Applies the state change `f` in a transaction of its own. Call it between begin_entry() and
+ * end_entry(). */
 static int apply_as_transaction(struct store_box *b, const struct effect *f, struct error *e)
 {
     store_tx_begin(b->store);
@@ -261,7 +269,8 @@ static int apply_as_transaction(struct store_box *b, const struct effect *f, str
     return rc;
 }
 
-/* Sets the cluster's feature level, which determines the effects that may be written. */
+/* Sets the cluster's feature level, which determines the kinds of state change that may be written
+ * to the log. */
 static void set_feature_level(struct store_box *b, lua_Integer level)
 {
     const char bytes[4] = { (char)level, 0, 0, 0 }; /* A little-endian 32-bit integer. */
@@ -271,7 +280,8 @@ static void set_feature_level(struct store_box *b, lua_Integer level)
     begin_entry(b, 0);
     (void)apply_as_transaction(b, &f, NULL);
     if (level >= LEVEL_ORDERS_AND_PLUGINS) {
-        /* From this level on, a cluster has a key for ticket codes. Tests use all zeros. */
+        /* A cluster at LEVEL_ORDERS_AND_PLUGINS or above has a key for ticket codes. In tests, the
+         * key is all zeros. */
         static const char key[TICKET_KEY_BYTES] = { 0 };
         f.id = span_of(TICKET_KEY_RECORD);
         f.text = span_make(key, sizeof key);
@@ -287,7 +297,8 @@ static int store_raise_level(lua_State *L)
     return 0;
 }
 
-/* store([level]) returns an empty store. By default, all features are enabled. */
+/* store([level]) returns an empty store with this feature level. The default is the highest
+ * possible level, which enables all features. */
 static int core_store(lua_State *L)
 {
     lua_Integer level = luaL_optinteger(L, 1, UINT8_MAX);
@@ -303,12 +314,14 @@ static int core_store(lua_State *L)
     return 1;
 }
 
-/* Runs b->call as the service would, using a separate log entry if it is a write. */
+/* Runs the command b->call as a server would, and stores the result in b->response. A command that
+ * writes gets a simulated log entry of its own. */
 static void run_request(struct store_box *b, struct policy *p, const struct policy_user *user,
                         uint64_t now_ms)
 {
     const struct call *c = &b->call;
-    /* The caller has already checked a plugin's permissions. */
+    /* Check the user's access level. If the user is a plugin, store_run() has already checked its
+     * permissions instead. */
     if (!user_may_run(user, c->def) && !user_is_plugin(user)) {
         b->response.code =
             error_set(&b->response.error, ERR_NOPERM, "`%s` needs the access level %s",
@@ -320,6 +333,7 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
         begin_entry(b, now_ms);
         store_tx_begin(b->store);
         policy_evaluate(p, b->store, c, user, now_ms, b->index, &b->response);
+        /* Save the state changes for store:emits(), unless the command failed or was a dry run. */
         if (b->response.code == 0 && !c->dry_run) {
             struct span effects = store_tx_effects(b->store);
             buf_put(&b->effects, effects.data, effects.len);
@@ -329,9 +343,10 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
     }
 }
 
-/* Pushes a command's response or rejection for a policy test, and returns the number of values. A
- * success is true, the JSON response and two order IDs. A rejection is false, the error code, the
- * message, the hint, the extra JSON fields, and whether the command is unknown. */
+/* Pushes a command's result for a policy test, and returns the number of values pushed. On success,
+ * the values are true, the JSON response, and the IDs of the first and second order in the response
+ * (each may be empty). On rejection, they are false, the error code, the message, the hint, the
+ * extra JSON fields, and whether the command is unknown. */
 int house_push_response(lua_State *L, const struct policy_response *response)
 {
     lua_pushboolean(L, response->code == 0);
@@ -350,7 +365,7 @@ int house_push_response(lua_State *L, const struct policy_response *response)
 }
 
 /* Implements store:run(vm, args, now_ms, user), which parses a command and evaluates it against the
- * test store. */
+ * test store. Returns the values that house_push_response() pushes. */
 static int store_run(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
@@ -361,7 +376,7 @@ static int store_run(lua_State *L)
     const struct policy_user *user = house_check_user(L, 5);
     struct error e;
     error_clear(&e);
-    /* Load changed plugins first. Reload them all if the VM has run out of memory. */
+    /* Reload the plugins if the installed ones have changed, or if the VM has run out of memory. */
     (void)policy_load_plugins(vm->policy, b->store, policy_exhausted(vm->policy));
     if (call_parse(vm->registry, count, words, &b->call, &e) != 0 ||
         (user_is_plugin(user) &&
@@ -380,7 +395,7 @@ static int store_define(lua_State *L)
 {
     struct store_box *b = store_check_box(L);
     struct vm_box *vm = vm_check(L, 2);
-    /* Load changed plugins first. Reload them all if the VM has run out of memory. */
+    /* Reload the plugins if the installed ones have changed, or if the VM has run out of memory. */
     (void)policy_load_plugins(vm->policy, b->store, policy_exhausted(vm->policy));
     const struct command_def *def = registry_find(vm->registry, check_span(L, 3));
     if (def == NULL) {
@@ -399,8 +414,9 @@ static int store_plugins(lua_State *L)
     return 1;
 }
 
-/* Collects the effects of a transaction from policy_expire() or policy_tick(), and counts the
- * expired holds. Always returns true, so that the calling function continues. */
+/* A callback for the transactions of policy_expire() and policy_tick(). Appends a transaction's
+ * encoded state changes to b->effects, and counts the expired holds. Always returns true, so that
+ * the calling function continues. */
 static bool record_transaction(void *arg, const char *command, struct span effects)
 {
     struct store_box *b = arg;
@@ -417,21 +433,24 @@ static int store_expire(lua_State *L)
     struct store_box *b = store_check_box(L);
     struct vm_box *vm = vm_check(L, 2);
     uint64_t now_ms = (uint64_t)luaL_checkinteger(L, 3);
+    enum { HOLDS_PER_ENTRY_MAX = 256 };
     size_t transactions;
-    /* No tick is due if the time stays within the same minute. */
+    /* policy_tick() runs once a minute. There is nothing for it to do if `now_ms` is in the same
+     * minute as the store's current time. */
     bool tick_done = now_ms / POLICY_TICK_MS == store_time_ms(b->store) / POLICY_TICK_MS;
     b->expired = 0;
     (void)policy_load_plugins(vm->policy, b->store, false);
     do {
         begin_entry(b, now_ms);
-        transactions =
-            policy_expire(vm->policy, b->store, now_ms, b->index, 256, record_transaction, b);
+        transactions = policy_expire(vm->policy, b->store, now_ms, b->index, HOLDS_PER_ENTRY_MAX,
+                                     record_transaction, b);
         end_entry(b);
-    } while (transactions > 0); /* A hook may have created holds that are already due. */
-    for (bool begin = true; !tick_done; begin = false) {
+    } while (transactions > 0); /* A hook may have created holds that have already expired. */
+    /* The first call starts the minute's work, and later calls resume it. */
+    for (bool first = true; !tick_done; first = false) {
         begin_entry(b, now_ms);
         tick_done =
-            policy_tick(vm->policy, b->store, now_ms, b->index, begin, record_transaction, b);
+            policy_tick(vm->policy, b->store, now_ms, b->index, first, record_transaction, b);
         end_entry(b);
     }
     for (bool advanced = true; advanced && policy_rooms_due_ms(b->store) <= now_ms;) {
@@ -539,8 +558,8 @@ static uint32_t check_seat(lua_State *L, const struct event *ev)
     return (uint32_t)n;
 }
 
-/* Implements store:status(event, seat), which returns a seat's status. Both arguments are
- * numbers. */
+/* Implements store:status(event, seat), which returns a seat's status, such as "free". The event
+ * and the seat are given by their numbers, which store:plan() returns. */
 static int store_status(lua_State *L)
 {
     const struct store_box *b = store_check_box(L);
@@ -563,8 +582,8 @@ static int store_owner(lua_State *L)
     return 2;
 }
 
-/* Implements store:area(event, area), which returns the numbers of held and booked places in a
- * standing area. */
+/* Implements store:area(event, area), which returns how many tickets of a standing area are held,
+ * and how many are booked. */
 static int store_area_use(lua_State *L)
 {
     const struct store_box *b = store_check_box(L);
@@ -605,6 +624,7 @@ static void push_seat(lua_State *L, const struct event *ev, uint32_t number)
     set_string(L, "label", seat.label);
     set_string(L, "category", chart_category_name(ev->chart, seat.category));
     set_integer(L, "number", number);
+    /* The position in the row counts from 0 in C, and from 1 in Lua. */
     set_integer(L, "position", (uint64_t)seat.position + 1);
     if (seat.table >= 0) {
         set_string(L, "table", chart_table_name(ev->chart, (uint32_t)seat.table));
@@ -615,7 +635,8 @@ static void push_seat(lua_State *L, const struct event *ev, uint32_t number)
     }
 }
 
-/* Pushes a list of an event's rows. Each is a list of seats, with a name and a section. */
+/* Pushes a list of an event's rows. Each row is a table that lists the row's seats, and also has
+ * the fields `name` and `section`. */
 static void push_rows(lua_State *L, const struct event *ev)
 {
     uint32_t rows = chart_rows(ev->chart);
@@ -633,8 +654,9 @@ static void push_rows(lua_State *L, const struct event *ev)
     }
 }
 
-/* store:plan(event_id) returns {number=, rows={{name=, section=, [i]={label=, ...}}},
- * areas={{label=, category=, capacity=}}}. */
+/* store:plan(event_id) returns an event's number and seating chart, or nothing if there is no such
+ * event. The result is {number=, rows={{name=, section=, [i]={label=, ...}}}, areas={{label=,
+ * category=, number=, capacity=}}}. */
 static int store_plan(lua_State *L)
 {
     const struct store_box *b = store_check_box(L);
@@ -686,8 +708,8 @@ static int push_read_bundle(lua_State *L, int (*read)(const char *, struct buf *
     const char *path = luaL_checkstring(L, 1);
     struct error e;
     error_clear(&e);
-    /* This store_box holds no store. It is used only for its buffer, which its __gc frees even
-     * after an error. */
+    /* Create a store_box without a store, just to use its buffer `scratch`. Its __gc frees that
+     * buffer even if a Lua error is raised. */
     struct store_box *owner = lua_newuserdatauv(L, sizeof *owner, 0);
     memset(owner, 0, sizeof *owner);
     luaL_setmetatable(L, STORE_NAME);
@@ -707,8 +729,8 @@ static int core_plugin_bundle(lua_State *L) { return push_read_bundle(L, plugin_
 static int core_bundle_of(lua_State *L)
 {
     struct span text = check_span(L, 1);
-    /* This store_box holds no store. It only owns the buffer, which its __gc frees after an
-     * error. */
+    /* Create a store_box without a store, just to use its buffer `scratch`. Its __gc frees that
+     * buffer even if a Lua error is raised. */
     struct store_box *owner = lua_newuserdatauv(L, sizeof *owner, 0);
     memset(owner, 0, sizeof *owner);
     luaL_setmetatable(L, STORE_NAME);
@@ -743,7 +765,8 @@ static int core_source(lua_State *L)
     return 1;
 }
 
-/* reveal(value) returns the bytes of a secret or a string, as a remote host would receive them. */
+/* reveal(value) returns the contents of a secret (a Lua value that hides a key or password) as a
+ * plain string. A string argument is returned unchanged. */
 static int core_reveal(lua_State *L)
 {
     push_span(L, secret_or_string(L, 1));

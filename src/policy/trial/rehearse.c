@@ -1,8 +1,9 @@
 /* Replays recorded requests against a candidate policy.
  *
  * The candidate policy evaluates each request against the state in which the request originally ran
- * (request_log.h). The effects are always undone. If that state cannot be rebuilt for a rejected
- * request, the request is counted as `not_rebuilt`. */
+ * (request_log.h). The state changes that the candidate makes are always undone. If the original
+ * state cannot be rebuilt for a request that was rejected, the request is counted as
+ * `not_rebuilt`. */
 #include "policy/trial/rehearse.h"
 
 #include <string.h>
@@ -21,7 +22,7 @@ struct rehearsal {
     struct call call;
     struct policy_response response;
     struct outcome_reader reader;
-    struct buf effects; /* The effects of the request that was just evaluated. */
+    struct buf effects; /* The encoded state changes of the request that was just evaluated. */
     struct span *arguments;
     /* The error from parsing the request against the commands of the candidate policy. Its code is
      * 0 if parsing succeeded. */
@@ -37,7 +38,7 @@ struct rehearsal {
 /* Returns whether a recorded request is a write that should be replayed, and if so, parses it into
  * h->call. If the candidate policy cannot parse the request, the result is still true, and the
  * error is stored in h->parse_error. */
-static bool is_request(struct rehearsal *h, const struct recorded_request *r)
+static bool parse_if_replayable(struct rehearsal *h, const struct recorded_request *r)
 {
     error_clear(&h->parse_error);
     size_t n = recorded_arguments(r, h->arguments);
@@ -46,6 +47,7 @@ static bool is_request(struct rehearsal *h, const struct recorded_request *r)
     }
     const struct command_def *def = registry_find(h->registry, h->arguments[0]);
     if (def == NULL) {
+        /* The message shows at most 64 bytes of the name. */
         (void)error_set(&h->parse_error, ERR_NOTFOUND, "there is no command '%.*s'",
                         (int)(h->arguments[0].len < 64 ? h->arguments[0].len : 64),
                         h->arguments[0].data);
@@ -59,8 +61,9 @@ static bool is_request(struct rehearsal *h, const struct recorded_request *r)
     return true;
 }
 
-/* Evaluates the recorded call h->call under the candidate policy, summarizes the result in `out`,
- * and undoes the call's effects. */
+/* Evaluates the recorded command h->call under the candidate policy, summarizes the result in
+ * `out`, and undoes the command's state changes. If the command could not be parsed, `out` gets the
+ * parse error instead. */
 static void evaluate_call(struct rehearsal *h, const struct policy_user *user, uint64_t time_ms,
                           uint64_t index, struct outcome *out)
 {
@@ -82,8 +85,8 @@ static void evaluate_call(struct rehearsal *h, const struct policy_user *user, u
                               facts_read(buf_span(&h->response.facts)).rule);
     }
     store_tx_undo(h->s);
-    /* Read the copied effects only now, because they are compared with the state before the
-     * call. */
+    /* Summarize the state changes only after they have been undone, because outcome_add() needs the
+     * store as it was before the command. */
     if (out->code == 0) {
         outcome_add(&h->reader, span_make((const char *)h->effects.data, h->effects.len), out);
         h->reader.no_memory |= h->effects.failed;
@@ -94,17 +97,18 @@ static void evaluate_call(struct rehearsal *h, const struct policy_user *user, u
  * the recorded one. */
 static void rehearse_one(struct rehearsal *h, const struct recorded_request *r)
 {
-    struct outcome was = { .code = r->code }, now;
+    struct outcome recorded = { .code = r->code }, replayed;
     struct policy_user user = recorded_user(h->o, h->s, r->user);
     if (r->code == 0) {
-        outcome_add(&h->reader, r->effects, &was);
+        outcome_add(&h->reader, r->effects, &recorded);
     }
-    evaluate_call(h, &user, r->time_ms, r->index, &now);
-    report_decision(&h->report, r->argv, r->time_ms, r->index, &was, &now);
+    evaluate_call(h, &user, r->time_ms, r->index, &replayed);
+    report_decision(&h->report, r->argv, r->time_ms, r->index, &recorded, &replayed);
 }
 
-/* Replays one recorded request under the candidate policy. The request is skipped if the option
- * --last excludes it, or if the state that it originally saw could not be rebuilt. */
+/* Replays one recorded request under the candidate policy. The request is skipped if it is not
+ * among the newest N that the option `--last N` selects. It is also skipped if the store could not
+ * be rebuilt as it was when the request originally ran. */
 static void rehearse_unless_skipped(struct rehearsal *h, const struct recorded_request *r)
 {
     if (h->skip > 0) {
@@ -116,18 +120,20 @@ static void rehearse_unless_skipped(struct rehearsal *h, const struct recorded_r
     }
 }
 
-/* Reloads the plugins if the entry that was just applied has changed them. */
+/* Reloads the plugins if the log entry that was just applied has changed them. */
 static void reload_plugins(void *arg)
 {
     struct rehearsal *h = arg;
     (void)policy_load_plugins(h->p, h->s, false);
 }
 
-/* Replays the recorded requests from the time `since_ms` on. If `count` is not NULL, it replays
- * nothing and only adds the number of those requests to *count. */
+/* Replays the recorded write requests that were made at or after the time h->o->since_ms. If
+ * `count` is not NULL, this function replays nothing, and adds the number of such requests to
+ * *count instead. */
 static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *count,
                           struct error *e)
 {
+    /* Counting does not need the store, so in that case the log entries are not applied to it. */
     const struct request_log_options o = { .store = count == NULL ? h->s : NULL,
                                            .entries = entries,
                                            .rejections = h->o->refusals,
@@ -145,9 +151,9 @@ static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *co
             break;
         }
         if (h->o->pace != NULL) {
-            h->o->pace(h->o->arg);
+            h->o->pace(h->o->arg); /* This callback may sleep to slow the replay down. */
         }
-        if (r.time_ms < h->o->since_ms || !is_request(h, &r)) {
+        if (r.time_ms < h->o->since_ms || !parse_if_replayable(h, &r)) {
             continue;
         }
         if (count != NULL) {
@@ -165,6 +171,7 @@ static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *co
 /* Creates a policy VM, and loads the installed plugins and the candidate policy into it. */
 static int open_candidate(struct rehearsal *h, struct error *e)
 {
+    /* The random seed is arbitrary but fixed, so that a replay is repeatable. */
     struct policy_options o = { .seed = { 1, 2 }, .venue_zone = h->o->venue_zone };
     h->arguments = mem_alloc(RECORDED_ARGUMENTS_MAX * sizeof *h->arguments);
     h->registry = registry_new();
@@ -175,7 +182,8 @@ static int open_candidate(struct rehearsal *h, struct error *e)
     if (rc == 0) {
         (void)policy_load_plugins(h->p, h->s, false);
     }
-    /* The candidate has no real version number, so it gets the highest one. */
+    /* The candidate policy is not deployed and has no version number, so UINT32_MAX is used as a
+     * placeholder. */
     return rc != 0 ? rc : policy_load(h->p, UINT32_MAX, h->o->bundle, e);
 }
 
@@ -189,37 +197,40 @@ static bool ran_out_of_memory(const struct rehearsal *h, const struct buf *json)
 int rehearse(struct store *s, struct span entries, const struct rehearse_options *o,
              struct buf *json, struct error *e)
 {
-    struct rehearsal h = { .o = o, .s = s, .reader = { .s = s } };
-    int rc = open_candidate(&h, e);
+    struct rehearsal rehearsal = { .o = o, .s = s, .reader = { .s = s } };
+    int rc = open_candidate(&rehearsal, e);
     /* To replay only the last `o->last` requests, first count them all. */
     if (rc == 0 && o->last > 0) {
         uint64_t request_count = 0;
-        rc = visit_requests(&h, entries, &request_count, e);
-        h.skip = request_count > o->last ? request_count - o->last : 0;
+        rc = visit_requests(&rehearsal, entries, &request_count, e);
+        rehearsal.skip = request_count > o->last ? request_count - o->last : 0;
     }
-    if (rc == 0 && o->profile && (h.profile = line_profile_start(h.p)) == NULL) {
-        rc = error_set(e, ERR_NOMEM, "out of memory");
+    if (rc == 0 && o->profile) {
+        rehearsal.profile = line_profile_start(rehearsal.p);
+        if (rehearsal.profile == NULL) {
+            rc = error_set(e, ERR_NOMEM, "out of memory");
+        }
     }
     if (rc == 0) {
-        rc = visit_requests(&h, entries, NULL, e);
+        rc = visit_requests(&rehearsal, entries, NULL, e);
     }
     if (rc == 0) {
-        report_put(&h.report, json);
-        if (h.profile != NULL && !json->failed) {
-            json->len--; /* Reopen the object. */
-            line_profile_put(h.profile, json);
+        report_put(&rehearsal.report, json);
+        if (rehearsal.profile != NULL && !json->failed) {
+            json->len--; /* Remove the report's closing brace, to add the profile. */
+            line_profile_put(rehearsal.profile, json);
             buf_put_u8(json, '}');
         }
-        rc = ran_out_of_memory(&h, json) ? error_set(e, ERR_NOMEM, "out of memory") : 0;
+        rc = ran_out_of_memory(&rehearsal, json) ? error_set(e, ERR_NOMEM, "out of memory") : 0;
     }
-    call_free(&h.call);
-    policy_response_free(&h.response);
-    outcome_reader_free(&h.reader);
-    report_free(&h.report);
-    buf_free(&h.effects);
-    mem_free(h.arguments);
-    policy_free(h.p);
-    mem_free(h.profile);
-    registry_free(h.registry);
+    call_free(&rehearsal.call);
+    policy_response_free(&rehearsal.response);
+    outcome_reader_free(&rehearsal.reader);
+    report_free(&rehearsal.report);
+    buf_free(&rehearsal.effects);
+    mem_free(rehearsal.arguments);
+    policy_free(rehearsal.p);
+    mem_free(rehearsal.profile);
+    registry_free(rehearsal.registry);
     return rc;
 }

@@ -4,7 +4,9 @@
 #include "base/error.h"
 #include "base/hash.h"
 
-#define HEAD_BYTES 12
+#define LENGTH_BYTES   4
+#define CHECKSUM_BYTES 8
+#define HEAD_BYTES     (LENGTH_BYTES + CHECKSUM_BYTES)
 
 /* Appends the record of a rejected request, preceded by its length and checksum. */
 void rejection_record_put(struct buf *out, const struct rejection_record *r)
@@ -23,9 +25,10 @@ void rejection_record_put(struct buf *out, const struct rejection_record *r)
     if (!out->failed) {
         size_t body_len = out->len - at - HEAD_BYTES;
         uint64_t checksum = hash64(out->data + at + HEAD_BYTES, body_len);
-        buf_set_u32(out, at, (uint32_t)(body_len + 8)); /* The length includes the checksum. */
-        buf_set_u32(out, at + 4, (uint32_t)checksum);
-        buf_set_u32(out, at + 8, (uint32_t)(checksum >> 32));
+        buf_set_u32(out, at, (uint32_t)(body_len + CHECKSUM_BYTES));
+        /* Write the checksum as two 32-bit halves, the low half first. */
+        buf_set_u32(out, at + LENGTH_BYTES, (uint32_t)checksum);
+        buf_set_u32(out, at + LENGTH_BYTES + 4, (uint32_t)(checksum >> 32));
     }
 }
 
@@ -35,16 +38,16 @@ void rejection_record_put(struct buf *out, const struct rejection_record *r)
 bool rejection_record_next(struct reader *r, struct rejection_record *out)
 {
     uint32_t len = reader_left(r) >= HEAD_BYTES ? reader_u32(r) : 0;
-    if (len < 8 || len > reader_left(r)) {
+    if (len < CHECKSUM_BYTES || len > reader_left(r)) {
         return false;
     }
     uint64_t checksum = reader_u64(r);
-    const uint8_t *body = reader_raw(r, len - 8);
+    const uint8_t *body = reader_raw(r, len - CHECKSUM_BYTES);
     struct reader b;
-    if (body == NULL || hash64(body, len - 8) != checksum) {
+    if (body == NULL || hash64(body, len - CHECKSUM_BYTES) != checksum) {
         return false;
     }
-    reader_init(&b, body, len - 8);
+    reader_init(&b, body, len - CHECKSUM_BYTES);
     out->index = reader_varint(&b);
     out->position = (uint32_t)reader_varint(&b);
     out->time_ms = reader_varint(&b);

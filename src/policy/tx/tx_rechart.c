@@ -1,9 +1,10 @@
 /* Implements tx:event_rechart, which replaces the chart of an event that has sold seats.
  *
- * The leader maps old seats to new seats once, and the effect carries that mapping. Seats are
- * matched by the first of these that applies:
+ * The leader maps old seats to new seats once, and writes that mapping to the log for the other
+ * nodes. Seats are matched by the first of these that applies:
  *
- * 1. The alias, if the seat has one and the new chart uses aliases. Labels can then change freely.
+ * 1. The alias (a second name for the seat), if the seat has one and the new chart uses aliases.
+ *    Labels can then change freely.
  * 2. The printed position (section, row and number), if it is unique.
  * 3. The label.
  *
@@ -31,20 +32,22 @@ struct printed {
 
 /* ---- Matching old seats to new ones ---------------------------------------------------------- */
 
-/* Returns a hash of what a ticket shows for a seat: its section, its row and the number at the end
- * of its label. */
+/* Returns a hash of the position that is printed on a seat's ticket: the section name, the row name
+ * and the digits at the end of the seat's label. */
 static uint64_t printed_key(const struct chart *c, uint32_t seat)
 {
     struct chart_row row = chart_row(c, chart_seat_row(c, seat));
     struct span label = chart_label(c, seat), section = chart_section_name(c, row.section);
-    size_t at = label.len;
-    while (at > 0 && label.data[at - 1] >= '0' && label.data[at - 1] <= '9') {
-        at--;
+    size_t digits_start = label.len;
+    while (digits_start > 0 && label.data[digits_start - 1] >= '0' &&
+           label.data[digits_start - 1] <= '9') {
+        digits_start--;
     }
-    at = at == label.len ? 0 : at; /* If the label does not end in a number, use all of it. */
+    /* If the label does not end in a digit, hash the whole label. */
+    digits_start = digits_start == label.len ? 0 : digits_start;
     uint64_t key = hash64(section.data, section.len);
     key = hash64_seed(row.name.data, row.name.len, key);
-    return hash64_seed(label.data + at, label.len - at, key);
+    return hash64_seed(label.data + digits_start, label.len - digits_start, key);
 }
 
 /* Orders seats by the hash of their section, row and number, for qsort(). */
@@ -88,6 +91,7 @@ static struct span alias_of(const struct chart *c, uint32_t seat)
     return s.alias;
 }
 
+/* Returns true if any seat of the chart has an alias, which is a second name besides its label. */
 static bool has_aliases(const struct chart *c)
 {
     for (uint32_t i = 0; i < chart_seats(c); i++) {
@@ -102,6 +106,7 @@ static bool has_aliases(const struct chart *c)
 static int64_t find_alias(const struct chart *c, struct span alias)
 {
     int64_t n = chart_find(c, alias);
+    /* chart_find() also matches labels and may ignore case, so check its result. */
     return n >= 0 && span_eq(alias_of(c, (uint32_t)n), alias) ? n : -1;
 }
 
@@ -109,6 +114,7 @@ static int64_t find_alias(const struct chart *c, struct span alias)
 static int64_t find_label(const struct chart *c, struct span label)
 {
     int64_t n = chart_find(c, label);
+    /* chart_find() also matches aliases and may ignore case, so check its result. */
     return n >= 0 && span_eq(chart_label(c, (uint32_t)n), label) ? n : -1;
 }
 
@@ -138,7 +144,7 @@ static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const
         mapping[i] = match >= 0 && !taken[match] ? (uint32_t)match + 1 : 0;
         taken[match >= 0 ? match : new_count] = true;
     }
-    lua_pop(L, 2);
+    lua_pop(L, 2); /* Pop the userdata of `taken` and `printed`. */
     return mapping;
 }
 
@@ -160,20 +166,21 @@ static void set_text(lua_State *L, const char *name, struct span text)
     lua_setfield(L, -2, name);
 }
 
-/* Appends a seat to the list `name` in the result table on top of the stack. The entry has the
- * seat's label, the seat's new label (`to`, unless empty), and the order that occupies the seat (if
- * any). A list stops growing at REPORTED_MAX entries. */
-static void report_seat(lua_State *L, const char *name, const struct event *ev, uint32_t seat,
-                        struct span to)
+/* Appends an entry for a seat to a list. The list is the field `list_name` of the table on top of
+ * the stack. The entry has the seat's old label, `new_label` unless that is empty, and the order
+ * and customer that occupy the seat, if any. Does nothing if the list already has REPORTED_MAX
+ * entries. */
+static void report_seat(lua_State *L, const char *list_name, const struct event *ev, uint32_t seat,
+                        struct span new_label)
 {
     const struct order *o = store_seat_order(vm_store(L), ev, seat);
-    lua_getfield(L, -1, name);
+    lua_getfield(L, -1, list_name);
     lua_Integer n = (lua_Integer)lua_rawlen(L, -1) + 1;
     if (n <= REPORTED_MAX) {
         lua_newtable(L);
         set_text(L, "seat", chart_label(ev->chart, seat));
-        if (to.len > 0) {
-            set_text(L, "to", to);
+        if (new_label.len > 0) {
+            set_text(L, "to", new_label);
         }
         if (o != NULL) {
             set_text(L, "order", order_id(o));
@@ -185,8 +192,9 @@ static void report_seat(lua_State *L, const char *name, const struct event *ev, 
 }
 
 /* Pushes {kept=, moved={...}, renamed={...}, lost={...}}, which describes how the new chart `to`
- * affects the seats that are not free. Returns the number of lost seats, which are those without a
- * match in the new chart. [-0, +1] */
+ * affects the seats that are not free. A seat is lost if it has no match in the new chart. It is
+ * moved if its match is in another row or section, and renamed if only the label differs. `kept`
+ * counts the unchanged seats. Returns the number of lost seats. [-0, +1] */
 static uint32_t push_changes(lua_State *L, const struct event *ev, const struct chart *to,
                              const uint32_t *mapping)
 {
@@ -223,8 +231,8 @@ static uint32_t push_changes(lua_State *L, const struct event *ev, const struct 
 
 /* Implements tx:event_rechart(event, chart), which replaces an event's seating chart and returns
  * {kept=, moved=, renamed=, lost=}. If an occupied seat has no match in the new chart, the seat is
- * listed in `lost` and nothing changes. Returns nil while any node runs a version that cannot read
- * the effect. */
+ * listed in `lost` and nothing changes. Returns nil if any node runs a version of Usher that is too
+ * old to support this change. */
 int tx_event_rechart(lua_State *L)
 {
     object_check_tx(L);
@@ -238,17 +246,20 @@ int tx_event_rechart(lua_State *L)
     if (to == NULL) {
         return vm_rejectf(L, ERR_NOTFOUND, "there is no chart '%.*s'", SPAN_ARG(f.id2));
     }
+    /* Count one instruction per seat of both charts toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)chart_seats(ev->chart) + chart_seats(to));
     const uint32_t *mapping = push_seat_mapping(L, ev->chart, to);
     uint32_t count = chart_seats(ev->chart);
     uint32_t lost = push_changes(L, ev, to, mapping);
     if (lost == 0) {
-        luaL_Buffer text;
+        luaL_Buffer encoded;
         object_charts_track(L, ev);
-        vm_push_span(L, ev->id); /* Copy the ID, because the effect can move the event in memory. */
+        /* Copy the event's ID to the Lua stack, because do_effect() can move the event in
+         * memory. */
+        vm_push_span(L, ev->id);
         f.id = vm_to_span(L, -1);
         /* Encode the mapping as varints, each of at most 5 bytes. */
-        uint8_t *bytes = (uint8_t *)luaL_buffinitsize(L, &text, (size_t)count * 5), *p = bytes;
+        uint8_t *bytes = (uint8_t *)luaL_buffinitsize(L, &encoded, (size_t)count * 5), *p = bytes;
         for (uint32_t i = 0; i < count; i++) {
             uint32_t n = mapping[i];
             for (; n >= 0x80; n >>= 7) {
@@ -256,10 +267,10 @@ int tx_event_rechart(lua_State *L)
             }
             *p++ = (uint8_t)n;
         }
-        luaL_pushresultsize(&text, (size_t)(p - bytes));
+        luaL_pushresultsize(&encoded, (size_t)(p - bytes));
         f.text = vm_to_span(L, -1);
         do_effect(L, &f);
-        lua_pop(L, 2);
+        lua_pop(L, 2); /* Pop the two strings, which leaves the result table on top. */
     }
     return 1;
 }

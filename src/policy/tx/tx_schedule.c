@@ -1,8 +1,9 @@
 /* Implements tx:events_by_start, which lists events in the order of their start times.
  *
  * The VM keeps the events sorted in p->schedule, and sorts them again when one has been added,
- * changed or removed. The sort order is derived from the attributes and is not replicated, so it
- * covers every event, whichever version or script created it. */
+ * changed or removed. The sorted list is computed locally from the events' attributes, and is not
+ * replicated. Code that creates an event does not have to update the list, so it also covers events
+ * that an older version or a custom script created. */
 #include <lauxlib.h>
 #include <stdlib.h>
 
@@ -120,8 +121,9 @@ static struct schedule_query read_query(lua_State *L)
         }
     }
     q.limit = q.limit < LIST_MAX ? q.limit : LIST_MAX;
-    /* The listing excludes the event `after`. Going forwards, the bound is inclusive, so it must
-     * move past that event. */
+    /* With the option `after`, the listing continues from that event but excludes it. A backward
+     * listing already excludes its bound. A forward listing includes its bound, so add 1 to the
+     * bound's event number, which breaks ties between equal start times. */
     if (after != NULL) {
         q.bound = entry_of(after);
         q.bound.number += q.backwards ? 0 : 1;
@@ -131,7 +133,9 @@ static struct schedule_query read_query(lua_State *L)
     return q;
 }
 
-/* Returns to Lua a list of the events that match a query, sorted by start time. */
+/* Implements tx:events_by_start(options), which returns a list of events sorted by start time. It
+ * omits the events that the user may not see, and those that end at or before the time in the
+ * option `ends_after`. */
 int tx_events_by_start(lua_State *L)
 {
     object_check_tx(L);
@@ -155,7 +159,7 @@ int tx_events_by_start(lua_State *L)
             lua_rawseti(L, -2, ++listed);
         }
     }
-    /* Count the estimated work toward the script's instruction budget. */
+    /* Count an estimated 4 instructions per listed event toward the script's instruction budget. */
     sandbox_charge(L, (uint64_t)listed * 4);
     return 1;
 }

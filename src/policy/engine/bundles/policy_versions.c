@@ -20,8 +20,8 @@
  * restored.
  *
  * The store keeps only a version's files and author. These extra details live in the cluster record
- * "policy-history" (docs/internals/storage-formats.md), so data written by older releases still
- * opens and simply lacks them. */
+ * "policy-history" (docs/internals/storage-formats.md), so a data directory from an older release
+ * can still be read. Its policy versions have no such details. */
 
 #define HISTORY_RECORD "policy-history"
 #define RECORD_VERSION 1
@@ -32,8 +32,8 @@ struct history_entry {
     struct span name; /* The name that the policy declares. */
 };
 
-/* Positions `r` at the first entry of the policy history record. The reader fails if the record is
- * missing or has another version. */
+/* Positions `r` at the first entry of the policy history record. Sets r->failed if the record is
+ * missing, or if its format version is not RECORD_VERSION. */
 static void open_record(const struct store *s, struct reader *r)
 {
     struct span bytes = store_record(s, span_of(HISTORY_RECORD));
@@ -50,12 +50,13 @@ static bool read_entry(struct reader *r, struct history_entry *out)
     uint64_t version = reader_varint(r), restored = reader_varint(r);
     out->name = reader_bytes(r);
     out->version = (uint32_t)version;
-    /* It is stored plus 1, so that -1 (not a rollback) becomes 0. */
+    /* The record stores `restored` + 1, so that -1 (not a rollback) is stored as 0. */
     out->restored = (int64_t)restored - 1;
     return !r->failed && version <= UINT32_MAX && restored <= UINT32_MAX;
 }
 
-/* Encodes an entry of the policy history. A name that is too long or not UTF-8 is omitted. */
+/* Encodes an entry of the policy history. If the policy's name is too long or is not UTF-8, an
+ * empty name is stored. */
 static void put_entry(struct buf *out, const struct history_entry *h)
 {
     bool fits = h->name.len <= ID_BYTES_MAX && text_is_utf8(h->name);
@@ -78,9 +79,9 @@ static bool history_find(const struct store *s, uint32_t version, struct history
     return false;
 }
 
-/* Writes a new policy history record to `out`. It has the entries of the versions that are still
- * retained, followed by `add`. A name that is too long or not UTF-8 is stored as empty. Sets
- * out->failed if memory runs out. */
+/* Writes a new policy history record to `out`. The record consists of the existing entries for the
+ * policy versions that the store still keeps, followed by the entry `add`. Sets out->failed if
+ * memory runs out. */
 static void encode_history_with(const struct store *s, const struct history_entry *add,
                                 struct buf *out)
 {
@@ -90,6 +91,8 @@ static void encode_history_with(const struct store *s, const struct history_entr
     buf_put_u8(out, RECORD_VERSION);
     open_record(s, &r);
     while (read_entry(&r, &h)) {
+        /* The store keeps the newest POLICIES_KEPT versions, counting the one that is being
+         * added. */
         if (h.version < add->version && h.version + POLICIES_KEPT > add->version) {
             put_entry(out, &h);
         }
@@ -107,16 +110,18 @@ static void check_commands(lua_State *L, const struct loaded_policy *candidate)
     lua_rawgeti(L, LUA_REGISTRYINDEX, candidate->commands);
     lua_pushnil(L);
     while (lua_next(L, -2)) {
+        /* The command's name is at stack index -2, and its definition at -1. */
         struct span name = vm_check_span(L, -2, "a command's name");
         const struct command_def *def = registry_owner(registry, name);
-        /* A policy may not override node commands, or the commands that manage policies. */
+        /* A policy may not override the commands that run outside transactions (COMMAND_NODE), or
+         * the commands that manage policies. */
         if (def != NULL && (def->kind == COMMAND_NODE || strcmp(def->group, "policy") == 0)) {
             luaL_error(L,
                        "command '%s': this name is reserved for a built-in command; choose another",
                        lua_tostring(L, -2));
         }
         lua_pushliteral(L, "group");
-        lua_rawget(L, -2);
+        lua_rawget(L, -2); /* Pushes the definition's group, which moves the name to index -3. */
         if (span_is(lua_isstring(L, -1) ? vm_to_span(L, -1) : span_of(""), "policy")) {
             luaL_error(L,
                        "command '%s': the group `policy` is reserved for built-in commands; choose "
@@ -143,8 +148,9 @@ static void push_event_without_rules(lua_State *L, const struct loaded_policy *c
     lua_pushnil(L);
 }
 
-/* Loads a bundle (a policy's files) without activating it, and raises any error found. Pushes three
- * values: the policy's table, the ID of an event whose ruleset the bundle lacks (or nil), and the
+/* Loads a bundle (a policy's files) without activating it. Raises an error if the policy is invalid
+ * or uses too much memory. Pushes three values. The first is the policy's table. The second is the
+ * ID of an event that uses a ruleset which the policy does not define, or nil. The third is the
  * policy's name. [-0, +3] */
 static void validate_bundle(lua_State *L, struct span bundle)
 {
@@ -152,9 +158,11 @@ static void validate_bundle(lua_State *L, struct span bundle)
     struct loaded_policy *candidate = &engine_of(p)->candidate;
     load_free(p, candidate); /* Free a candidate that an aborted validation left behind. */
     (void)lua_gc(L, LUA_GCCOLLECT);
+    /* The policy's size is the growth in memory use between two full garbage collections. */
     size_t before = p->sb.memory_bytes;
     load_bundle(L, bundle, candidate);
     check_commands(L, candidate);
+    /* sets[0] is the default ruleset, which is the policy's own table. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, candidate->sets[0].ref);
     push_event_without_rules(L, candidate);
     lua_pushstring(L, candidate->name);
@@ -175,7 +183,7 @@ static int tx_policy_record(lua_State *L)
 {
     object_check_tx(L);
     struct policy_record r;
-    lua_Integer version = luaL_optinteger(L, 2, 0);
+    lua_Integer version = luaL_optinteger(L, 2, 0); /* Version 0 selects the newest. */
     if (version < 0 || version > UINT32_MAX || !store_policy(vm_store(L), (uint32_t)version, &r)) {
         lua_pushnil(L);
         return 1;
@@ -201,13 +209,14 @@ static int tx_policy_record(lua_State *L)
     return 1;
 }
 
-/* Implements tx:policy_files([version]), which returns a stored policy version's files by name, or
- * nil. */
+/* Implements tx:policy_files([version]), which returns the files of a stored policy version as
+ * {file name = text}. The default is the newest version. Returns nil if the version is not
+ * stored. */
 static int tx_policy_files(lua_State *L)
 {
     object_check_tx(L);
     struct policy_record record;
-    lua_Integer version = luaL_optinteger(L, 2, 0);
+    lua_Integer version = luaL_optinteger(L, 2, 0); /* Version 0 selects the newest. */
     if (version < 0 || version > UINT32_MAX ||
         !store_policy(vm_store(L), (uint32_t)version, &record)) {
         lua_pushnil(L);
@@ -225,6 +234,8 @@ static int tx_policy_default(lua_State *L)
     object_check_tx(L);
     lua_newtable(L);
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
+        /* The file's name without the prefix "commands/". It is used only if the file has that
+         * prefix. Files in subfolders are skipped. */
         const char *name = f->name + sizeof commands - 1;
         if (strcmp(f->name, "policy/default/policy") == 0) {
             lua_pushliteral(L, "policy.lua");
@@ -246,8 +257,10 @@ struct span bundle_push(lua_State *L, int files)
 {
     struct policy *p = vm_of(L);
     policy_bundle_begin(&p->scratch);
-    /* This is `for name, text in pairs(files)`. The sandbox's pairs() has a fixed order. It returns
-     * the iterator function, its state and the previous key, which stay on the stack. */
+    /* The code below does the same as `for name, text in pairs(files)` in Lua. It uses the
+     * sandbox's pairs(), which iterates in a fixed order. The three results of pairs() stay on the
+     * stack: the iterator function at `iterator`, its state at `iterator + 1`, and the key of the
+     * last iteration at `iterator + 2`. */
     lua_pushcfunction(L, sandbox_pairs);
     lua_pushvalue(L, files);
     lua_call(L, 1, 3);
@@ -263,7 +276,8 @@ struct span bundle_push(lua_State *L, int files)
         policy_bundle_add(&p->scratch, vm_check_span(L, -2, "a file's name"),
                           vm_check_span(L, -1, "a file's text"));
         lua_pop(L, 1);
-        lua_replace(L, iterator + 2); /* The name becomes the previous key. */
+        /* Store the file's name as the key from which the iterator continues. */
+        lua_replace(L, iterator + 2);
     }
     if (p->scratch.failed) {
         vm_rejectf(L, ERR_NOMEM, "out of memory for the bundle");
@@ -273,7 +287,8 @@ struct span bundle_push(lua_State *L, int files)
     return vm_to_span(L, -1);
 }
 
-/* Calls validate_bundle() on argument 1 as a Lua C function, and returns its three results. */
+/* Wraps validate_bundle() as a lua_CFunction, for use with lua_pcall(). Argument 1 is the bundle.
+ * Returns the three values that validate_bundle() pushes. */
 static int validate_bundle_entry(lua_State *L)
 {
     validate_bundle(L, vm_to_span(L, 1));
@@ -316,21 +331,22 @@ static void write_history(lua_State *L, const struct history_entry *h)
 static int tx_policy_put(lua_State *L)
 {
     object_check_tx(L);
-    luaL_checktype(L, 2, LUA_TTABLE);
-    lua_settop(L, 5);
+    enum { ARG_FILES = 2, ARG_AUTHOR, ARG_RESTORED, ARG_INSPECT };
+    luaL_checktype(L, ARG_FILES, LUA_TTABLE);
+    lua_settop(L, ARG_INSPECT);
     struct policy *p = vm_of(L);
     struct effect f = { .kind = EFFECT_POLICY_PUT, .version = 1 };
     struct policy_record newest;
-    struct history_entry h = { .restored = luaL_optinteger(L, 4, -1) };
-    f.text = bundle_push(L, 2);
+    struct history_entry h = { .restored = luaL_optinteger(L, ARG_RESTORED, -1) };
+    f.text = bundle_push(L, ARG_FILES);
     if (f.text.len > POLICY_BUNDLE_BYTES_MAX) {
         vm_rejectf(L, ERR_TOOBIG, "the bundle has %zu bytes, but the limit is %d", f.text.len,
                    POLICY_BUNDLE_BYTES_MAX);
     }
     lua_pushcfunction(L, validate_bundle_entry);
-    lua_pushvalue(L, -2);
-    /* The results are the loaded policy, the ID of an event whose ruleset the policy lacks (or
-     * nil), and the policy's name. */
+    lua_pushvalue(L, -2); /* The bundle string. */
+    /* On success, the loaded policy is at stack index -3 and its name is at -1. Index -2 holds nil,
+     * or the ID of an event that uses a ruleset which the policy does not define. */
     int status = lua_pcall(L, 1, 3, 0);
     if (status == LUA_ERRMEM) {
         vm_rejectf(L, ERR_BADARG, "%s: the policy ran out of memory while loading",
@@ -342,24 +358,26 @@ static int tx_policy_put(lua_State *L)
     } else if (!lua_isnil(L, -2)) {
         reject_missing_ruleset(L, vm_to_span(L, -2));
     }
-    if (lua_isfunction(L, 5)) { /* inspect(policy) */
-        lua_pushvalue(L, 5);
-        lua_pushvalue(L, -4);
+    if (lua_isfunction(L, ARG_INSPECT)) { /* inspect(policy) */
+        lua_pushvalue(L, ARG_INSPECT);
+        lua_pushvalue(L, -4); /* The loaded policy. */
         lua_call(L, 1, 0);
     }
-    /* The string stays on the stack, so the span remains valid. */
+    /* h.name points into the policy's name on top of the Lua stack. That string stays on the stack,
+     * so the pointer remains valid. */
     h.name = lua_isstring(L, -1) ? vm_to_span(L, -1) : span_of("");
     char sha[SHA256_HEX_BYTES];
     hash_sha256_hex(f.text.data, f.text.len, sha);
     f.sha256 = span_make(sha, 64);
     f.user = p->user != NULL ? p->user->name : span_make(NULL, 0);
-    if (f.user.len == 0 && !lua_isnoneornil(L, 3)) {
-        f.user = vm_check_span(L, 3, "the author");
+    if (f.user.len == 0 && !lua_isnoneornil(L, ARG_AUTHOR)) {
+        f.user = vm_check_span(L, ARG_AUTHOR, "the author");
     }
     if (store_policy(vm_store(L), 0, &newest)) { /* Version 0 selects the newest. */
         f.version = newest.version + 1;
     }
-    luaL_argcheck(L, h.restored >= -1 && h.restored < f.version, 4, "an earlier version expected");
+    luaL_argcheck(L, h.restored >= -1 && h.restored < f.version, ARG_RESTORED,
+                  "an earlier version expected");
     do_effect(L, &f);
     h.version = f.version;
     write_history(L, &h);

@@ -19,55 +19,68 @@
 
 /* ---- Calling a plugin's functions ------------------------------------------------------------ */
 
-/* Rethrows the error on top of the stack, which a plugin's function raised, and adds the plugin's
- * name to it. It uses these upvalues of call_guarded(): 2 is the plugin's `tx`, whose ID is the
- * plugin's name, 3 describes the function, and 4 says whether the function is a hook. Never
- * returns. */
+/* The upvalues of a call_guarded() closure, in the order of the arguments of guard(). */
+enum {
+    UPVALUE_FUNCTION = 1, /* The plugin's function. */
+    UPVALUE_TX,           /* The plugin's `tx` object, whose `id` is the plugin's name. */
+    UPVALUE_DESCRIPTION,  /* A description of the function, such as "hook booked". */
+    UPVALUE_IS_HOOK,      /* Whether the function is a hook. */
+    UPVALUE_COUNT = UPVALUE_IS_HOOK
+};
+
+/* Rethrows the error on top of the stack, which a plugin's function raised, and attributes the
+ * error to the plugin. `status` is the result of the failed protected call. Only call_guarded() may
+ * call this function, because it reads that closure's upvalues. Never returns. */
 static int raise_from_plugin(lua_State *L, int status)
 {
     struct policy *p = vm_of(L);
-    const struct object *tx = lua_touserdata(L, lua_upvalueindex(2));
+    const struct object *tx = lua_touserdata(L, lua_upvalueindex(UPVALUE_TX));
+    /* p->sb.over is true if the instruction budget has run out. */
     if (status == LUA_ERRRUN && !p->sb.over && lua_istable(L, -1)) {
-        /* The error is a rejection. If a hook raised it and did not set its field `rule`, set that
-         * field to the names of the plugin and the hook. */
+        /* An error that is a table means that the plugin rejected the request. If a hook raised it
+         * without the field `rule`, set that field to "<plugin>/<description of the hook>". A
+         * read-only table is left unchanged. */
         lua_pushliteral(L, "rule");
-        if (lua_rawget(L, -2) == LUA_TNIL && lua_toboolean(L, lua_upvalueindex(4)) &&
+        if (lua_rawget(L, -2) == LUA_TNIL && lua_toboolean(L, lua_upvalueindex(UPVALUE_IS_HOOK)) &&
             !sandbox_is_locked(L, -2)) {
             lua_pushliteral(L, "rule");
-            lua_pushfstring(L, "%s/%s", tx->id, lua_tostring(L, lua_upvalueindex(3)));
+            lua_pushfstring(L, "%s/%s", tx->id,
+                            lua_tostring(L, lua_upvalueindex(UPVALUE_DESCRIPTION)));
             lua_rawset(L, -4);
         }
         lua_pop(L, 1);
         return lua_error(L);
     }
-    /* If calls of several plugins are nested, blame the innermost one. */
+    /* Record the name of the plugin that failed, unless a name is already recorded. If calls of
+     * several plugins are nested, the innermost one is therefore blamed. */
     bool innermost = p->plugins.failed[0] == 0;
     if (innermost) {
         memcpy(p->plugins.failed, tx->id, (size_t)tx->id_len + 1);
     }
-    /* No Lua value can be created once memory or the instruction budget has run out, so
-     * engine_run() adds the plugin's name later. */
+    /* Once memory or the instruction budget has run out, a new message string cannot be created.
+     * Rethrow the error unchanged, and let engine_run() add the plugin's name later. */
     if (status == LUA_ERRMEM || p->sb.over) {
         p->plugins.exhausted = true;
         return lua_error(L);
     }
     const char *message = sandbox_tostring(L, -1, NULL);
-    lua_pushfstring(L, "plugin %s: %s: %s", tx->id, lua_tostring(L, lua_upvalueindex(3)), message);
+    lua_pushfstring(L, "plugin %s: %s: %s", tx->id,
+                    lua_tostring(L, lua_upvalueindex(UPVALUE_DESCRIPTION)), message);
     return lua_error(L);
 }
 
-/* Calls a plugin's function. The upvalues are the function, the plugin's `tx`, a description such
- * as "hook booked", and whether the function is a hook. */
+/* Calls a plugin's function with this closure's arguments, and returns its results. An error is
+ * rethrown with the plugin's name. */
 static int call_guarded(lua_State *L)
 {
     int args = lua_gettop(L);
     /* Replace each `tx` argument with the plugin's own `tx`. */
     for (int i = 1; i <= args; i++) {
         if (object_test(L, i, OBJECT_TX) != NULL) {
-            lua_copy(L, lua_upvalueindex(2), i);
+            lua_copy(L, lua_upvalueindex(UPVALUE_TX), i);
         }
     }
-    lua_pushvalue(L, lua_upvalueindex(1));
+    lua_pushvalue(L, lua_upvalueindex(UPVALUE_FUNCTION));
     lua_insert(L, 1);
     int status = diagnostics_pcall(L, args, LUA_MULTRET);
     return status == LUA_OK ? lua_gettop(L) : raise_from_plugin(L, status);
@@ -75,15 +88,16 @@ static int call_guarded(lua_State *L)
 
 /* ---- The functions of engine/plugin_runner.lua's `native` ------------------------------------ */
 
-/* guard(f, tx, description[, is_hook]) returns a wrapper for the plugin's function f. The wrapper
- * replaces any `tx` argument with the plugin's own `tx`, and attributes errors to the plugin. */
+/* guard(f, tx, description[, is_hook]) returns a wrapper for the plugin's function f. If the
+ * wrapper receives a transaction object as an argument, it passes the plugin's own object `tx` to f
+ * instead. The wrapper also attributes errors to the plugin, and names f by `description`. */
 static int native_guard(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TFUNCTION);
     luaL_argexpected(L, object_test(L, 2, OBJECT_TX) != NULL, 2, "tx");
     (void)luaL_checkstring(L, 3);
-    lua_settop(L, 4);
-    lua_pushcclosure(L, call_guarded, 4);
+    lua_settop(L, UPVALUE_COUNT);
+    lua_pushcclosure(L, call_guarded, UPVALUE_COUNT);
     return 1;
 }
 
@@ -112,7 +126,8 @@ static int native_new_tx(lua_State *L)
     return 1;
 }
 
-/* method(name) returns the method with this name of the policy's `tx`, or nil. */
+/* method(name) looks up a method by name on the policy's transaction object `tx`. Returns the
+ * method, or nil. */
 static int native_method(lua_State *L)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
@@ -122,8 +137,8 @@ static int native_method(lua_State *L)
     return 1;
 }
 
-/* new_require() returns a new `require` function, which loads separate instances of the built-in
- * modules. */
+/* new_require() returns a new `require` function with its own module cache. Built-in modules that
+ * it loads are therefore not shared with any other `require` function. */
 static int native_new_require(lua_State *L)
 {
     modules_push_require(L);
@@ -137,6 +152,7 @@ static int native_describe(lua_State *L)
     lua_Debug about;
     luaL_checktype(L, 1, LUA_TFUNCTION);
     lua_pushvalue(L, 1);
+    /* ">" pops the function, "S" gets its file and lines, and "u" gets its number of upvalues. */
     (void)lua_getinfo(L, ">Su", &about);
     lua_pushstring(L, about.short_src);
     lua_pushinteger(L, about.linedefined);
@@ -161,14 +177,15 @@ static int native_describe(lua_State *L)
 static bool is_reserved_command(const struct registry *registry, const char *name)
 {
     const struct command_def *def = registry_find(registry, span_of(name));
+    /* `since` is the version of Usher that introduced the command, or NULL if none is declared. */
     return def != NULL && def->since != NULL &&
            (strcmp(def->since, "0.1.0") == 0 || strcmp(def->since, "0.2.0") == 0 ||
             strcmp(def->group, "policy") == 0);
 }
 
 /* check_command(definition, kind[, installing]) raises an error if a plugin's command definition is
- * invalid. If `installing` is true, it also rejects reserved names and the reserved group
- * `policy`. */
+ * invalid. `kind` is "transaction" or "node". If `installing` is true, it also rejects reserved
+ * names and the reserved group `policy`. */
 static int native_check_command(lua_State *L)
 {
     static const char *const kinds[] = { "transaction", "node", NULL };
@@ -195,7 +212,9 @@ static int native_check_command(lua_State *L)
     return 0;
 }
 
-/* Gives engine/plugin_runner.lua the C functions that it needs, as its field `native`. */
+/* Sets the field `native` of the module engine/plugin_runner.lua. The field is a table with the C
+ * functions that the module needs, the library `chunks` for compiling a plugin's files, and the
+ * policy's `tx` object. */
 void plugins_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -228,7 +247,8 @@ void plugins_push_function(lua_State *L, const char *name)
 
 /* ---- Loading --------------------------------------------------------------------------------- */
 
-/* The state of one plugins_load(). It lives on the C stack, and the engine points to it. */
+/* The state of a running plugins_load() call. It is a local variable of that function, and the
+ * engine's member `plugins_loading` points to it. */
 struct plugins_loading {
     const struct store *store;
     lua_Integer count;   /* The number of enabled plugins. */
@@ -246,22 +266,25 @@ static struct plugins_loading *loading_of(lua_State *L)
 static int begin_loading(lua_State *L)
 {
     plugins_push_function(L, "begin");
-    plugins_push(L, loading_of(L)->store, true);
+    plugins_push(L, loading_of(L)->store, true); /* true includes each plugin's files. */
     lua_call(L, 1, 1);
     loading_of(L)->count = lua_tointeger(L, -1);
     return 0;
 }
 
-/* Loads the current plugin. Raises an error if too little memory would be left for requests. */
+/* Loads the plugin with the index loading_of(L)->current. Raises an error if too little of the VM's
+ * memory would be left for running requests. */
 static int load_current(lua_State *L)
 {
     const struct sandbox *sb = sandbox_of(L);
+    /* Set aside the memory that one loaded policy may use. The code that is loaded may use half of
+     * the rest, so that enough stays free to run requests, such as the `plugin disable` that an
+     * operator needs to recover. */
     size_t limit = (sb->memory_max - POLICY_LOADED_BYTES_MAX) / 2;
     plugins_push_function(L, "load");
     lua_pushinteger(L, loading_of(L)->current);
     lua_call(L, 1, 0);
-    /* About half of the memory must stay free for requests, including `plugin disable`. Collect
-     * garbage before concluding that the limit is exceeded. */
+    /* Collect garbage before concluding that the limit is exceeded. */
     if (sb->memory_bytes > limit) {
         (void)lua_gc(L, LUA_GCCOLLECT);
     }
@@ -280,34 +303,35 @@ static int replace_current(lua_State *L)
     plugins_push_function(L, "replace_broken");
     lua_pushinteger(L, loading_of(L)->current);
     lua_pushstring(L, loading_of(L)->error.message);
-    lua_call(L, 2, 1); /* Returns the plugin's name. */
-    if (plugins->broken[0] == 0) {
+    lua_call(L, 2, 1);             /* Returns the plugin's name. */
+    if (plugins->broken[0] == 0) { /* No plugin's name has been recorded yet. */
         (void)snprintf(plugins->broken, sizeof plugins->broken, "%s", lua_tostring(L, -1));
         plugins->load_error = loading_of(L)->error;
     }
     return 0;
 }
 
-/* Copies the hooks, rules and commands of the loaded plugins into the VM. */
+/* Copies the hooks, rules, commands and price function of the loaded plugins into the VM. */
 static int finish_loading(lua_State *L)
 {
     struct loaded_plugins *plugins = &vm_of(L)->plugins;
     plugins_push_function(L, "finish");
-    /* The results are at stack indexes 1 to 4: the hooks, the rules, the commands and the price
-     * function. Each luaL_ref() pops the value on top. */
+    /* finish() returns four values, and these are their stack indexes. Each luaL_ref() below pops
+     * the value on top: first the price function, and at the end the commands. */
+    enum { HOOKS_INDEX = 1, RULES_INDEX, COMMANDS_INDEX, PRICE_INDEX };
     lua_call(L, 0, 4);
     bool has_price = lua_isfunction(L, -1);
     plugins->price = luaL_ref(L, LUA_REGISTRYINDEX);
     plugins->has_price = has_price;
     for (int h = 0; h < HOOKS; h++) {
-        if (lua_getfield(L, 1, hook_names[h]) == LUA_TTABLE) {
+        if (lua_getfield(L, HOOKS_INDEX, hook_names[h]) == LUA_TTABLE) {
             size_t count = lua_rawlen(L, -1);
             plugins->hooks[h] = luaL_ref(L, LUA_REGISTRYINDEX);
             plugins->hooks_count[h] = count;
         }
-        lua_settop(L, 3);
+        lua_settop(L, COMMANDS_INDEX);
     }
-    load_rule_flags(L, 2, &plugins->rules);
+    load_rule_flags(L, RULES_INDEX, &plugins->rules);
     plugins->commands = luaL_ref(L, LUA_REGISTRYINDEX);
     return 0;
 }
@@ -333,12 +357,12 @@ static void unload(struct policy *p)
 int plugins_load(struct policy *p, const struct store *s, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);
-    struct plugins_loading l = { .store = s };
-    engine->plugins_loading = &l;
+    struct plugins_loading loading = { .store = s };
+    engine->plugins_loading = &loading;
     unload(p);
     int rc = engine_run(p, begin_loading, UINT64_MAX / 2, e); /* No instruction limit. */
-    for (l.current = 1; rc == 0 && l.current <= l.count; l.current++) {
-        if (engine_run(p, load_current, engine->budget, &l.error) != 0) {
+    for (loading.current = 1; rc == 0 && loading.current <= loading.count; loading.current++) {
+        if (engine_run(p, load_current, engine->budget, &loading.error) != 0) {
             rc = engine_run(p, replace_current, engine->budget, e);
         }
     }
@@ -362,9 +386,9 @@ void plugins_load_defs(lua_State *L, struct load_defs *out)
     for (size_t i = first; i < out->count; i++) {
         lua_getfield(L, -1, out->def[i]->name);
         lua_getfield(L, -1, "run");
-        /* The command's function `run` is a call_guarded() closure. Its upvalue 2 is the plugin's
-         * `tx` object, which holds the plugin's name. */
-        (void)lua_getupvalue(L, -1, 2);
+        /* The command's function `run` is a call_guarded() closure. The plugin's name is in the
+         * `tx` object that is one of the closure's upvalues. */
+        (void)lua_getupvalue(L, -1, UPVALUE_TX);
         const struct object *tx = lua_touserdata(L, -1);
         out->def[i]->plugin = mem_strndup(tx->id, tx->id_len);
         if (out->def[i]->plugin == NULL) {

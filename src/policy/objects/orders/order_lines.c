@@ -4,18 +4,20 @@
 #include "policy/objects/places.h"
 #include "store/order_fields.h"
 
-/* Returns the event and seat names of place `i` of an order, for a place whose event has been
- * removed. The names were saved in the order at the time of the removal. */
+/* Returns the event ID, seat label, category and currency for o->places[i], whose event has been
+ * removed. These strings were saved in the order when the event was removed. */
 struct place_names removed_place_names(const struct store *s, const struct order *o, uint32_t i)
 {
-    /* `o` may be an old copy, which a webhook made when the order was cancelled. The event and seat
-     * names are stored in the order only later, when the event is removed, so read them from the
-     * order's current version. */
+    /* The names are saved in the order only when the event is removed. `o` may be a copy from
+     * before that time, such as the copy that a webhook made when the order was cancelled. So read
+     * the names from the stored order, provided that it still has the same number of places. */
     const struct order *newest = store_order(s, order_id(o));
     if (newest != NULL && newest->places_count == o->places_count) {
         o = newest;
     }
     struct order_row row;
+    /* The field has one record per ticket. The number of tickets before o->places[i] is the index
+     * of the record that is needed. */
     struct span names = order_ticket_row(store_order_field(s, o, ORDER_REMOVED_PLACES),
                                          places_tickets(o->places, i));
     (void)order_row_next(ORDER_REMOVED_PLACES, &names, &row);
@@ -30,8 +32,8 @@ static bool same_line(const struct order_line *a, const struct order_line *b)
            span_eq(a->category, b->category);
 }
 
-/* Returns the number of the event that all of the order's places belong to, or 0 if they do not all
- * belong to the same event. */
+/* If all of the order's tickets are for the same event, returns that event's number. Otherwise
+ * returns 0. */
 static uint32_t only_event_number(const struct order *o)
 {
     uint32_t event = o->places_count > 0 ? o->places[0].event : 0;
@@ -42,13 +44,14 @@ static uint32_t only_event_number(const struct order *o)
 }
 
 /* Merges the price line `line` into a matching line of `out`, or appends it if there is none. */
-static void add_place(struct order_lines *out, const struct order_line *line)
+static void add_ticket_line(struct order_lines *out, const struct order_line *line)
 {
     uint32_t k = 0;
     while (k < out->count && !same_line(&out->line[k], line)) {
         k++;
     }
-    /* If the list is full, merge into its last line, which then has no single ticket price. */
+    /* If no line matches and the list is full, merge into the last line. That line then has tickets
+     * with different prices, so its unit price is set to 0. */
     if (k == out->count && k == PLACE_LINES_MAX) {
         k--;
         out->line[k].each = 0;
@@ -73,9 +76,12 @@ static int64_t add_charges(const struct store *s, const struct order *o, struct 
     int64_t sum = charges_amounts(&out->charges, o->places, o->places_count, amounts);
     for (uint32_t i = 0; i < out->charges.count; i++) {
         const struct charge *c = &out->charges.list[i];
-        int64_t total = c->included ? 0 : amounts[i]; /* An included charge adds nothing. */
+        /* A charge that the ticket prices already include, such as VAT, adds nothing to the
+         * total. */
+        int64_t total = c->included ? 0 : amounts[i];
         uint32_t tickets = c->per_ticket ? charge_tickets(c, o->places, o->places_count) : 1;
-        /* Show "tickets x price" only if that product equals the total, and otherwise one item. */
+        /* The line's quantity is the number of tickets if that number times the charge's price
+         * equals the total. Otherwise the quantity is 1. */
         uint32_t count = tickets > 0 && total == c->price * tickets ? tickets : 1;
         if (amounts[i] != 0) {
             out->line[out->count++] =
@@ -91,9 +97,9 @@ static int64_t add_charges(const struct store *s, const struct order *o, struct 
     return sum;
 }
 
-/* Returns the ID of the event with this number, or an empty span. It searches the first `count`
- * price lines before it searches the store, because the store no longer has the ID of a removed
- * event. */
+/* Returns the ID of the event with this number, or an empty span. The first `count` price lines are
+ * searched before the store is. The lines have the ID even if the event has been removed from the
+ * store. */
 static struct span find_event_id(const struct store *s, const struct order_lines *lines,
                                  uint32_t count, uint32_t event)
 {
@@ -117,6 +123,7 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
         if (ev == NULL || ev->number != p->event) {
             ev = store_event_number(s, p->event);
         }
+        /* Treat a count of 0 as 1, so that the division below is safe. */
         uint32_t count = p->count > 0 ? p->count : 1;
         struct order_line line = { .event = p->event,
                                    .type = p->type,
@@ -132,11 +139,12 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
             line.category = names.category;
         }
         unexplained -= p->price;
-        add_place(out, &line);
+        add_ticket_line(out, &line);
     }
     uint32_t ticket_lines = out->count;
     unexplained -= add_charges(s, o, out);
-    /* Whatever the places and charges do not account for is a manual adjustment. */
+    /* Any part of the price that the tickets and charges do not account for is shown as a manual
+     * adjustment. */
     if (unexplained != 0) {
         out->line[out->count++] = (struct order_line){ .event = only_event_number(o),
                                                        .count = 1,
@@ -144,12 +152,15 @@ void order_lines(const struct store *s, const struct order *o, struct order_line
                                                        .total = unexplained,
                                                        .text = span_of("adjustment") };
     }
+    /* The lines for charges and the adjustment have only an event number so far. Fill in their
+     * event IDs. */
     for (uint32_t i = ticket_lines; i < out->count; i++) {
         out->line[i].event_id = find_event_id(s, out, ticket_lines, out->line[i].event);
     }
 }
 
-/* Returns the refund for cancelling an order: its price minus the non-refundable charges. */
+/* Returns the refund for cancelling an order: its price minus the non-refundable charges, but at
+ * least 0. */
 int64_t order_refund(const struct store *s, const struct order *o)
 {
     struct charges charges;
@@ -158,8 +169,8 @@ int64_t order_refund(const struct store *s, const struct order *o)
     (void)charges_amounts(&charges, o->places, o->places_count, amounts);
     for (uint32_t i = 0; i < charges.count; i++) {
         const struct charge *c = &charges.list[i];
-        /* `kept` marks a non-refundable charge. Discounts and charges that are included in the
-         * ticket prices never reduce the refund. */
+        /* `kept` marks a non-refundable charge. It does not reduce the refund if the ticket prices
+         * already include it, or if it is a discount (a negative amount). */
         non_refundable += c->kept && !c->included && amounts[i] > 0 ? amounts[i] : 0;
     }
     return o->price > non_refundable ? o->price - non_refundable : 0;

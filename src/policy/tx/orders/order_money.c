@@ -20,8 +20,8 @@ void money_need_ledger(lua_State *L)
     }
 }
 
-/* Returns the payment method on top of the stack, and keeps the string alive at stack index
- * `anchor`. */
+/* Returns the payment method, which is the string on top of the stack. Also copies the string to
+ * stack index `anchor`, so that it is not garbage collected after the caller pops it. */
 struct span money_read_method(lua_State *L, int anchor)
 {
     struct span method = vm_check_span(L, -1, "method");
@@ -45,17 +45,17 @@ uint64_t money_read_date(lua_State *L)
 /* Rejects the request if its payment details are invalid. `held` is true if the order is a hold. */
 void money_check_details(lua_State *L, const struct payment_details *d, bool held)
 {
-    bool paid = d->method.len > 0 || d->reference.len > 0;
-    if (!paid && !d->unpaid && d->booked_ms == 0) {
+    bool has_payment = d->method.len > 0 || d->reference.len > 0;
+    if (!has_payment && !d->unpaid && d->booked_ms == 0) {
         return;
     }
     if (held) {
         vm_rejectf(L, ERR_BADARG, "payment details belong to a booking, not to a hold");
     }
-    if (paid && d->unpaid) {
+    if (has_payment && d->unpaid) {
         vm_rejectf(L, ERR_BADARG, "an unpaid booking cannot have a payment method or reference");
     }
-    if (paid && d->method.len == 0) {
+    if (has_payment && d->method.len == 0) {
         vm_rejectf(L, ERR_BADARG, "a payment reference needs a payment method");
     }
     money_need_ledger(L);
@@ -67,9 +67,9 @@ void money_check_details(lua_State *L, const struct payment_details *d, bool hel
 
 static bool is_guest(const struct policy *p) { return p->user != NULL && p->user->guest; }
 
-/* Returns an effect that writes a ledger entry of this kind for the order `id`. The entry records
- * the current user's name, unless the call is made for a guest of the shop or for a customer on a
- * waiting list. */
+/* Returns a state change (an effect) that, when applied, writes a ledger entry of this kind for the
+ * order `id`. The entry records the current user's name. The name is left empty if the user is a
+ * guest of the shop, or if seats are being offered to a waiting list. */
 struct effect money_effect(lua_State *L, struct span id, enum ledger_kind kind)
 {
     const struct policy *p = vm_of(L);
@@ -96,13 +96,15 @@ void money_record(lua_State *L, const struct effect *f)
     int top = lua_gettop(L);
     object_push_order(L, f->id);
     money_push_entry(L, serial);
+    /* The hook's arguments are the order at top + 1 and the ledger entry at top + 2. */
     hooks_run(L, hook, top + 1, NULL, top + 2);
     lua_settop(L, top);
 }
 
 /* ---- New bookings ---- */
 
-/* Records the sale of a newly booked order in the ledger, so that hooks see its unpaid balance. */
+/* Records the sale of a newly booked order in the ledger, without a payment. Call it before running
+ * the booking's hooks, so that they see the price as an unpaid balance. */
 void money_begin_booking(lua_State *L, struct span id, const struct payment_details *details)
 {
     if (money_has_ledger(vm_store(L))) {
@@ -114,7 +116,8 @@ void money_begin_booking(lua_State *L, struct span id, const struct payment_deta
 
 /* Records a newly booked order in the ledger. Normally this is a payment of the order's balance. If
  * the booking is unpaid or nothing is due, only a sale is recorded. Bookings by guests of the shop
- * count as unpaid. */
+ * count as unpaid. If more than the price has already been paid, the surplus is refunded. Does
+ * nothing if the order is not booked or the cluster has no ledger. */
 void money_pay_booking(lua_State *L, struct span id, const struct payment_details *details)
 {
     struct store *s = vm_store(L);
@@ -185,13 +188,17 @@ static struct payment_share *share_of(struct payment_shares *shares, uint32_t pa
     return &shares->list[shares->count++].share;
 }
 
-/* Returns how much of each of an order's payments counts as paid, and how much must still be
- * refunded. `newest` is the serial number of the order's newest ledger entry. */
+/* Returns two amounts for each payment of an order: `paid`, the part that has not been refunded or
+ * moved to another order, and `owed`, the refund that the venue has yet to pay out. `newest` is the
+ * serial number of the order's newest ledger entry. Pushes the userdata that owns the result.
+ * [-0, +1] */
 struct payment_shares *money_shares(lua_State *L, uint32_t newest)
 {
     const struct store *s = vm_store(L);
     struct ledger_entry entry;
-    size_t max_shares = 0; /* An upper bound, because entries can refer to the same payment. */
+    /* Count the entries that refer to a payment. This is an upper bound on the number of payments,
+     * because several entries can refer to the same one. */
+    size_t max_shares = 0;
     for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
         ledger_read(s, serial, &entry);
         max_shares += entry.payment != 0;
@@ -199,10 +206,11 @@ struct payment_shares *money_shares(lua_State *L, uint32_t newest)
     struct payment_shares *shares =
         lua_newuserdatauv(L, sizeof *shares + max_shares * sizeof shares->list[0], 0);
     shares->count = 0;
-    /* Each ledger entry stores the order's running totals. To find the amount that one entry paid
-     * or refunded, subtract the totals of the preceding entry from those of that entry. The loop
-     * runs from newest to oldest, so it adds an entry's totals to its payment's share, and does the
-     * subtraction in the next iteration, through `newer_share`. */
+    /* A ledger entry stores the order's running totals. The change that one entry made is therefore
+     * its totals minus the totals of the next older entry. The loop goes from newest to oldest, and
+     * computes this difference in two steps. It first adds an entry's totals to the share of that
+     * entry's payment, and remembers the share in `newer_share`. The next iteration then subtracts
+     * the older entry's totals from that share. */
     struct payment_share *newer_share = NULL;
     for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
         ledger_read(s, serial, &entry);
@@ -221,7 +229,7 @@ struct payment_shares *money_shares(lua_State *L, uint32_t newest)
 }
 
 /* Returns the amount that was paid for the order beyond its price. It is negative if part of the
- * price is unpaid. */
+ * price is unpaid. Returns 0 if the order has no ledger entries. */
 static int64_t surplus_of(const struct store *s, struct span id)
 {
     const struct order *o = order_in_ledger(s, id);
@@ -233,9 +241,9 @@ static int64_t surplus_of(const struct store *s, struct span id)
     return smaller(-order_balance(o, &account), account.paid);
 }
 
-/* Sets f->method to the method of the payment with the serial f->number, and returns that payment's
- * reference. The strings are copied to the stack, because effects can move the ledger in memory.
- * [-0, +2] */
+/* Reads the payment whose ledger serial number is f->number. Sets f->method to the payment's
+ * method, and returns the payment's reference string. Both strings are copied to the Lua stack,
+ * because writing to the ledger can move the originals in memory. [-0, +2] */
 static struct span copy_method(lua_State *L, struct effect *f)
 {
     struct ledger_entry payment;
@@ -246,8 +254,9 @@ static struct span copy_method(lua_State *L, struct effect *f)
     return vm_to_span(L, -1);
 }
 
-/* Records refunds of whatever was paid beyond the order's price, newest payment first. If
- * `always_owed` is true, refunds of payments made outside Usher are recorded as still owed. */
+/* Records refunds of whatever was paid beyond the order's price, newest payment first. A refund is
+ * normally recorded as owed to the customer. It is recorded as completed if the payment was
+ * complimentary, or if the payment was made outside Usher and `always_owed` is false. */
 void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
 {
     struct store *s = vm_store(L);
@@ -260,7 +269,8 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
         if (shares->list[i].share.paid == 0) {
             continue;
         }
-        /* Read the amounts again, because the hook of the previous refund may have changed them. */
+        /* Take the amounts from the ledger and not from `shares`, because the `refund` hook that
+         * ran in an earlier iteration may have changed them. */
         struct effect f = money_effect(L, id, LEDGER_REFUND_OWED);
         f.number = shares->list[i].payment;
         struct payment_share share = ledger_share(s, ledger_newest(s, id), f.number);
@@ -269,22 +279,24 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
             continue;
         }
         (void)copy_method(L, &f);
-        /* Usher need not pay out the refund of a complimentary ticket or of a payment made outside
-         * Usher, so it is recorded as completed. The exception is a payment with an earlier refund
-         * that is still owed, because the ledger would apply the amount to the earlier refund
-         * first. */
+        /* Usher has no money to pay back for a complimentary ticket or for a payment made outside
+         * Usher, so record such a refund as completed. Do not do so if an earlier refund of this
+         * payment is still owed (share.owed > 0). The ledger would then treat the amount as paying
+         * off that earlier refund. */
         if (share.owed == 0 && (span_is(f.method, METHOD_COMPLIMENTARY) ||
                                 (span_is(f.method, LEDGER_ELSEWHERE) && !always_owed))) {
             f.code = LEDGER_REFUND;
         }
         money_record(L, &f);
+        /* Pop the strings that copy_method() pushed. The userdata that owns `shares` stays at top +
+         * 1. */
         lua_settop(L, top + 1);
     }
     lua_settop(L, top);
 }
 
-/* Settles an order's unpaid balance, as far as possible, by withdrawing refunds that the customer
- * is still owed. */
+/* Offsets an order's unpaid balance against refunds that the venue has not yet paid out. Such a
+ * refund is cancelled, up to the amount of the balance, and that amount counts as paid again. */
 void money_withdraw_refunds(lua_State *L, struct span id)
 {
     struct store *s = vm_store(L);
@@ -300,14 +312,18 @@ void money_withdraw_refunds(lua_State *L, struct span id)
         if (f.price > 0) {
             (void)copy_method(L, &f);
             do_effect(L, &f);
-            lua_settop(L, top + 1); /* Keep `shares` alive, and drop what copy_method() pushed. */
+            /* Pop the strings that copy_method() pushed. The userdata that owns `shares` stays at
+             * top + 1. */
+            lua_settop(L, top + 1);
         }
     }
     lua_settop(L, top);
 }
 
-/* Records an order's new price in the ledger, and refunds whatever was paid beyond it. If the order
- * is paid outside Usher, an increase above `price_before` is recorded as paid too. */
+/* Records an order's new price in the ledger, and refunds any amount that was paid beyond that
+ * price. Some booked orders are marked as paid outside Usher (`elsewhere`). If the price of such an
+ * order rose above `price_before`, the increase is assumed to be paid outside Usher too, and is
+ * recorded as a payment. */
 void money_settle(lua_State *L, struct span id, int64_t price_before)
 {
     struct store *s = vm_store(L);
@@ -345,7 +361,9 @@ void money_transfer_surplus(lua_State *L, struct span id, struct span to, int64_
             f.text = copy_method(L, &f);
             do_effect(L, &f);
             left -= f.price;
-            lua_settop(L, top + 1); /* Keep `shares` alive, and drop what copy_method() pushed. */
+            /* Pop the strings that copy_method() pushed. The userdata that owns `shares` stays at
+             * top + 1. */
+            lua_settop(L, top + 1);
         }
     }
     lua_settop(L, top);
@@ -359,7 +377,8 @@ void money_divide(lua_State *L, struct span id, struct span part)
     if (o == NULL) {
         return;
     }
-    /* Record the new contents of both orders as sales, and then move the surplus to `part`. */
+    /* Write a sale entry for each of the two orders, which records its tickets and price after the
+     * split. Then move what was paid beyond the new price of `id` to `part`. */
     struct effect sale = money_effect(L, part, LEDGER_SALE);
     sale.elsewhere = order_account(s, o).elsewhere;
     money_record_sale(L, id, 0);
