@@ -62,9 +62,9 @@ struct usher_node *usher_new(const struct usher_options *options, char *error, s
 /* The callback for a hook: commit, leader, member, start, stop, snapshot, restore or policy. `json`
  * is the payload: `size` bytes and a NUL, valid only during the call.
  *
- * Each commit is delivered once. Commits from before the node started are not delivered again, so a
- * program that must see every change should store the last index it has seen and read the state at
- * startup. */
+ * The hook `commit` is called once for each commit. It is not called for commits that were made
+ * before this node started. A program that must not miss a change should therefore store the last
+ * log index that it has seen, and read the current state at startup. */
 typedef void (*usher_hook)(void *arg, const char *hook, const char *json, size_t size);
 /* Registers a callback for a hook. Call it before usher_start(). A hook may have any number of
  * callbacks, which run in the order of registration. Returns 0 on success. Returns -1 if the hook
@@ -91,8 +91,10 @@ typedef void (*usher_answer)(void *arg, int ok, const char *text, size_t size);
  * usher_call(), and at the latest when the node stops. Returns -1, without a callback, if the node
  * is not running.
  *
- * To retry safely after the error UNKNOWN, add "--request" and an ID as two more arguments. A read
- * always sees the effects of the calls whose responses arrived before it. */
+ * To retry safely after the error UNKNOWN, add "--request" and an ID as two more arguments.
+ *
+ * A command that reads data sees the changes of every call that had already received its response
+ * when the command was submitted. */
 int usher_call(struct usher_node *node, size_t count, const char *const *words,
                usher_answer callback, void *arg);
 
