@@ -1,8 +1,9 @@
---- The check-in commands `scan` and `admit`, and those that report check-ins: `admissions`, `guest-list` and
---- `event-totals`. engine/scans.lua and engine/admissions.lua describe what they store.
+--- The check-in commands `scan` and `admit`, and the commands that report check-ins: `admissions`, `guest-list` and
+--- `event-totals`. See engine/scans.lua and engine/admissions.lua for how check-ins are stored.
 local helpers = require "engine.order_helpers"
 
--- These modules are required late, so that a copy of this file still loads on older Usher versions, which lack them.
+-- Older Usher versions lack these two modules. Users can copy this file into a policy that runs on such a version, so
+-- the modules are loaded on first use instead of at the top of the file.
 local function admissions() return require "engine.admissions" end
 local function scans() return require "engine.scans" end
 
@@ -33,6 +34,7 @@ end
 -- Returns the places (seats or standing places) that the request names, or else all of the order's places at the event.
 local function places_of(req, event)
     if #req.seats > 0 then
+        -- The second result is the order's tickets that match `req.seats`. The call rejects seats that the order lacks.
         local _, found = helpers.without(req.order, req.seats)
         return found
     end
@@ -51,7 +53,9 @@ end
 --- admissions.key(place) to { count = n, at = ms, door = name }, with the time and the door of the latest check-in.
 local function admitted_by_place(tx, order)
     local out, entries = {}, scans().entries(tx, order, admissions().read(tx, order))
-    for i, place in ipairs(next(entries) and scans().places(order) or {}) do
+    -- `entries[i]` is the check-in of the order's ticket i, if any, and `tickets[i]` is that ticket's seat or area.
+    local tickets = next(entries) and scans().places(order) or {}
+    for i, place in ipairs(tickets) do
         local entry, key = entries[i], admissions().key(place)
         if entry then
             local total = out[key] or { count = 0, at = entry.at }
@@ -66,8 +70,8 @@ end
 --- Returns the order's tickets for one event and their check-in status.
 local function admission_status(tx, order, event)
     local admitted = admitted_by_place(tx, order)
-    -- If `order` were a plain string, the engine would respond to a retry of this request with the whole order. Raw
-    -- JSON looks the same to the client and avoids that.
+    -- If a response has a plain string in its field `order`, the engine responds to a retry of the request with that
+    -- whole order instead. To prevent this, the ID is returned as raw JSON, which looks the same to the client.
     local out = { order = tx:raw(json.encode(order.id)), event = event.id, customer = order.customer,
         places = 0, admitted = 0, seats = json.list {} }
     if order.status == "booked" and order.balance > 0 then out.balance, out.currency = order.balance, order.currency end
@@ -84,8 +88,9 @@ local function admission_status(tx, order, event)
     return out
 end
 
--- Rejects the request because the ticket for `place` was already used. The error gives the time and door of the
--- `earlier` check-in, and lists the tickets that are still unused.
+--- Rejects the request because the ticket for the seat or standing area `place` was already used. The error gives the
+--- time and door of the check-in `earlier`, and lists the order's unused tickets for `event`. `admitted` is the result
+--- of admitted_by_place.
 local function deny_used_ticket(order, event, admitted, place, earlier)
     local unused = {}
     for _, other in ipairs(order.seats) do
@@ -93,9 +98,11 @@ local function deny_used_ticket(order, event, admitted, place, earlier)
         local count = other.count - (used and used.count or 0)
         if other.event == event and count > 0 then
             local type_suffix = other.type and "=" .. other.type or ""
+            -- List a seat by its label, and standing tickets as AREA*COUNT or AREA*COUNT=TYPE.
             unused[#unused + 1] = other.seat and other.label or ("%s*%d%s"):format(other.label, count, type_suffix)
         end
     end
+    -- `deny` replaces the word SEAT in the message with the label of `seat`.
     deny { code = "CONFLICT", seat = place.seat or place.area.label,
         message = ("SEAT was admitted at %s%s"):format(format_time(earlier.at),
             earlier.door and ", door " .. earlier.door or ""),
@@ -105,10 +112,12 @@ end
 
 --- Checks in the order's tickets for the seats and areas in `places`. Rejects the request if a ticket is already used.
 local function check_in(tx, req, event, places)
+    -- `admitted` counts everyone who has entered. `check_ins` counts only the check-ins by `admit`, without scans.
     local admitted, check_ins = admitted_by_place(tx, req.order), admissions().read(tx, req.order)
     for _, place in ipairs(places) do
         local key = admissions().key(place)
         local earlier = admitted[key]
+        -- places_of returns how many tickets the order has for this seat or standing area.
         if earlier and earlier.count + place.count > admissions().places_of(req.order.seats, key) then
             deny_used_ticket(req.order, event, admitted, place, earlier)
         end
@@ -121,10 +130,13 @@ local function check_in(tx, req, event, places)
     admissions().write(tx, req.order, check_ins)
 end
 
--- Reverts the check-ins of these places. In a standing area, it first reverts the check-ins that `admit` made, and then
--- the latest scans.
+--- Reverts the order's check-ins for the seats and standing areas in `places`. An area can have several check-ins.
+--- Those made with `admit` are reverted first, and then ticket scans, starting with the latest.
 local function undo_check_in(tx, order, places)
-    local check_ins, scans_to_undo, scanned, changes = admissions().read(tx, order), {}, {}, {}
+    local check_ins = admissions().read(tx, order) -- The check-ins made with `admit`, by seat or area.
+    local scans_to_undo = {} -- For each seat or area, how many scans must be reverted as well.
+    local scanned_positions = {} -- The positions of the scanned tickets in the order.
+    local scan_changes = {}
     local entries, tickets = scans().entries(tx, order, check_ins), scans().places(order)
     for _, place in ipairs(places) do
         local key = admissions().key(place)
@@ -134,20 +146,20 @@ local function undo_check_in(tx, order, places)
         scans_to_undo[key] = (scans_to_undo[key] or 0) + place.count - reverted
     end
     for i = 1, #tickets do
-        if entries[i] and entries[i].scanned then scanned[#scanned + 1] = i end
+        if entries[i] and entries[i].scanned then scanned_positions[#scanned_positions + 1] = i end
     end
-    table.sort(scanned, function(a, b) -- Latest scan first.
+    table.sort(scanned_positions, function(a, b) -- Latest scan first.
         return entries[a].at > entries[b].at or entries[a].at == entries[b].at and a > b
     end)
-    for _, i in ipairs(scanned) do
+    for _, i in ipairs(scanned_positions) do
         local key = admissions().key(tickets[i])
         if (scans_to_undo[key] or 0) > 0 then
-            changes[i] = false -- Deletes the scan.
+            scan_changes[i] = false -- Deletes the scan.
             scans_to_undo[key] = scans_to_undo[key] - 1
         end
     end
     admissions().write(tx, order, check_ins)
-    scans().write(tx, order, changes)
+    scans().write(tx, order, scan_changes)
 end
 
 local DOOR_BYTES_MAX = 64
@@ -164,9 +176,11 @@ local function check_request(req, order)
     end
 end
 
---- Returns the order's admission status, and announces the check-in of `places` (or its undoing) with `tx:emit`.
---- src/net/webhooks/change_messages.c turns the announcement into a `ticket.admitted` webhook message. Nothing is
---- announced below feature level 3, because older nodes would number their webhook messages differently.
+--- Returns the order's admission status, and emits a notification that the tickets in `places` were checked in, or that
+--- their check-in was undone. src/net/webhooks/change_messages.c turns the notification into the webhook message
+--- `ticket.admitted`.
+--- Nothing is emitted while the cluster has older nodes (feature level below 3). Those nodes would not create the
+--- webhook message, so the nodes would disagree about the numbers of later messages.
 local function report(tx, req, order, event, places)
     local status = admission_status(tx, order, event)
     if tx.feature_level < LEVEL_WITH_TICKETS then return status end
@@ -197,8 +211,9 @@ end
 local function scan_ticket(tx, req, order, position, place)
     local entry = scans().entries(tx, order, admissions().read(tx, order))[position]
     local admitted, key = admitted_by_place(tx, order), admissions().key(place)
-    -- A ticket is used if it was scanned before, or if everyone that the order has at this seat or standing area has
-    -- already been admitted.
+    -- `entry` exists if this ticket was scanned, or if a check-in by `admit` is attributed to it. `admit` does not
+    -- record which tickets were used. An unscanned ticket is therefore rejected only if the number of people admitted
+    -- has reached the number of tickets that the order has for this seat or standing area.
     if entry and (entry.scanned or admitted[key].count >= admissions().places_of(order.seats, key)) then
         deny_used_ticket(order, place.event, admitted, place, entry)
     end
@@ -209,25 +224,27 @@ end
 local function undo_scan(tx, order, position, place)
     local entry = scans().entries(tx, order, admissions().read(tx, order))[position]
     if entry and entry.scanned then
-        scans().write(tx, order, { [position] = false })
+        scans().write(tx, order, { [position] = false }) -- false deletes the scan.
     elseif entry then
         undo_check_in(tx, order, { place })
     end
 end
 
--- Returns the seat or area, the event and the ticket type of the order's ticket at `position`, with a count of 1.
+--- Describes the single ticket at `position` in the order: its seat or standing area, its event and its ticket type.
+--- `count` is the number of tickets, so it is always 1.
 local function ticket_place(order, position)
     local place = scans().places(order)[position]
     return { seat = place.seat, area = place.area, event = place.event, type = place.type, count = 1 }
 end
 
---- Adds the scanned ticket's seat and type to an admission status, and returns it.
+--- Adds the scanned ticket's seat and type to the admission status `status`, and returns `status`.
 local function with_ticket(status, place)
     status.ticket = { seat = (place.seat or place.area).label, type = place.type }
     return status
 end
 
--- Converts a `scan` request whose code is an order's ID into an `admit` request for all of that order's seats.
+--- Converts a `scan` request whose code is an order's ID into an `admit` request. The empty list `seats` selects all of
+--- that order's seats.
 local function whole_order(req, order)
     return { order = order, seats = {}, event = req.event, door = req.door, undo = req.undo }
 end
@@ -257,10 +274,12 @@ local function repeat_scan(tx, req)
     return with_ticket(admission_status(tx, order, place.event), place)
 end
 
-local USED_MAX = 50 -- A page ends early once this percentage of the transaction's budget is used.
+-- A list command returns a shorter page once it has used this percentage of its instruction or time limit.
+local USED_MAX = 50
 
---- Implements `admissions`, which lists the orders that have check-ins, oldest first. With --order, it returns that
---- order even if the order has no check-ins.
+--- Implements `admissions`, which returns one page of the orders that have check-ins, oldest first. The page ends early
+--- if the command has used much of its execution budget. With --order, it returns only that order, even if the order
+--- has no check-ins.
 local function list_admitted(tx, req)
     if req.order then
         return json.list { admission_status(tx, req.order, req.event) }
@@ -298,7 +317,8 @@ end
 
 local GUESTS_PER_PAGE = 100
 
---- Implements `guest-list`, which returns the rows of the given orders, or else one page of an event's live orders.
+--- Implements `guest-list`, which returns one row for each order that the request names. If the request names none, it
+--- returns one page of the event's held and booked orders.
 local function guest_list(tx, req)
     local rows, limit, event = {}, req.limit or GUESTS_PER_PAGE, req.event
     if limit < 1 or limit > helpers.LIST_MAX or #req.orders > helpers.LIST_MAX then
@@ -308,6 +328,7 @@ local function guest_list(tx, req)
     if #rows > 0 then return json.list(rows) end
     local orders, more = tx:orders { event = event, status = "live", after = req.after, limit = limit }
     for i, order in ipairs(orders) do
+        -- End the page early if the execution budget runs low, but return at least one row.
         if i > 1 and tx:used() >= USED_MAX then break end
         rows[i] = guest_row(tx, order, event)
     end
@@ -316,10 +337,12 @@ local function guest_list(tx, req)
         more and ("guest-list %s --limit %d --after %s"):format(event.id, limit, orders[#rows].id))
 end
 
+-- For each kind of ledger entry, whether its amount adds to (1) or subtracts from (-1) what was paid for the order.
 local COMP_SIGNS = { payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 }
 
---- Returns how much money was paid for an order's tickets to one event, excluding payments by the method "comp". If the
---- order also has tickets for other events, the payments are divided in proportion to the ticket prices.
+--- Returns how much money was paid for an order's tickets to one event. Complimentary tickets (the payment method
+--- "comp") do not count. `is_only_event` is true if the order has no tickets for other events. Otherwise the result is
+--- this event's share of the payments, in proportion to the ticket prices and rounded to the nearest integer.
 local function paid_for(tx, order, event, is_only_event)
     if order.price == 0 then return 0 end
     local paid = order.price - order.balance
@@ -332,8 +355,9 @@ local function paid_for(tx, order, event, is_only_event)
     return math.floor(event_price / order.price * math.max(paid, 0) + 0.5)
 end
 
---- Implements `event-totals`, which adds up the tickets, check-ins and payments of an event's bookings, up to 1,000
---- bookings per call.
+--- Implements `event-totals`, which adds up the tickets, check-ins and payments of an event's bookings. One call covers
+--- up to 1,000 bookings, or fewer if the execution budget runs low. If bookings remain, the response's field `after`
+--- tells the client where to continue.
 local function event_totals(tx, req)
     local event = req.event
     local totals = { event = event.id, bookings = 0, tickets = 0, admitted = 0, paid = 0 }

@@ -2,8 +2,8 @@
 local helpers = require "engine.order_helpers"
 local overrides = require "engine.overrides"
 
--- Returns the module engine.counter. It is required late, so that a copy of this file still loads on older Usher
--- versions, which lack the module.
+--- Returns the module engine.counter, which older Usher versions lack. Users can copy this file into a policy that runs
+--- on such a version, so the module is loaded on first use instead of at the top of the file.
 local function counter() return require "engine.counter" end
 
 --- Books the request's seats with the given contact details. An order with an email address is first held and then
@@ -62,19 +62,22 @@ local function set_contact(tx, req)
         deny { code = "BADARG", message = "nothing to set", hint = "give --name, --email, --phone or --language" }
     end
     helpers.need_live(order)
-    local metadata, stored, changes = metadata_of(order), order.contact or {}, {}
+    local metadata, old_contact, json_members = metadata_of(order), order.contact or {}, {}
     for _, name in ipairs { "name", "email", "phone", "language" } do
         if type(metadata[name]) == "string" then
-            stored[name] = stored[name] or metadata[name]
-            -- `changes` collects the members of a JSON object. An empty value becomes null, which deletes the field.
+            -- If a detail is stored only in the metadata, treat it as part of the existing contact details.
+            old_contact[name] = old_contact[name] or metadata[name]
+            -- Build a JSON patch for the metadata. An empty value becomes null, which deletes the field.
             if req[name] and req[name] ~= metadata[name] then
-                changes[#changes + 1] = ('"%s":%s'):format(name, req[name] == "" and "null" or json.encode(req[name]))
+                local json_value = req[name] == "" and "null" or json.encode(req[name])
+                json_members[#json_members + 1] = ('"%s":%s'):format(name, json_value)
             end
         end
     end
-    local contact = counter().contact_of(req, stored)
-    if #changes > 0 then
-        tx:amend(order, { metadata = helpers.merge_text(order.metadata, "{" .. table.concat(changes, ",") .. "}") })
+    local contact = counter().contact_of(req, old_contact)
+    if #json_members > 0 then
+        local patch = "{" .. table.concat(json_members, ",") .. "}"
+        tx:amend(order, { metadata = helpers.merge_text(order.metadata, patch) })
     end
     return tx:set_contact(order, contact)
 end

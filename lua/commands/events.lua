@@ -9,40 +9,48 @@ local waiting_list = require "engine.waiting_list"
 -- A start time in this range was probably given in seconds instead of milliseconds. As seconds since 1970, the range
 -- covers the years 2001 to 5138. As milliseconds, it ends before 1974.
 local SECONDS_MIN, SECONDS_MAX = 1000000000, 100000000000
-local START_MIN_MS, START_MAX_MS = -62167219200000, 253402300799999 -- the years 0 to 9999
+-- The earliest and latest valid start times, in milliseconds since 1970. They span the years 0 to 9999.
+local START_MIN_MS, START_MAX_MS = -62167219200000, 253402300799999
 local START_HINT = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00+03:00", or ms since 1970]]
 
---- Returns the time zone module. It is required late, so that a copy of this file still loads on older Usher versions,
---- which lack the module.
+--- Returns the module engine.time_zone, which older Usher versions lack. Users can copy this file into a policy that
+--- runs on such a version, so the module is loaded on first use instead of at the top of the file.
 local function zones() return require "engine.time_zone" end
 
---- Returns the production that the event belongs to, or nil. Older nodes have no productions.
+--- Returns the production that the event belongs to, or nil. `helpers.productions` is nil if this file runs on an older
+--- Usher version that does not support productions.
 local function production_of(tx, event) return helpers.productions and helpers.productions.of_event(tx, event) end
 
---- Rejects the request unless all nodes support feature level 3, because older nodes would not enforce `option`.
+--- Rejects the command line option `option` unless all nodes support feature level 3, because older nodes would not
+--- enforce the option. `helpers.productions` is nil if this node itself is too old.
 local function need_level_3(tx, option)
     if helpers.productions and tx.feature_level >= 3 then return end
     deny { code = "CONFLICT", message = option .. " cannot be used while a node runs an older version",
         hint = "upgrade all nodes" }
 end
 
+--- Returns the names of the policy's rulesets, for tab completion.
 local function ruleset_names(tx)
     local names = {}
     for name in pairs(tx:rulesets()) do names[#names + 1] = name end
     return names
 end
 
-local function shown(value) return (type(value) == "table" and json.encode(value) or tostring(value)):sub(1, 60) end
+--- Converts any attribute value to a string of at most 60 bytes.
+local function short_text(value)
+    return (type(value) == "table" and json.encode(value) or tostring(value)):sub(1, 60)
+end
 
 --- Rejects the request because the event attribute `start` is not a valid time.
 local function deny_start(start, hint)
-    deny { code = "BADARG", message = ("the attribute start is not a valid time: '%s'"):format(shown(start)),
+    deny { code = "BADARG", message = ("the attribute start is not a valid time: '%s'"):format(short_text(start)),
         hint = hint or START_HINT }
 end
 
---- Rejects the request if `zone`, given in the named event attribute, is not a known time zone.
+--- Rejects the request if `zone` is not a known time zone. `attribute` is the name of the event attribute that the
+--- error message blames.
 local function check_zone(attribute, zone)
-    local known, message, _, hint = zones().check(shown(zone))
+    local known, message, _, hint = zones().check(short_text(zone))
     if not known then
         deny { code = "BADARG", message = ("the attribute %s: %s"):format(attribute, message), hint = hint }
     end
@@ -58,20 +66,23 @@ local function check_numeric_start(start)
     end
 end
 
---- Validates the event attribute `start` when it is text, and normalizes `attributes` in place. A zone name in the text
---- is replaced by its UTC offset, which other programs and older nodes can read. That name also becomes the attribute
---- `zone` if the event has none.
-local function resolve_start(attributes)
+--- Validates the string `attributes.start`, and rejects the request if it is not a valid time.
+--- If the string ends in a time zone name, such as "Europe/Helsinki", the name is replaced by its UTC offset, because
+--- other programs and older nodes cannot read zone names. The name is also stored in `attributes.zone`, unless that is
+--- already set.
+local function normalize_start(attributes)
     local start, time_zone = attributes.start, zones()
-    local written = time_zone.resolve(start) -- The time as it is written, without the attribute `zone`.
+    -- Parse the string on its own first, ignoring `attributes.zone`.
+    local parsed = time_zone.resolve(start)
     local _, zone_name = time_zone.split(start)
     -- If the text ends in something like "Europe/Berlim", report the unknown zone instead of a general error.
-    if not written and zone_name and zone_name:find "/" then check_zone("start", zone_name) end
-    if not written then deny_start(start) end
-    ---@cast written -nil
-    attributes.zone = attributes.zone or written.zone
-    -- A zone matters only if the text names one, or has neither a zone nor an offset.
-    local zone = written.zone or written.is_local and attributes.zone
+    if not parsed and zone_name and zone_name:find "/" then check_zone("start", zone_name) end
+    if not parsed then deny_start(start) end
+    ---@cast parsed -nil
+    attributes.zone = attributes.zone or parsed.zone
+    -- Use the time zone that the string names. If the string has neither a zone name nor a UTC offset (`is_local`), use
+    -- `attributes.zone`. Without a time zone, there is nothing more to check.
+    local zone = parsed.zone or parsed.is_local and attributes.zone
     if not zone then return end
     check_zone("zone", zone)
     local time = assert(time_zone.resolve(start, zone))
@@ -79,20 +90,22 @@ local function resolve_start(attributes)
         deny { code = "BADARG", message = ("the attribute start, '%s', does not exist in %s"):format(start, zone),
             hint = "the clocks go forward at that time; choose a time before or after the change" }
     end
-    if written.zone then attributes.start = time_zone.format(zone, time.ms) end
+    if parsed.zone then attributes.start = time_zone.format(zone, time.ms) end
 end
 
---- Validates and normalizes the event attributes `start` and `zone`, because time-based rules need a readable start.
---- Values that equal the event's `stored` ones are accepted, so that an event with a bad value can still be edited.
+--- Validates and normalizes the event attributes `start` and `zone`, because time-based rules need a valid start.
+--- `stored` holds the event's current attributes. An unchanged value is accepted even if it is invalid, so that the
+--- event's other attributes can still be edited.
 ---@return boolean changed whether `attributes` was modified
 local function check_time(attributes, stored)
     local start, zone = attributes.start, attributes.zone
+    -- Compare the values as JSON, because they may be tables. The enclosing list lets nil be encoded too.
     local function is_new(name) return json.encode { attributes[name] } ~= json.encode { stored[name] } end
     if not is_new "start" and not is_new "zone" then return false end
     if zone ~= nil and is_new "zone" then check_zone("zone", zone) end
     if type(start) == "string" then
-        -- If only the zone has changed, resolve the stored start again, unless it is unreadable.
-        if is_new "start" or zones().resolve(start) then resolve_start(attributes) end
+        -- An unchanged `start` is checked against the new time zone too, but only if it can be parsed.
+        if is_new "start" or zones().resolve(start) then normalize_start(attributes) end
     elseif start ~= nil and is_new "start" then
         if type(start) == "number" then check_numeric_start(start) else deny_start(start) end
     end
@@ -109,17 +122,20 @@ local function attributes_of(text, event)
     return has_changed and json.encode(attributes) or text
 end
 
---- Returns the event's attributes as JSON, with the fields of `merge` replaced. A null value removes a field.
+--- Applies the JSON object `merge` to a copy of the event's attributes, and returns the result as JSON. Each field of
+--- `merge` replaces the attribute with that name, and a null value removes the attribute. Returns nil if `merge` is
+--- nil.
 local function merged(event, merge)
     if not merge then return nil end
     local attributes = event.attributes_text ~= "" and json.decode(event.attributes_text) or {}
-    local changes = json.decode(helpers.object_text(merge, "merge"))
-    -- `changes` lacks the fields that are null, but cjson keeps them. It is required late, as older versions lack it.
-    local given = require("engine.cjson").decode(merge)
-    if next(given) == nil then
+    local new_values = json.decode(helpers.object_text(merge, "merge"))
+    -- json.decode drops null fields, so decode again with cjson, which keeps them. cjson is loaded here instead of at
+    -- the top of the file, because older Usher versions lack that module.
+    local with_nulls = require("engine.cjson").decode(merge)
+    if next(with_nulls) == nil then
         deny { code = "BADARG", message = "--merge is empty", hint = "name the attributes to change" }
     end
-    for key in pairs(given) do attributes[key] = changes[key] end
+    for key in pairs(with_nulls) do attributes[key] = new_values[key] end
     check_time(attributes, event.attributes)
     return json.encode(attributes)
 end
@@ -129,7 +145,7 @@ end
 local function is_plan(text)
     return text:find("^%s*[%[{]") -- JSON
         or text:find("[\r\n]") -- several lines, such as CSV
-        or text:find("^%S*%s.*%w%s*%-%s*%a?%d") -- one line with a range, such as "A 1-20"
+        or text:find("^%S*%s.*%w%s*%-%s*%a?%d") -- a row name and a range of seat numbers, such as "A 1-20"
         or text:find("^data:") -- a file as a data URL
 end
 
@@ -148,7 +164,8 @@ local function chart_for(tx, req)
     end
     local parsed = plan.parse(req.chart, { hall = req.hall, sheet = req.sheet, columns = req.columns })
     local id, n = req.id, 1
-    while tx:chart(id) do -- The chart of a removed event with the same ID may still exist.
+    -- Name the chart after the event. A removed event may have left a chart with that ID, so add a number if needed.
+    while tx:chart(id) do
         n = n + 1
         id = ("%s-%d"):format(req.id, n)
     end
@@ -156,27 +173,28 @@ local function chart_for(tx, req)
     return id, parsed.notes
 end
 
---- Returns an event with its seat count, categories and areas.
-local function describe_event(tx, ev)
-    local areas, sum = json.list {}, { free = 0, held = 0, booked = 0 }
-    local attributes = ev.attributes_text ~= "" and ev.attributes_text or "{}"
-    for i, area in ipairs(ev:areas()) do
+--- Builds the response that describes an event, including its seat counts, categories and standing areas.
+local function describe_event(tx, event)
+    local areas, area_totals = json.list {}, { free = 0, held = 0, booked = 0 }
+    local attributes = event.attributes_text ~= "" and event.attributes_text or "{}"
+    for i, area in ipairs(event:areas()) do
         areas[i] = { area = area.label, category = area.category, capacity = area.capacity,
             held = area.held, booked = area.booked, free = area.free }
-        sum.free = sum.free + math.max(area.free, 0)
-        sum.held, sum.booked = sum.held + area.held, sum.booked + area.booked
+        area_totals.free = area_totals.free + math.max(area.free, 0)
+        area_totals.held, area_totals.booked = area_totals.held + area.held, area_totals.booked + area.booked
     end
     return {
-        event = ev.id, status = ev.status, attributes = tx:raw(attributes), counts = ev.counts,
-        chart = ev.chart, ruleset = helpers.or_null(tx, ev.ruleset),
-        currency = helpers.or_null(tx, ev.currency), seats = ev.seats_total,
-        categories = json.list(ev:categories()), areas = areas,
-        area_counts = #areas > 0 and sum or nil,
-        starts_at = ev.starts_at, time_zone = ev.time_zone, utc_offset_ms = ev.utc_offset_ms,
+        event = event.id, status = event.status, attributes = tx:raw(attributes), counts = event.counts,
+        chart = event.chart, ruleset = helpers.or_null(tx, event.ruleset),
+        currency = helpers.or_null(tx, event.currency), seats = event.seats_total,
+        categories = json.list(event:categories()), areas = areas,
+        area_counts = #areas > 0 and area_totals or nil,
+        starts_at = event.starts_at, time_zone = event.time_zone, utc_offset_ms = event.utc_offset_ms,
     }
 end
 
---- Implements `add-event`. The response includes any notes from reading a seating plan.
+--- Implements `add-event`, which creates an event and returns it. If the request contains a seating plan, any warnings
+--- from parsing the plan are returned in the field `notes`.
 local function add_event(tx, req)
     if tx:event(req.id) then
         deny { code = "CONFLICT", message = ("event '%s' already exists"):format(req.id),
@@ -186,13 +204,14 @@ local function add_event(tx, req)
     local attributes = attributes_of(req.attributes)
     if req.draft then
         need_level_3(tx, "--draft")
+        -- This attribute marks any event as a draft, even one that belongs to no production.
         attributes = helpers.merge_text(attributes, '{"production_draft":true}')
     end
     local event = tx:event_put {
         id = req.id, chart = chart, open = not req.draft, attributes = attributes,
         ruleset = req.rules, currency = req.currency,
     }
-    audit.record(tx, "date", "created", event.id)
+    audit.record(tx, "date", "created", event.id) -- The audit trail calls an event a "date".
     if not notes or #notes == 0 then return event end
     local response = describe_event(tx, event)
     response.notes = json.list(notes)
@@ -206,28 +225,31 @@ local function summary_of(changes)
         lost = json.list(changes.lost) }
 end
 
---- Gives an event another chart and keeps its orders on their seats. Returns the seat changes. Returns nil if the chart
---- stays the same, or if the cluster's feature level is too low for remapping seats. Except in a dry run, it rejects
---- the request if an occupied or blocked seat is missing from the new chart.
+--- Switches the event to the seating chart `req.chart`, and carries its orders over to the matching seats of that
+--- chart. Returns which seats were kept, moved, renamed or lost. A seat is lost if it is occupied or blocked and the
+--- new chart lacks it. Lost seats cause the request to be rejected, except in a dry run.
+--- Returns nil and changes nothing if the request has no new chart, or if some nodes are too old to carry orders over
+--- (feature level below 2).
 local function change_chart(tx, req)
     if not req.chart or req.chart == req.event.chart then return nil end
     local changes = tx:event_rechart(req.event, req.chart)
     if not changes or #changes.lost == 0 or tx.dry_run then return changes end
-    local seats, listed_max = {}, 5
+    local lost_labels, listed_max = {}, 5
     for i = 1, math.min(#changes.lost, listed_max) do
         local lost = changes.lost[i]
-        seats[i] = lost.order and ("%s (order %s)"):format(lost.seat, lost.order) or lost.seat .. " (blocked)"
+        lost_labels[i] = lost.order and ("%s (order %s)"):format(lost.seat, lost.order) or lost.seat .. " (blocked)"
     end
-    deny { code = "CONFLICT", message = ("the new chart has no seat for %s%s"):format(table.concat(seats, ", "),
-        #changes.lost > listed_max and (" and %d more"):format(#changes.lost - listed_max) or ""),
+    local and_more = #changes.lost > listed_max and (" and %d more"):format(#changes.lost - listed_max) or ""
+    deny { code = "CONFLICT",
+        message = ("the new chart has no seat for %s%s"):format(table.concat(lost_labels, ", "), and_more),
         hint = "move or unblock them first, or give their seats the same alias in both charts; --dry-run lists them" }
 end
 
 --- Returns an event's title, start, chart and ruleset. The audit trail records changes to these settings.
 local function audited_settings(event)
     local attributes = event.attributes
-    return { title = attributes.title and shown(attributes.title), start = attributes.start and shown(attributes.start),
-        chart = event.chart, rules = event.ruleset }
+    return { title = attributes.title and short_text(attributes.title),
+        start = attributes.start and short_text(attributes.start), chart = event.chart, rules = event.ruleset }
 end
 
 --- Adds an entry about a changed event to the audit trail. The entry lists the settings that differ from `before`.
@@ -236,7 +258,7 @@ local function record_change(tx, event, before)
     for _, name in ipairs { "title", "start", "chart", "rules" } do
         if after[name] ~= before[name] then details[name] = { from = before[name], to = after[name] } end
     end
-    audit.record(tx, "date", "changed", event.id, details)
+    audit.record(tx, "date", "changed", event.id, details) -- The audit trail calls an event a "date".
 end
 
 --- Implements `set-event`, which changes an event's attributes, rules or chart.
@@ -253,7 +275,7 @@ local function set_event(tx, req)
         deny { code = "CONFLICT", message = "a date of a production cannot have another ruleset" }
     end
     local previous_start = req.event.starts_at
-    -- If change_chart returns seat changes, it has already set the chart. Otherwise tx:event_set has to set it.
+    -- change_chart returns nil if it did not switch the event's chart. In that case, pass the chart to tx:event_set.
     local seat_changes = change_chart(tx, req)
     local chart_to_set = not seat_changes and req.chart or nil
     if req.attributes or req.merge or req.rules or chart_to_set then
@@ -261,6 +283,7 @@ local function set_event(tx, req)
         if production and attributes then helpers.productions.check_attributes(req.event, json.decode(attributes)) end
         tx:event_set(req.event, { attributes = attributes, ruleset = req.rules, chart = chart_to_set })
     end
+    -- A production is indexed by the end of its last event. Saving it updates the index if this event's time changed.
     if production then helpers.productions.save(tx, production) end
     record_change(tx, req.event, old_settings)
     if req.event.starts_at ~= previous_start then plugins.run_reschedule_hooks(tx, req.event, previous_start) end
@@ -277,7 +300,8 @@ local function open_event(tx, req)
         deny { code = "CONFLICT", message = ("event '%s' belongs to a draft"):format(event.id),
             hint = ("set-production %s --status published"):format(attributes.production) }
     end
-    -- Attributes can also withhold the event from online sale. Older nodes lack `productions` and ignore them.
+    -- These two attributes stop the online sale even of an open event, so they must be removed. Older Usher versions,
+    -- where `helpers.productions` is nil, give the attributes no meaning.
     local withheld = helpers.productions and (attributes.online_sale == "closed" or attributes.production_draft)
     if event.status ~= "open" or withheld then
         local text = withheld and merged(event, '{"online_sale":null,"production_draft":null}') or nil
@@ -293,7 +317,7 @@ local function close_event(tx, req)
     if req.online then need_level_3(tx, "--online") end
     if req.online and event.attributes.online_sale ~= "closed" then
         tx:event_set(event, { attributes = merged(event, '{"online_sale":"closed"}') })
-        audit.record(tx, "date", "closed", event.id, { online = true })
+        audit.record(tx, "date", "closed", event.id, { online = true }) -- The audit trail calls an event a "date".
     elseif not req.online and event.status == "open" then
         tx:event_set(event, { open = false })
         audit.record(tx, "date", "closed", event.id)
@@ -304,30 +328,32 @@ end
 --- Cancels all held and booked seats at an event, and returns the number of affected orders. An order that spans
 --- several events keeps its seats at the other events.
 local function cancel_orders(tx, event)
-    local ended, removal = 0, nil
+    local order_count, removal = 0, nil
     while true do
-        local orders = tx:orders { event = event, status = "live" }
+        local orders = tx:orders { event = event, status = "live" } -- One page of the held and booked orders.
         -- If all nodes support it, keep a record of the removal, so that `restore-event` can undo it.
         if #orders > 0 and not removal and helpers.productions and tx.feature_level >= 3 then
-            removal = require("engine.removed_events").begin(tx, event) -- Required late: older versions lack it.
+            -- Older Usher versions lack this module, so it is not loaded at the top of the file.
+            removal = require("engine.removed_events").begin(tx, event)
         end
         for _, order in ipairs(orders) do
-            local at_event = {}
+            local seats_at_event = {}
             for _, place in ipairs(order.seats) do
-                if place.event == event then at_event[#at_event + 1] = place end
+                if place.event == event then seats_at_event[#seats_at_event + 1] = place end
             end
             if removal then
-                removal.cancel(order, at_event)
+                removal.cancel(order, seats_at_event)
             else
-                -- Passing nil for the places cancels the whole order.
-                tx:finish(order, "cancelled", #at_event < #order.seats and at_event or nil)
+                -- If the order also has seats at other events, cancel only its seats at this event. Otherwise pass nil
+                -- as the last argument, which cancels the whole order.
+                tx:finish(order, "cancelled", #seats_at_event < #order.seats and seats_at_event or nil)
             end
-            ended = ended + 1
+            order_count = order_count + 1
         end
         if #orders == 0 then break end
     end
     if removal then removal.finish() end
-    return ended
+    return order_count
 end
 
 --- Removes an event. If its waiting list or queue is too long to delete in one transaction, the event is only closed,
@@ -337,11 +363,12 @@ local function remove_event(tx, req)
     if req.cancel_orders then
         cancelled = cancel_orders(tx, req.event)
     else
-        local live = #tx:orders { event = req.event, status = "live" }
-        if live > 0 then
-            local at_least = live == helpers.LIST_MAX and "at least " or ""
+        local active = #tx:orders { event = req.event, status = "live" } -- Held or booked orders, up to LIST_MAX.
+        if active > 0 then
+            local at_least = active == helpers.LIST_MAX and "at least " or ""
             deny { code = "CONFLICT",
-                message = ("event '%s' has %s%d active order%s"):format(id, at_least, live, live == 1 and "" or "s"),
+                message = ("event '%s' has %s%d active order%s"):format(id, at_least, active,
+                    active == 1 and "" or "s"),
                 hint = "use --cancel-orders to cancel them, or close-event to only stop the sale" }
         end
     end
@@ -371,9 +398,10 @@ end
 local function event(tx, req)
     local out, room = describe_event(tx, req.event), tx:settings(req.event).waiting_room
     if room then
-        local is_known, opens = pcall(room.opens, req.event)
-        -- If `room.opens` returns nil, the event has no waiting room. If it fails, the room rejects every buyer.
-        out.waiting_room = (not is_known or opens ~= nil) or nil
+        local succeeded, opens_at = pcall(room.opens, req.event)
+        -- `room.opens` is the policy's function that returns when the sale opens, or nil if the event has no waiting
+        -- room. If the function raises an error, the waiting room rejects every buyer, so report that there is one.
+        out.waiting_room = (not succeeded or opens_at ~= nil) or nil
     end
     return out
 end
@@ -382,8 +410,8 @@ local EVENT = { "event", "event", help = "the event's ID" }
 local ATTRIBUTES = { "attributes", "json",
     help = "a JSON object that describes the event, such as its title and start" }
 
---- Returns the labels of one customer's seats at the event as JSON, or nil without --customer. Only operators may see
---- which seats a customer has.
+--- Returns a JSON list of the labels of the seats that `req.customer` holds or has booked at the event. Returns nil if
+--- the request names no customer. Rejects a request that names one unless the user is an operator or an admin.
 local function own_seats(tx, req)
     if not req.customer then return nil end
     if tx.user.access ~= "operator" and tx.user.access ~= "admin" then

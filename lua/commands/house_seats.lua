@@ -1,8 +1,8 @@
 --- The commands keep-house-seats, release-house-seats and house-seats. House seats are withheld from sale until a set
 --- time before each performance.
 
--- Returns the module engine.house_seats. It is required late, so that a copy of this file still loads on older Usher
--- versions, which lack the module.
+--- Returns the module engine.house_seats, which older Usher versions lack. Users can copy this file into a policy that
+--- runs on such a version, so the module is loaded on first use instead of at the top of the file.
 local function house_seats() return require "engine.house_seats" end
 
 local LEVEL_WITH_HOUSE_SEATS = 3
@@ -56,12 +56,14 @@ local function keep(tx, req)
 end
 
 --- Implements `release-house-seats`, which puts house seats on sale earlier than scheduled. House seats are seats that
---- `keep-house-seats` has blocked until shortly before the start.
+--- `keep-house-seats` has blocked until shortly before the start. If the request names no seats, all house seats are
+--- released.
 local function release(tx, req)
     local labels, chosen, response = labels_of(req), {}, { dates = 0, count = 0, skipped = json.list() }
     for _, label in ipairs(labels) do chosen[label] = true end
     local events, production = target_events(tx, req)
-    -- Also remove the seats from the production's own list, so that dates that are added later do not keep them.
+    -- Remove the seats from the production's list of house seats too, so that they are not blocked at performances that
+    -- are added later. Passing nil as the release time removes them.
     if production then house_seats().set_for_production(tx, production.id, labels, nil) end
     for _, event in ipairs(events) do
         local count = house_seats().release(tx, event, function(label) return #req.seats == 0 or chosen[label] end)

@@ -13,7 +13,8 @@ local function limit_of(req)
     return req.limit or helpers.LIST_MAX
 end
 
---- Returns the command line that lists the next page, which starts after the order `last`.
+--- Returns the command line that lists the next page of orders, which starts after the order with the ID `last`.
+--- `req.mine` is true if the current command is `my-orders` instead of `orders`.
 local function next_command(req, last)
     local words = { req.mine and "my-orders " .. req.customer or "orders" }
     local function add(name, value)
@@ -58,7 +59,8 @@ local function rules_of(tx, event)
     return out
 end
 
--- Returns the policy version that was active at `time`, or nil if it is no longer stored.
+--- Returns the policy version that was active at `time`. Returns 0 if no policy had been deployed by then, and nil if
+--- the version is no longer stored.
 local function version_at(tx, time)
     for version = tx.policy.version, 1, -1 do
         local record = tx:policy_record(version)
@@ -69,8 +71,8 @@ local function version_at(tx, time)
 end
 
 --- Implements `explain`. It reports the policy version that approved the order's seats, the version that was active at
---- the order's last change, and the rules that apply now. The two versions can differ because some changes, such as a
---- confirmation, keep the seats.
+--- the order's last change, and the rules that apply now. The two versions can differ, because a change such as a
+--- confirmation does not choose new seats and so needs no new approval.
 local function explain(tx, req)
     local order = req.order
     local version = order.policy
@@ -85,7 +87,7 @@ local function explain(tx, req)
     end
     return {
         order = order.id, status = order.status, price = order.price, currency = order.currency,
-        judged = not order.unjudged,
+        judged = not order.unjudged, -- False if the order bypassed the rules.
         policy = { version = version, time = record and record.time, author = record and record.author,
             sha256 = record and record.sha256 },
         first_held_at = order.first_held_at, changed_at = order.changed_at,
@@ -99,11 +101,13 @@ local DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 --- Implements `forget`, which replaces a customer's ID with a random one and removes the customer from waiting lists
 --- and queues.
 local function forget(tx, req)
+    -- A running node redirects `forget --email` to the command `forget-email`, so this function never handles --email.
     if not req.customer or req.email then
         deny { code = "BADARG", hint = "forget CUSTOMER, or forget --email ADDRESS",
             message = req.email and "--email needs a running node" or "forget needs customer or --email" }
     end
-    -- This duplicates erasures.anonymous_id, because a policy's copy of this file may run on a version that lacks it.
+    -- Generate a random ID of 20 characters. This duplicates erasures.anonymous_id, because users can copy this file
+    -- into a policy that runs on an older Usher version without that function.
     local name = {}
     for i = 1, 20 do
         local at = tx:random(1, #DIGITS)
@@ -111,6 +115,7 @@ local function forget(tx, req)
     end
     local replacement = "forgotten-" .. table.concat(name)
     local was_waiting, was_queued = waiting_list.forget(tx, req.customer), queue.forget(tx, req.customer)
+    -- Call the policy's hook `forget`, which anonymizes the customer in the policy's own data.
     local had_policy_data = tx:forget_kept(req.customer, replacement)
     if #tx:orders { customer = req.customer, limit = 1 } > 0 then
         tx:forget(req.customer, replacement)

@@ -1,5 +1,5 @@
---- The commands that implement ctx:get, ctx:set and ctx:keys. They let a plugin access its own keys from code that runs
---- outside a transaction.
+--- The commands that implement ctx:get, ctx:set and ctx:keys. Plugin code that runs outside a transaction uses them to
+--- access the plugin's part of the key-value store.
 local KEY_BYTES_MAX, KEYS_MAX = 400, 1000
 
 --- Returns the prefix of a plugin's keys. Rejects the request unless the user is an admin or that plugin itself.
@@ -8,6 +8,7 @@ local function prefix_of(tx, plugin)
         deny { code = "NOPERM", message = "a plugin can reach only its own keys" }
     end
     if plugin:find "/" then deny { code = "BADARG", message = "a plugin's name cannot contain a slash" } end
+    -- Usher's internal keys start with the byte \1.
     return "\1plugin-data/" .. plugin .. "/"
 end
 
@@ -24,9 +25,11 @@ local function get(tx, req)
     return { key = req.key, value = tx:get(prefix_of(tx, req.plugin) .. checked_key(req.key, 1)) }
 end
 
---- Stores or deletes one of a plugin's own keys. Only an installed plugin can store a value.
+--- Stores a value under one of a plugin's own keys, or deletes the key if the request has no value. Only an installed
+--- plugin can store a value.
 local function set(tx, req)
     local key, value = prefix_of(tx, req.plugin) .. checked_key(req.key, 1), req.value and json.decode(req.value)
+    -- This internal key exists while the plugin is installed.
     local plugin_record_key = "\1plugin/" .. req.plugin
     if value ~= nil and tx:get(plugin_record_key) == nil then
         deny { code = "NOTFOUND", message = ("the plugin '%s' is not installed"):format(req.plugin) }

@@ -4,12 +4,14 @@ local audit = require "engine.audit"
 
 local VERSIONS_STORED = 16
 
---- Returns a table from file names to text. `source` is that table as JSON, or the text of a single policy.lua.
+--- Returns a policy's source files as a table that maps each file name to its text. `source` is either that table as a
+--- JSON object, or the Lua code of a single policy.lua. Rejects the request if the JSON object is invalid.
 local function files_of(source)
     if not source:find("^%s*{") then return { ["policy.lua"] = source } end
     local files, message = json.decode(source)
     if type(files) ~= "table" then deny { code = "BADARG", message = "source: " .. tostring(message) } end
     for name, text in pairs(files) do
+        -- A valid name is a relative path of letters, digits, "_", "-" and "/", followed by ".lua".
         if type(name) ~= "string" or type(text) ~= "string" or not name:find("^[%w_%-][%w_%-/]*%.lua$") then
             deny { code = "BADARG",
                 message = ("source: '%s' is not a valid name for a Lua file in a bundle"):format(tostring(name)),
@@ -40,6 +42,7 @@ local function expect(tx, req)
     return version
 end
 
+--- Returns whether two tables that map file names to text have the same contents.
 local function same_files(a, b)
     for name, text in pairs(a) do
         if b[name] ~= text then return false end
@@ -58,13 +61,16 @@ local function version_response(tx, version, extra)
     return out
 end
 
---- Deploys `files` as a new policy version, unless they equal the active version.
-local function put(tx, req, files, extra)
+--- Deploys `files` as a new policy version, and returns the response. If the files equal those of the active version,
+--- nothing is deployed and the response has `already = true`. `extra` optionally holds more fields for the response.
+--- For a rollback, `extra.restored` is the version that the files come from.
+local function deploy_files(tx, req, files, extra)
     local before = expect(tx, req)
     if before > 0 and same_files(files, tx:policy_files(before)) then
         return version_response(tx, before, { already = true })
     end
     extra = extra or {}
+    -- The callback receives the new policy after it has been loaded and before it is stored.
     local version = tx:policy_put(files, req.author, extra.restored, function(candidate)
         extra.warnings = require("engine.price_warnings").of_policy(tx, candidate)
     end)
@@ -74,25 +80,25 @@ local function put(tx, req, files, extra)
     return version_response(tx, version, extra)
 end
 
-local function deploy(tx, req) return put(tx, req, files_of(req.source)) end
+local function deploy(tx, req) return deploy_files(tx, req, files_of(req.source)) end
 
---- If the policy version `version` was created by a rollback, returns the version that it restored. Otherwise returns
---- nil. Older releases did not record rollbacks, so for a policy version that an older release stored, the function
---- returns the newest earlier version with the same files.
+--- Returns the policy version that was restored by the rollback that created `version`. Returns nil if `version` was
+--- not created by a rollback, or is no longer stored.
 local function source_of(tx, version)
     local record = version > 0 and tx:policy_record(version)
     if not record then return nil end
-    -- `restored` is negative for an ordinary deployment.
+    -- `record.restored` is the version that a rollback restored, or a negative number if this was not a rollback.
     if record.restored then return record.restored >= 0 and record.restored or nil end
+    -- Older Usher releases did not store `restored`. Assume a rollback if an earlier version has the same files.
     for v = version - 1, math.max(1, version - VERSIONS_STORED + 1), -1 do
         local old = tx:policy_record(v)
         if old and old.sha256 == record.sha256 then return v end
     end
 end
 
---- Returns the policy version that `policy rollback` restores by default, or nil if there is none. If `version` was
---- itself a rollback, the result is the version before the one that it restored. Repeated rollbacks therefore go
---- further and further back. Version 0 is the default policy.
+--- Returns the policy version that `policy rollback` restores by default when `version` is active, or nil if there is
+--- none. This is normally `version - 1`, where 0 is the default policy. If `version` was created by a rollback to
+--- version N, the result is the same as for N, so that repeated rollbacks go further and further back.
 local function previous(tx, version)
     local source = version
     while source do -- Follow the chain of rollbacks back to an ordinary deployment.
@@ -104,14 +110,14 @@ end
 
 -- Returns the policy version that a rollback request would restore, or nil if there is none. `version` is the newest
 -- version at the time of the request.
-local function restored(tx, req, version)
+local function rollback_target(tx, req, version)
     if req.version then return req.version end
     if version > 0 and tx:policy_record(version) then return previous(tx, version) end
     return nil
 end
 
 --- Returns the files of a policy version, or nil if it is not stored. Version 0 is the default policy.
-local function content(tx, version)
+local function stored_files_of(tx, version)
     if version == 0 then return { ["policy.lua"] = tx:policy_default()["policy.lua"] } end
     return tx:policy_record(version) and tx:policy_files(version) or nil
 end
@@ -122,36 +128,38 @@ local function rollback(tx, req)
     if version == 0 then
         deny { code = "NOTFOUND", message = "no policy has been deployed, so the default policy is active" }
     end
-    local to = restored(tx, req, version)
+    local to = rollback_target(tx, req, version)
     if not to then
         deny { code = "NOTFOUND", message = ("there is no version before version %d"):format(version),
             hint = "`policy list` shows the stored versions" }
     end
-    local files = content(tx, to)
+    local files = stored_files_of(tx, to)
     if not files then
         deny { code = "NOTFOUND", message = ("version %d is not stored"):format(to),
             hint = "`policy list` shows the stored versions" }
     end
-    return put(tx, req, files, { restored = to })
+    return deploy_files(tx, req, files, { restored = to })
 end
 
 -- ---- Repeated requests ------------------------------------------------------------
 -- Other policies may have been deployed since the first request. The response describes the newest version that has
 -- these files, or the one after --expect. It names no version if none of them is still stored.
 
---- Returns the newest stored policy version that has exactly these files, or nil. With --expect N, it considers only
---- the versions N and N + 1.
+--- Returns the newest stored policy version that has exactly these files, or nil. A request with --expect N can only
+--- have created version N + 1 or left version N active, so only these two are searched in that case.
 local function version_with(tx, req, files)
     local last = newest(tx)
-    local from, to = last, math.max(1, last - VERSIONS_STORED + 1)
-    if req.expect then from, to = math.min(req.expect + 1, last), math.max(req.expect, to) end
-    for version = from, to, -1 do
-        local stored_files = content(tx, version)
+    local highest, lowest = last, math.max(1, last - VERSIONS_STORED + 1)
+    if req.expect then highest, lowest = math.min(req.expect + 1, last), math.max(req.expect, lowest) end
+    for version = highest, lowest, -1 do
+        local stored_files = stored_files_of(tx, version)
         if stored_files and same_files(files, stored_files) then return version end
     end
 end
 
---- Returns the response to a retried deployment, by finding the policy version that the original request created.
+--- Returns the response to a retried deployment of `files`. The response describes the policy version that has these
+--- files, and includes the fields of `extra`. If `files` is nil or no stored version matches, the response is only `{
+--- already = true }`.
 local function repeated_response(tx, req, files, extra)
     local version = files and version_with(tx, req, files)
     if not version then return { already = true } end
@@ -162,51 +170,57 @@ local function deploy_again(tx, req) return repeated_response(tx, req, files_of(
 
 --- Returns the response to a retried rollback, without deploying anything.
 local function rollback_again(tx, req)
-    -- If the request names no version, --expect shows which version was the newest at the time of the rollback.
-    local target = req.version or req.expect and restored(tx, req, req.expect)
-    return repeated_response(tx, req, target and content(tx, target), { restored = target })
+    -- Work out which version the original request restored. If the request names none, the target depends on the
+    -- version that was active at that time, which is known only if the request has --expect.
+    local target = req.version or req.expect and rollback_target(tx, req, req.expect)
+    return repeated_response(tx, req, target and stored_files_of(tx, target), { restored = target })
 end
 
--- Builds the response that describes a policy version. It includes the policy's name and, for a rollback, the version
--- that was restored.
+--- Builds the response that describes a policy version. It adds the policy's name to the table `extra`, and for a
+--- rollback also the version that was restored. All fields of `extra` are included in the response.
 local function version_details(tx, version, extra)
     local record = tx:policy_record(version)
     extra.name = record.name
-    -- `record.restored` is negative for an ordinary deployment.
+    -- `record.restored` is the version that a rollback restored, or a negative number if this was not a rollback.
     extra.restored = record.restored and record.restored >= 0 and record.restored or nil
     return version_response(tx, version, extra)
 end
 
--- Releases before 0.3.0 reject some keys of a command definition. default_files removes those keys from its copies with
--- these patterns. Guests can still call a copied command that has no `guest` key.
+-- Patterns that match the keys of a command definition that Usher releases before 0.3.0 reject. default_files deletes
+-- these keys from the source code that it returns for users to copy. Deleting the key `guest` is safe, because guests
+-- of the shop can still call the copied command.
 local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{},", "\n +guest = %b{},",
     '%s+staff_role = "%a+",' }
 
--- Modules that releases before 0.3.0 lack and do not need. When a copy of a command file runs on such a release, it
--- uses a stub instead, whose functions return their arguments unchanged.
+-- Usher releases before 0.3.0 lack these modules and work without them. default_files replaces each `require` of such a
+-- module with OPTIONAL_REQUIRE. If the module is missing, that code falls back to a stub whose functions return their
+-- arguments unchanged.
 local OPTIONAL_MODULES = { audit = true, erasures = true, overrides = true, plugin_runner = true, staff = true }
 local OPTIONAL_REQUIRE = 'pcall(require, "engine.%s") and require "engine.%s"\n'
     .. "    or setmetatable({}, { __index = function() return function(...) return ... end end }) -- For older nodes."
 
--- Returns the default policy and the built-in commands as files that a policy can copy. A copy must also load on a node
--- that has not been upgraded yet, so its `require` calls use the module names that every release knows. A file that was
--- renamed is included under both names.
+--- Returns the source code of the default policy and the built-in commands, as a table that maps file names to text.
+--- Users copy these files into their own policies, which may run on nodes that have not been upgraded yet. The code is
+--- therefore rewritten so that older Usher releases can load it.
 local function default_files(tx)
-    local former, files = {}, {}
-    for old, new in pairs(require "engine.former_names") do former[new] = old end
+    local former_name_of, files = {}, {}
+    for old, new in pairs(require "engine.former_names") do former_name_of[new] = old end
     local sources = tx:policy_default()
-    for name, text in pairs(sources) do -- Omit files whose commands are all too new for version 0.2.0 to load.
+    -- Omit a file if it defines commands and none of them existed in Usher 0.1 or 0.2.
+    for name, text in pairs(sources) do
         if text:find 'since = "' and not text:find 'since = "0%.[12]%.' then sources[name] = nil end
     end
     for name, text in pairs(sources) do
+        -- Give optional modules a fallback, and load renamed modules by their old names, which every release knows.
         text = text:gsub('require "engine%.([%w_]+)"', function(module)
             if OPTIONAL_MODULES[module] then return OPTIONAL_REQUIRE:format(module, module) end
-            local old = former["engine/" .. module]
+            local old = former_name_of["engine/" .. module]
             return old and ('require "%s"'):format(old:gsub("/", "."))
         end)
         for _, pattern in ipairs(REFERENCE_KEYS) do text = text:gsub(pattern, "") end
         files[name] = text
-        local old = former["commands/" .. name:gsub("%.lua$", "")]
+        -- If the file was renamed, include it under its old name too, without the directory.
+        local old = former_name_of["commands/" .. name:gsub("%.lua$", "")]
         if old then files[old:match "[^/]*$" .. ".lua"] = text end
     end
     return files
@@ -215,12 +229,14 @@ end
 --- Returns the files that a request selects: the one that --only names, or else all.
 local function selected_files(req, files)
     if req.only and not files[req.only] then
-        deny { code = "NOTFOUND", message = ("version %d has no file '%s'"):format(req.version, req.only:sub(1, 200)) }
+        local shortened_name = req.only:sub(1, 200)
+        deny { code = "NOTFOUND", message = ("version %d has no file '%s'"):format(req.version, shortened_name) }
     end
     return req.only and { [req.only] = files[req.only] } or files
 end
 
---- Implements `policies`, which returns one version with its files, or lists the stored versions.
+--- Implements `policies`. If the request names a policy version, it returns that version with its files. Version 0 is
+--- the built-in default policy. Otherwise it lists the stored versions, newest first.
 local function policies(tx, req)
     local last = newest(tx)
     if req.version == 0 then

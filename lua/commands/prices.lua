@@ -1,7 +1,7 @@
 --- The command `prices`, which returns what the tickets of an event cost.
 
--- Older Usher versions lack engine.event_prices. If a policy's copy of this file runs on such a version, the copy
--- defines no command, and that version's built-in `prices` is used.
+-- Users can copy this file into a policy that runs on an older Usher version, which lacks engine.event_prices. In that
+-- case the copy defines no command, and the built-in `prices` of the older version is used.
 local is_supported, event_prices = pcall(require, "engine.event_prices")
 if not is_supported then return {} end
 

@@ -1,4 +1,4 @@
---- The commands that add, change and remove productions and add their dates.
+--- The commands that add, change and remove productions, and add performances ("dates") to them.
 local audit = require "engine.audit"
 local code_data = require "engine.code_data"
 local date_patterns = require "engine.date_patterns"
@@ -12,16 +12,19 @@ local time_zone = require "engine.time_zone"
 local waiting_list = require "engine.waiting_list"
 
 local ID_BYTES_MAX, TITLE_CHARACTERS_MAX, TEXT_CHARACTERS_MAX, CODE_BYTES_MAX = 60, 200, 4000, 40
+local PRICE_LIST_ID_BYTES_MAX = 128
+local ZONE_BYTES_MAX = 100 -- A longer time zone name is truncated before it is looked up.
+local LEVEL_WITH_PRODUCTIONS = 3
 local MINUTES_MAX = 30 * 24 * 60
 
 local function reject(code, message, hint) deny { code = code, message = message, hint = hint } end
 
 -- ---- Reading the options ----------------------------------------------------------
 
---- Returns the value of a text option without surrounding spaces. Rejects the request if the text is too long or
---- matches the pattern `forbidden`.
+--- Returns the value of a text option without surrounding spaces. Rejects the request if the text is not valid UTF-8,
+--- is too long, or matches the pattern `forbidden`.
 local function checked_text(option, text, characters_max, forbidden)
-    if (utf8.len(text) or math.huge) > characters_max or text:find(forbidden) then
+    if (utf8.len(text) or math.huge) > characters_max or text:find(forbidden) then -- utf8.len fails on invalid UTF-8.
         reject("BADARG", ("--%s must be text of up to %d characters, without control characters"):format(option,
             characters_max))
     end
@@ -54,16 +57,17 @@ local function read_details(req, production)
     if not production.currency:find "^[A-Z][A-Z][A-Z]$" then
         reject("BADARG", "--currency must be an ISO 4217 code, such as EUR")
     end
-    if #production.price_list == 0 or #production.price_list > 128 then
+    if #production.price_list == 0 or #production.price_list > PRICE_LIST_ID_BYTES_MAX then
         reject("BADARG", "--price-list must be the ID of a price list")
     end
-    local known, message, _, hint = time_zone.check(production.zone:sub(1, 100))
+    local known, message, _, hint = time_zone.check(production.zone:sub(1, ZONE_BYTES_MAX))
     if not known then reject("BADARG", "--zone: " .. message, hint) end
 end
 
 --- Validates the options that schedule the online sale, and sets them in `production`. An empty value removes a
 --- setting.
 local function read_sale_dates(req, production)
+    -- --on-sale sets `production.on_sale_at`, and --presale sets `production.presale_at`.
     for option, text in pairs { on_sale = req.on_sale, presale = req.presale } do
         local flag = "--" .. option:gsub("_", "-")
         production[option .. "_at"] = text ~= "" and date_patterns.time(flag, text, production.zone) or nil
@@ -74,9 +78,11 @@ local function read_sale_dates(req, production)
         production.presale_code = code ~= "" and code or nil
     end
     if req.online_until then production.online_until = checked_minutes("online-until", req.online_until) end
-    if (production.presale_at == nil) ~= (production.presale_code == nil) then
+    local has_presale_time, has_presale_code = production.presale_at ~= nil, production.presale_code ~= nil
+    if has_presale_time ~= has_presale_code then
         reject("BADARG", "a presale needs both --presale and --presale-code")
     elseif production.presale_at and production.presale_at >= (production.on_sale_at or math.mininteger) then
+        -- Without `on_sale_at`, the general sale starts immediately, so no presale can come before it.
         reject("BADARG", "a presale must start before the general sale", "give a later --on-sale")
     end
 end
@@ -90,7 +96,7 @@ local function read_options(tx, req, production)
         local forbidden = "[\0-\8\11\12\14-\31]" -- Control characters other than tabs and line breaks.
         productions.set_text(tx, production.id, checked_text("text", req.text, TEXT_CHARACTERS_MAX, forbidden))
     end
-    if req.picture then
+    if req.picture then -- An empty value removes the picture.
         if production.picture then pictures.delete(tx, production.picture) end
         production.picture = req.picture ~= "" and pictures.store(tx, production.id, req.picture) or nil
     end
@@ -111,14 +117,14 @@ end
 local function add_production(tx, req)
     if #req.id > ID_BYTES_MAX or not req.id:find "^[A-Za-z0-9][A-Za-z0-9_-]*$" then
         reject("BADARG", ("a production's ID has up to %d ASCII letters, digits, - and _"):format(ID_BYTES_MAX))
-    elseif tx.feature_level < 3 then
+    elseif tx.feature_level < LEVEL_WITH_PRODUCTIONS then
         reject("CONFLICT", "productions cannot be used while a node runs an older version", "upgrade all nodes")
     elseif productions.get(tx, req.id) then
         reject("CONFLICT", ("production '%s' already exists"):format(req.id), "change it with set-production")
     end
     local source = req.from and programme.need(tx, req.from)
     local production = new_draft(req.id, source)
-    local list = price_lists.get(tx, (req.price_list or production.price_list):sub(1, 128))
+    local list = price_lists.get(tx, (req.price_list or production.price_list):sub(1, PRICE_LIST_ID_BYTES_MAX))
     production.currency = list and list.currency or production.currency
     if source then
         req.text = req.text or productions.text(tx, source.id)
@@ -139,7 +145,9 @@ local function need_no_orders(tx, events, hint)
     end
 end
 
---- Rejects a change that would affect sold tickets, or would put a production on sale without prices.
+--- Rejects an invalid change from the production `before` to `production`. A published production cannot change its
+--- chart, currency or time zone. It can return to a draft only if none of its `events` has orders. It also needs a
+--- usable price list.
 local function check_change(tx, before, production, events)
     for _, name in ipairs { "chart", "currency", "zone" } do
         if production[name] ~= before[name] and before.status ~= "draft" and production.status ~= "draft" then
@@ -151,7 +159,7 @@ local function check_change(tx, before, production, events)
         need_no_orders(tx, events, "stop the sale with close-event, or call it off with cancel-production")
     elseif production.status ~= "draft"
         and (before.status == "draft" or production.price_list ~= before.price_list) then
-        -- The production is being published, or is already on sale and gets another price list.
+        -- Check the price list, because the production is being published or is switching to another price list.
         local problem = price_lists.problem(tx, production.price_list, production.chart, production.currency)
         if problem then reject("CONFLICT", problem, "set the prices with set-price-list") end
     end
@@ -175,10 +183,11 @@ local function update_date(tx, event, before, production)
         if production[name] ~= before[name] then attributes[name] = production[name] end
     end
     if production.zone ~= before.zone then
-        -- The local start time, such as "2026-05-01T19:30:00", without its offset.
-        local wall = time_zone.format(event.time_zone or before.zone, event.starts_at):sub(1, 19)
+        -- Keep the date and time, such as "2026-05-01T19:30:00" (19 bytes), and cut off the UTC offset.
+        local local_start = time_zone.format(event.time_zone or before.zone, event.starts_at):sub(1, 19)
         attributes.zone = production.zone
-        attributes.start = time_zone.format(production.zone, date_patterns.time("--zone", wall, production.zone))
+        local start_ms = date_patterns.time("--zone", local_start, production.zone)
+        attributes.start = time_zone.format(production.zone, start_ms)
     end
     if production.status ~= before.status then
         attributes.production_draft = production.status == "draft" or nil
@@ -233,7 +242,7 @@ local function remove_production(tx, req)
         tx:event_remove(event)
     end
     if production.picture then pictures.delete(tx, production.picture) end
-    house_seats.set_for_production(tx, production.id, {}) -- An empty list removes all of its house seats.
+    house_seats.set_for_production(tx, production.id, {}) -- An empty list removes all the house seats.
     productions.delete(tx, production)
     audit.record(tx, "production", "removed", production.id, { title = production.title })
     return { production = production.id, removed = true }
@@ -241,8 +250,8 @@ end
 
 -- ---- Dates ------------------------------------------------------------------------
 
---- Creates the event for a new performance of a production, with the next unused ID. It increases `dates_added`, so the
---- caller must save the production.
+--- Creates the event for a new performance of a production. The event's ID is "PRODUCTION-N", where N comes from the
+--- counter `production.dates_added`. This function increments the counter, so the caller must save the production.
 local function create_date(tx, production, start)
     local id
     repeat
@@ -250,7 +259,7 @@ local function create_date(tx, production, start)
         id = ("%s-%d"):format(production.id, production.dates_added)
     until not tx:event(id)
     local is_draft = production.status == "draft"
-    productions.link(tx, production, id, true)
+    productions.link(tx, production, id, true) -- true adds the event to the production.
     return tx:event_put { id = id, chart = production.chart, open = not is_draft, currency = production.currency,
         ruleset = price_lists.RULESET,
         attributes = json.encode { production = production.id, title = production.title, zone = production.zone,
@@ -265,14 +274,16 @@ local function added_dates(tx, id, events)
     return { production = id, dates = dates }
 end
 
---- Implements `add-dates`, which creates all of the given dates or none.
+--- Implements `add-dates`, which adds a performance to a production for each start time in the request. If any start
+--- time is rejected, no performance is added.
 local function add_dates(tx, req)
     local production, existing = programme.need(tx, req.id), productions.events(tx, req.id)
     local taken, events = {}, {}
     for _, event in ipairs(existing) do
         if event.attributes.cancelled ~= true then taken[event.starts_at or 0] = true end
     end
-    for i, start in ipairs(date_patterns.starts(req, production.zone, productions.DATES_MAX - #existing)) do
+    local new_dates_max = productions.DATES_MAX - #existing
+    for i, start in ipairs(date_patterns.starts(req, production.zone, new_dates_max)) do
         local shown = time_zone.format(production.zone, start):sub(1, 16):gsub("T", " ") -- "2026-05-01 19:30"
         if start <= tx.now then reject("BADARG", ("%s is in the past"):format(shown)) end
         if taken[start] then reject("CONFLICT", ("the production would have %s twice"):format(shown)) end
@@ -302,8 +313,8 @@ local function describe_again(tx, req) return programme.describe(tx, programme.n
 
 local ID = { "id", "string", help = "the production's ID" }
 
---- Returns the option definitions that `add-production` and `set-production` share, followed by the definition `last`.
-local function options_and(last)
+--- Returns the option definitions that `add-production` and `set-production` share, with `extra_option` appended.
+local function options_and(extra_option)
     return {
         { "title", "string", help = "the title, up to 200 characters" },
         { "text", "string", help = "the description, as plain text of up to 4,000 characters" },
@@ -319,7 +330,7 @@ local function options_and(last)
         { "presale-code", "string", meta = "CODE", help = "the code for the presale; case does not matter" },
         { "online-until", "int", meta = "MINUTES",
             help = "how long before a date its online sale ends; defaults to 0" },
-        last,
+        extra_option,
     }
 end
 

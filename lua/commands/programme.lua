@@ -7,10 +7,12 @@ local programme = require "engine.programme"
 local sale_dates = require "engine.sale_dates"
 local staff = require "engine.staff"
 
-local DAY_MS = 86400000 -- No time zone is further than this from UTC.
+local DAY_MS, DAY_SECONDS = 86400000, 86400
 local LIMIT_MAX, MONTHS_MAX, EVENTS_PER_READ = 200, 60, 25
-local USED_MAX = 50 -- A page ends early once this percentage of the transaction's budget is used.
+-- A list command returns a shorter page once it has used this percentage of its instruction or time limit.
+local USED_MAX = 50
 
+--- Rejects the request if the page size in --limit is out of range.
 local function check_limit(req)
     if req.limit < 1 or req.limit > LIMIT_MAX then
         deny { code = "BADARG", message = ("--limit must be from 1 to %d"):format(LIMIT_MAX) }
@@ -28,10 +30,11 @@ local function selected_days(req)
     if req.day and req.month then deny { code = "BADARG", message = "--day and --month cannot be combined" } end
     if req.day then return date_patterns.day("--day", req.day), date_patterns.day("--day", req.day) end
     if not req.month then return nil end
-    local seconds = #req.month == 7 and calendar.parse(req.month .. "-01")
+    local seconds = #req.month == #"YYYY-MM" and calendar.parse(req.month .. "-01")
     if not seconds then deny { code = "BADARG", message = "--month: expected a month such as 2027-03" } end
-    local year, month = calendar.date(seconds // 86400)
-    return seconds // 86400, calendar.days(year, month + 1, 0) -- Day 0 of the next month is this month's last day.
+    local first_day = seconds // DAY_SECONDS
+    local year, month = calendar.date(first_day)
+    return first_day, calendar.days(year, month + 1, 0) -- Day 0 of the next month is this month's last day.
 end
 
 --- Returns whether the `programme` command lists an event. A closed event is listed only if it belongs to a production
@@ -45,7 +48,7 @@ local function each_event(tx, filter)
     local page, at = {}, 0
     filter.limit = EVENTS_PER_READ
     return function()
-        if at == #page then
+        if at == #page then -- Read the next page, which starts after the last event returned.
             filter.after = page[at] or filter.after
             page, at = tx:events_by_start(filter), 0
         end
@@ -64,25 +67,28 @@ local function each_date(events, filter)
     return function()
         repeat
             at = at + 1
-        -- Stop at the end of the list, at any event if there is no time filter, or at an event that ends late enough.
-        until not (events[at] and filter.ends_after) or (productions.ends_at(events[at]) or 0) > filter.ends_after
+            local event = events[at]
+            local has_ended = event and filter.ends_after and (productions.ends_at(event) or 0) <= filter.ends_after
+        until not has_ended
         return events[at]
     end
 end
 
---- Returns the months that have events in the programme, as text such as "2027-03". `iterate(filter)` returns an
---- iterator over the events. `can_seek` is true if `iterate` supports `filter.from`, which is used to skip the rest of
---- a month.
+--- Returns the sorted list of the months that have events in the programme, as text such as "2027-03". Events that have
+--- ended by the time `ends_after` are ignored. `iterate(filter)` returns an iterator over the events. `can_seek` is
+--- true if `iterate` supports the start time `filter.from`, which lets this function skip the rest of a month.
 local function months_of(tx, iterate, ends_after, can_seek)
     local months, seen, next_event = json.list {}, {}, iterate { ends_after = ends_after }
     local event = next_event()
-    -- The page of dates may have used USED_MAX percent of the budget, so allow 20 more for the months.
+    -- tx:used() is the percentage of the command's execution budget that is spent. The caller may already have spent
+    -- USED_MAX percent on listing events, so this loop may spend another 20 percent.
     while event and event.starts_at and #months < MONTHS_MAX and tx:used() < USED_MAX + 20 do
         local year, month = calendar.date(local_day(event))
         local name = ("%04d-%02d"):format(year, month)
         if not seen[name] and is_listed(tx, event) then
             months[#months + 1], seen[name] = name, true
-            -- One day before the next month starts in UTC, because it can start earlier in the event's time zone.
+            -- Skip ahead to the next month. In an event's time zone, a month can begin up to a day earlier than in UTC,
+            -- so continue one day before the month begins in UTC.
             local next_month = (calendar.days(year, month + 1, 1) - 1) * DAY_MS
             if can_seek and next_month > event.starts_at then
                 next_event = iterate { ends_after = ends_after, from = next_month }
@@ -94,9 +100,9 @@ local function months_of(tx, iterate, ends_after, can_seek)
     return months
 end
 
---- Rejects the option --code where it would make presale codes easy to guess. The option needs --event, so that one
---- request cannot test a code at many events. Anonymous callers outside the shop cannot use it, because their wrong
---- guesses are not counted.
+--- Rejects uses of the option --code that would make presale codes easy to guess. The request must have --event, so
+--- that it cannot test a code against many events at once. A caller with only public access must be a guest of the shop
+--- (`tx.user.guest`), because wrong guesses by other anonymous callers are not counted.
 local function check_code_option(tx, req)
     if not req.event then deny { code = "BADARG", message = "--code needs --event" } end
     if tx.user.access == "public" and not tx.user.guest then
@@ -104,7 +110,9 @@ local function check_code_option(tx, req)
     end
 end
 
---- Implements `programme`, which returns one page of performances, and the months that have performances.
+--- Implements `programme`, which returns one page of performances, and the months that have performances. With --event,
+--- it returns only that performance. If that performance is in presale, the response also says whether a code in --code
+--- is accepted.
 local function list_dates(tx, req)
     local describe = programme.date_describer(tx)
     local has_codes = req.code and req.code[1]
@@ -126,50 +134,56 @@ local function list_dates(tx, req)
     end
     local first_day, last_day = selected_days(req)
     local ends_after = not req.past and tx.now or nil
-    local dates, previous = json.list {}, nil
+    local dates, last_examined = json.list {}, nil
     local response = { dates = dates }
-    local from = first_day and (first_day - 1) * DAY_MS -- Start a day early, as a local day can begin before UTC's.
+    -- Start one day early, because a day can begin earlier in an event's time zone than in UTC.
+    local from = first_day and (first_day - 1) * DAY_MS
     for event in iterate { from = from, after = req.after, ends_after = ends_after } do
         local is_selected = true
         if first_day then
             local day = local_day(event) or math.maxinteger
-            -- Events are sorted by UTC. In another time zone, a later event's local day can be up to two days earlier.
+            -- Events are sorted by their start in UTC, but `day` is in the event's own time zone. The local days of two
+            -- simultaneous events can differ by up to two, so the search must go on two days past `last_day`.
             if day > last_day + 2 then break end
             is_selected = day >= first_day and day <= last_day
         end
         local wanted = is_selected and is_listed(tx, event)
         local overflows_page = wanted and #dates == req.limit
         -- End the page if it is full or the execution budget runs low. `after` tells the client where to continue.
-        if overflows_page or (previous and tx:used() >= USED_MAX) then
-            response.after = assert(previous).id
+        if overflows_page or (last_examined and tx:used() >= USED_MAX) then
+            response.after = assert(last_examined).id
             break
         end
         if wanted then dates[#dates + 1] = describe(event) end
-        previous = event
+        last_examined = event
     end
     response.months = months_of(tx, iterate, ends_after, not production_dates)
     return response
 end
 
---- Implements `productions`, which returns one page of productions.
+--- Implements `productions`, which returns one page of productions. For box office staff, it includes productions
+--- without performances, and `latest` is the ID of the production that was added last. If the page is full or the
+--- execution budget runs low, the response's field `after` tells the client where to continue.
 local function list_productions(tx, req)
     check_limit(req)
     local is_staff = sale_dates.is_box_office(tx.user)
     local response = { productions = json.list {}, latest = is_staff and productions.latest(tx) or nil }
-    local list, last_listed = response.productions, nil
+    local list, last_cursor = response.productions, nil
     for production, cursor in productions.each(tx, req.past, req.after) do
         if programme.may_see(tx, production) and (is_staff or productions.has_dates(production)) then
-            if #list == req.limit or (last_listed and tx:used() >= USED_MAX) then
-                response.after = last_listed
+            if #list == req.limit or (last_cursor and tx:used() >= USED_MAX) then
+                response.after = last_cursor
                 break
             end
-            list[#list + 1], last_listed = programme.describe(tx, production), cursor
+            list[#list + 1], last_cursor = programme.describe(tx, production), cursor
         end
     end
     return response
 end
 
---- Implements `production`, which describes one production.
+--- Implements `production`, which describes one production. With --picture-data, the response includes the picture as a
+--- data URL. Box office staff also get the IDs of the events that have not started yet, and whether any of the
+--- production's events has orders.
 local function show_production(tx, req)
     local production = programme.need(tx, req.id)
     local response = programme.describe(tx, production)

@@ -1,14 +1,14 @@
 --- The commands that show and replace ticket codes: tickets, ticket and reissue.
 
--- Returns the module engine.scans. It is required late, so that a copy of this file still loads on older Usher
--- versions, which lack the module.
+--- Returns the module engine.scans, which older Usher versions lack. Users can copy this file into a policy that runs
+--- on such a version, so the module is loaded on first use instead of at the top of the file.
 local function scans() return require "engine.scans" end
 
 local STAFF = { operator = true, admin = true }
 
--- Rejects the request unless it comes from staff or names the order's customer. An order's ID appears in links and
--- messages, so the ID alone must not be enough to get the ticket codes. The engine has already checked that a guest
--- owns the order.
+--- Checks that the caller may see the order's ticket codes. An order's ID appears in links and messages, so knowing the
+--- ID is not enough: the request must also name the order's customer. Staff may omit the customer. So may guests of the
+--- shop, because the engine has already checked that the guest owns the order.
 local function check_owner(tx, req)
     if req.customer and req.customer ~= req.order.customer then
         deny { code = "NOPERM", message = "the order belongs to another customer" }
@@ -24,8 +24,8 @@ local function list_tickets(tx, req)
     local order, tickets = req.order, req.order.tickets
     local entries = #tickets > 0 and scans().entries(tx, order, require("engine.admissions").read(tx, order)) or {}
     for i, ticket in ipairs(tickets) do ticket.admitted = entries[i] ~= nil end
-    -- If `order` were a plain string, the engine would respond to a retry of this request with the whole order. Raw
-    -- JSON looks the same to the client and avoids that.
+    -- If a response has a plain string in its field `order`, the engine responds to a retry of the request with that
+    -- whole order instead. To prevent this, the ID is returned as raw JSON, which looks the same to the client.
     return { order = tx:raw(json.encode(order.id)), status = order.status, tickets = tickets }
 end
 

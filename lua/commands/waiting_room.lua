@@ -1,7 +1,8 @@
 --- The commands of the waiting room: join, place, waiting-room, set-waiting-room and draw. Their code is in
 --- engine/room.
 
--- Older Usher versions lack engine.room. If a policy's copy of this file runs on such a version, it defines no command.
+-- Users can copy this file into a policy that runs on an older Usher version, which lacks engine.room. In that case the
+-- copy defines no commands.
 local is_supported, visit = pcall(require, "engine.room.visit")
 if not is_supported then return {} end
 local audit = require "engine.audit"
@@ -30,7 +31,7 @@ local function set_room(tx, req)
     if not (req.rate or req.active or req.pause or req.resume) then
         deny { code = "BADARG", message = "nothing to set", hint = "give --rate, --active, --pause or --resume" }
     end
-    local settings, opens = visit.settings(tx, req.event)
+    local settings, sale_opens_at = visit.settings(tx, req.event)
     local room = data.load(tx, req.event.id)
     room.rate = changed_limit("rate", req.rate, room.rate)
     room.active_max = changed_limit("active", req.active, room.active_max)
@@ -39,7 +40,8 @@ local function set_room(tx, req)
     audit.record(tx, "date", "changed", req.event.id, { room_rate = room.rate or settings.rate,
         room_active = room.active_max or settings.active, room_paused = room.paused or false })
     room.marks = nil -- Discard the measurements of how fast the queue moves, as they no longer apply.
-    flow.advance(tx, req.event, room, settings, opens)
+    -- Apply the new limits now, which may let more visitors in from the queue.
+    flow.advance(tx, req.event, room, settings, sale_opens_at)
     return status(tx, req)
 end
 

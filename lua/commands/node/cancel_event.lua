@@ -1,4 +1,5 @@
---- The commands `cancel-event` and `cancel-production`, which repeat `cancel-orders` until no live orders are left.
+--- The commands `cancel-event` and `cancel-production`, which repeat `cancel-orders` until it has processed all held
+--- and booked orders.
 
 local FAILURES_SHOWN = 20
 

@@ -4,7 +4,8 @@ local node = ...
 
 local CANDIDATES_MAX = 2000 -- More candidates than this are of no use.
 
--- For each command, the statuses of the seats that tab completion suggests.
+-- For each command, the statuses of the seats that tab completion suggests. An empty set means that no seats are
+-- suggested. For a command that is not listed, all seats are suggested.
 local SEAT_STATUSES = {
     hold = { free = true }, book = { free = true }, block = { free = true }, wait = {},
     unblock = { blocked = true }, ["cancel-seat"] = { held = true, booked = true },
@@ -18,7 +19,8 @@ local ORDER_STATUSES = {
 
 local function starts(text, prefix) return text:sub(1, #prefix) == prefix end
 
---- Splits a line into words, each with its byte offset. The last word is the one being typed, and may be empty.
+--- Splits a command line into a list of words. In each word, `text` is the word without its quotes, and `from` is its
+--- zero-based byte offset in the line. The last word is the one being typed, and may be empty.
 local function split(line)
     local words, at = {}, 1
     while true do
@@ -65,6 +67,7 @@ end
 --- Adds the event IDs to the completion candidates.
 function by_type.event(items)
     for _, event in ipairs(usher.call "events" or {}) do
+        -- A truncated list ends with a marker row, which has no event ID.
         if event.event then items:add(event.event, title_of(event)) end
     end
 end
@@ -74,7 +77,7 @@ function by_type.chart(items)
     for _, chart in ipairs(usher.call "charts" or {}) do items:add(chart.chart, ("%d seats"):format(chart.seats)) end
 end
 
---- Returns an order's first six places as one short line.
+--- Returns an order's first six seats or standing areas as one short line, such as "A1 A2 FLOOR*3".
 local function seats_text(order)
     local parts = {}
     for i, seat in ipairs(order.seats or {}) do
@@ -91,6 +94,7 @@ end
 function by_type.order(items, line)
     local wanted = ORDER_STATUSES[line.command.name]
     for _, order in ipairs(usher.call "orders" or {}) do
+        -- A truncated list ends with a marker row, which has no order ID.
         if order.order and (not wanted or wanted[order.status]) then
             items:add(order.order, ("%s %s %s"):format(order.status, order.customer, seats_text(order)))
         end
@@ -104,7 +108,8 @@ function by_type.customer(items)
     end
 end
 
---- Adds node addresses to the completion candidates: the members, or for add-node the profile's other nodes.
+--- Adds the addresses of the cluster's members to the completion candidates. For `add-node`, it instead adds the nodes
+--- that are listed in the configuration profile but are not members yet.
 function by_type.node(items, line)
     local members = {}
     for _, member in ipairs(usher.nodes() or {}) do members[member.address] = member end
@@ -126,6 +131,7 @@ end
 
 --- Returns the ID of the event that the line names, or nil. Of a comma-separated list of events, it returns the first.
 local function event_of(line)
+    -- `line.given[i]` is the word that the user typed for the positional argument `line.positionals[i]`.
     for i, argument in ipairs(line.positionals) do
         if argument.type == "event" and line.given[i] then return (line.given[i]:match("^[^,]+")) end
         if argument.name == "events" and line.given[i] then return (line.given[i]:match("^[^,]+")) end
@@ -133,7 +139,8 @@ local function event_of(line)
     return line.options.event
 end
 
---- Adds an order's seats to the completion candidates, and returns the event of its first place.
+--- Adds an order's seats to the completion candidates. Returns the event ID of the order's first seat or standing area,
+--- or nil if the order cannot be read.
 local function seats_of_order(items, id)
     local order = usher.order { id }
     for _, seat in ipairs(order and order.seats or {}) do
@@ -142,56 +149,60 @@ local function seats_of_order(items, id)
     return order and order.seats and order.seats[1] and order.seats[1].event
 end
 
---- Adds an event's seats and areas to the candidates, each prefixed with `before`. If `wanted` is given, only seats
---- whose status is in that set are added.
-local function seats_of_event(items, event, wanted, before)
+--- Adds an event's seats and standing areas to the completion candidates, each prefixed with the text `lead_in`. If the
+--- set `wanted_statuses` is given, only seats with one of these statuses are added.
+local function seats_of_event(items, event, wanted_statuses, lead_in)
     local view = event and usher.seats { event, full = true }
     for _, row in ipairs(view and view.rows or {}) do
         for _, seat in ipairs(row.seats) do
-            if not wanted or wanted[seat.status] then
-                items:add(before .. seat.seat, wanted and seat.category or seat.status)
+            if not wanted_statuses or wanted_statuses[seat.status] then
+                local help = wanted_statuses and seat.category or seat.status
+                items:add(lead_in .. seat.seat, help)
             end
         end
     end
     for _, area in ipairs(view and view.areas or {}) do
         local is_partial = true -- The user still has to type the count after the "*".
-        items:add(before .. area.area .. "*", ("%d free"):format(area.capacity - area.held - area.booked), is_partial)
+        items:add(lead_in .. area.area .. "*", ("%d free"):format(area.capacity - area.held - area.booked), is_partial)
     end
 end
 
 --- If the word being typed starts with `SEAT=` or `COUNT=`, adds the ticket types in the event's price list to the
 --- completion candidates and returns true. Otherwise returns false.
 local function ticket_types(items, line)
-    local before = items.prefix:match "^[^=]+="
-    local event = before and (before:match "^([^:]+):" or event_of(line))
+    local lead_in = items.prefix:match "^[^=]+=" -- The typed text up to and including the "=".
+    -- A word of the form "EVENT:SEAT=" names its own event.
+    local event = lead_in and (lead_in:match "^([^:]+):" or event_of(line))
     local response = event and usher.call("usher:prices", event) or {}
     for _, price in ipairs(response.prices or {}) do
-        if price.type then items:add(before .. price.type) end
+        if price.type then items:add(lead_in .. price.type) end
     end
-    return before ~= nil
+    return lead_in ~= nil
 end
 
 --- Adds seat labels to the completion candidates, from the order or the event that the line names. After `SEAT=`, it
 --- adds ticket types instead.
 function by_type.seat(items, line)
     if ticket_types(items, line) then return end
-    local event, before = event_of(line), ""
+    local event, lead_in = event_of(line), "" -- `lead_in` is the typed text that comes before the seat label.
     local range, order = items.prefix:match("^(.+%.%.)"), nil -- The start of a range, such as "A1..".
     local other_event = items.prefix:match("^([^:]+):") -- The EVENT of "EVENT:SEAT".
     if range then
-        before = range
+        lead_in = range
     elseif other_event then
-        event, before = other_event, other_event .. ":"
+        event, lead_in = other_event, other_event .. ":"
     end
     for i, argument in ipairs(line.positionals) do
         if argument.type == "order" then order = line.given[i] end
     end
     if order then
         event = seats_of_order(items, order) or event
-        if line.command.name ~= "move" then return end -- Only `move` also takes seats that the order does not have.
-        seats_of_event(items, event, { free = true }, before)
+        -- `move` also needs the seats to move to, so suggest the event's free seats as well.
+        if line.command.name ~= "move" then return end
+        seats_of_event(items, event, { free = true }, lead_in)
     else
-        seats_of_event(items, event, not range and SEAT_STATUSES[line.command.name] or nil, before)
+        -- Suggest the seats whose status suits the command. For the end of a range, suggest every seat.
+        seats_of_event(items, event, not range and SEAT_STATUSES[line.command.name] or nil, lead_in)
     end
 end
 
@@ -204,10 +215,10 @@ end
 
 -- ---- A line -----------------------------------------------------------------------------------
 
---- Adds the matching keys of the policy's key-value store.
+--- Adds the keys of the policy's key-value store that start with the typed prefix to the completion candidates.
 local function keys(items)
     for _, key in ipairs(usher.call("keys", items.prefix) or {}) do
-        if type(key) == "string" then items:add(key) end
+        if type(key) == "string" then items:add(key) end -- Skip the marker row that ends a truncated list.
     end
 end
 
@@ -216,32 +227,34 @@ local function tasks(items)
     for _, task in ipairs(usher.ps() or {}) do items:add(task.id, ("%s %s"):format(task.name, task.state)) end
 end
 
--- Maps "COMMAND ARGUMENT" to the function that adds the completion candidates. It lists the arguments whose type alone
--- does not determine the candidates.
+-- The functions that add completion candidates for specific arguments, keyed by "COMMAND ARGUMENT". An argument that is
+-- not listed here is completed according to its type.
 local BY_ARGUMENT = {
     ["add-event chart"] = by_type.chart, ["add-showtime theater"] = by_type.chart,
     ["get key"] = keys, ["set key"] = keys, ["keys prefix"] = keys, ["kill id"] = tasks,
     ["best count"] = ticket_types, ["best tickets"] = ticket_types,
 }
 
---- Returns the candidates from the argument's own `complete` function, or nil if there is no such function or the call
---- fails. For a policy's command, the function runs as a read on this node.
-local function own_words(command, argument, prefix)
+--- Returns the candidates from the `complete` function in the argument's definition, or nil if there is no such
+--- function or the call fails. For a node command, the function is called directly. For a policy's command, it is
+--- called through the read-only command `complete-argument`.
+local function custom_candidates(command, argument, prefix)
     if not argument.complete then return nil end
     if command.kind == "node" then return node.complete(command.name, argument.name, prefix) end
     return (usher.complete_argument { name = command.name, argument = argument.name, prefix = prefix })
 end
 
---- Adds the possible values of an argument to `items`, if the user may run the command.
+--- Adds the possible values of an argument to the completion candidates `items`, if the user may run the command. If
+--- the argument's definition has a `complete` function, its results replace the built-in suggestions.
 local function candidates(argument, line, items)
     if not node.may(line.command.name) then return end
-    local add_defaults = BY_ARGUMENT[line.command.name .. " " .. argument.name] or by_type[argument.type]
+    local add_built_in = BY_ARGUMENT[line.command.name .. " " .. argument.name] or by_type[argument.type]
     if argument.type == "one_of" then
         for _, choice in ipairs(argument.choices or {}) do items:add(choice) end
     end
-    local custom_words = own_words(line.command, argument, items.prefix)
+    local custom_words = custom_candidates(line.command, argument, items.prefix)
     for _, text in ipairs(custom_words or {}) do items:add(text) end
-    if add_defaults and not custom_words then add_defaults(items, line) end
+    if add_built_in and not custom_words then add_built_in(items, line) end
     if (argument.default or "") ~= "" then items:add(argument.default, "default") end
 end
 
@@ -251,8 +264,12 @@ local function describe(argument)
     return ("%s: %s%s"):format(name, argument.type, argument.help and ", " .. argument.help or "")
 end
 
---- Parses the completed words of a line into positional arguments and options. `waiting` in the result is the option
---- whose value is being typed, if any.
+--- Parses a command line, except for its last word, which is still being typed. The result has these fields:
+--- - `command`: the command's definition.
+--- - `positionals`: the definitions of the command's positional arguments.
+--- - `given`: the words that were typed for the positional arguments.
+--- - `options`: the value of each typed option by its name, or true if the option has no value.
+--- - `waiting`: the definition of the option whose value is being typed, if any.
 local function read_line(command, words)
     local line = { command = command, positionals = {}, given = {}, options = {} }
     for _, argument in ipairs(command.args) do
@@ -279,7 +296,8 @@ local function read_line(command, words)
     return line
 end
 
-local COMMON = {
+-- The options that every transaction command accepts.
+local TRANSACTION_OPTIONS = {
     { name = "request", type = "string", option = true, help = "an ID that makes retries safe" },
     { name = "dry-run", type = "bool", option = true, help = "show what would happen, without changing anything" },
 }
@@ -294,7 +312,7 @@ local function complete_options(line, items)
     end
     for _, argument in ipairs(line.command.args) do add(argument) end
     if line.command.kind == "transaction" then
-        for _, argument in ipairs(COMMON) do add(argument) end
+        for _, argument in ipairs(TRANSACTION_OPTIONS) do add(argument) end
     end
 end
 
@@ -330,12 +348,15 @@ local function complete(text)
         return answer
     end
     argument = argument or line.positionals[#line.given + 1]
-    local final = line.positionals[#line.positionals]
-    if not argument and final and final.many then argument = final end
+    local last_positional = line.positionals[#line.positionals]
+    -- If the last positional argument takes several values, it also receives all remaining words.
+    if not argument and last_positional and last_positional.many then argument = last_positional end
     if argument then
         answer.hint = describe(argument)
         -- If the argument takes several values, do not suggest those that the line already has.
-        for i = 1, argument.many and #line.given or 0 do items.seen[line.given[i]] = true end
+        if argument.many then
+            for i = 1, #line.given do items.seen[line.given[i]] = true end
+        end
         candidates(argument, line, items)
     elseif last.text == "" then
         complete_options(line, items)

@@ -22,8 +22,8 @@ local function details_of(order)
     return details
 end
 
---- Returns whether a search result belongs to the person. Without an email address, the search was for the phone
---- number, so the name is compared here.
+--- Returns whether the search result `row` is an order of `person`. If the person has an email address, the addresses
+--- must match. Otherwise the caller found `row` by searching for the phone number, and the names must match too.
 local function is_order_of(person, row)
     if person.email then return row.email and node.require("engine.addresses").is_same(person.email, row.email) end
     return row.phone and row.name and row.name:lower() == person.name:lower()
@@ -33,9 +33,11 @@ end
 --- the same phone number and name. A name alone is not enough, because different people can have the same name.
 local function matching_orders(person)
     local found = {}
-    local text = person.email or (person.name and person.phone) -- The phone number, but only if there is a name too.
+    -- Search for the email address. Without one, search for the phone number, provided that the person has a name.
+    local text = person.email or (person.name and person.phone)
     if not text then return found end
     local rows, message, code = usher.call("usher:search", { text = json.list { text }, limit = CANDIDATES_MAX })
+    -- BADARG means that the text cannot be searched for, for example because it is too long. Treat that as no match.
     if not rows and code ~= "BADARG" then error({ code = code, message = message }, 0) end
     for _, row in ipairs(rows or {}) do
         if is_order_of(person, row) then found[#found + 1] = row end
@@ -55,18 +57,20 @@ end
 
 --- Implements `customer`, which returns a person's details, customer IDs and orders.
 local function customer(_, req)
-    local first = call("order", { order = req.order })
-    local response, seen = details_of(first), { [first.customer] = true }
-    response.customers, response.orders = json.list { first.customer }, json.list()
+    local given_order = call("order", { order = req.order })
+    local response, seen = details_of(given_order), { [given_order.customer] = true }
+    response.customers, response.orders = json.list { given_order.customer }, json.list()
     for _, row in ipairs(matching_orders(response)) do
         if not seen[row.customer] then table.insert(response.customers, row.customer) end
         seen[row.customer] = true
     end
     for _, id in ipairs(response.customers) do
-        local room = ORDERS_MAX - #response.orders
-        -- A truncated list ends with the row { more = true }. If the response is full, use only that row.
-        local orders = room > 0 and call("orders", { customer = id, limit = room }) or { { more = true } }
+        local rows_left = ORDERS_MAX - #response.orders
+        -- A truncated list of orders ends with the marker row { more = true }. If the response has no room left, skip
+        -- the query and act as if it had returned only the marker.
+        local orders = rows_left > 0 and call("orders", { customer = id, limit = rows_left }) or { { more = true } }
         if orders[1] and orders[#orders].more then response.more = table.remove(orders).more end
+        -- The list is sorted oldest first. Add each customer ID's orders newest first.
         for i = #orders, 1, -1 do table.insert(response.orders, row_of(orders[i])) end
     end
     return response

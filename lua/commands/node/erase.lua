@@ -1,13 +1,15 @@
---- The commands `forget-email`, `apply-erasures` and `purge` (docs/guides/privacy.md). They are node commands, so their
---- arguments never enter the replicated log. Error messages must not quote an email address either.
+--- The commands `forget-email`, `apply-erasures` and `purge` (docs/guides/privacy.md). They run on one node instead of
+--- as transactions, so that their arguments, such as an email address, never enter the replicated log. To protect the
+--- address, error messages must not quote it.
 local node = ...
 
 local ERASURES_PER_SCAN = 1000
 local COUNTS = { "orders", "waiting", "values", "jobs", "keys" }
 local POLL_SECONDS, PURGE_TIMEOUT_MS = 0.1, 60000
 
---- Runs `erase-step` and returns its response, or raises its error. If the request was retried, the response has the
---- field `already` and does not say where to continue, so the step is run again.
+--- Runs the command `erase-step` and returns its response, or raises its error. If the node had to retry the request
+--- internally, the response only has `already = true` and lacks the position at which to continue. In that case the
+--- command is run again.
 local function step(arguments)
     while true do
         local response, message, code, hint = usher.call("usher:erase-step", arguments)
@@ -20,11 +22,12 @@ end
 --- items of each kind were removed.
 local function erase(list)
     local totals = {}
-    -- Each scan of the stored data handles a part of the list, and takes several steps. An empty list gets one scan.
+    -- Split the list into parts of ERASURES_PER_SCAN items, and scan all stored data once for each part. An empty list
+    -- still gets one scan.
     for first = 1, math.max(#list, 1), ERASURES_PER_SCAN do
         local last, after = math.min(#list, first + ERASURES_PER_SCAN - 1), nil
         local part = json.encode(table.move(list, first, last, 1, json.list()))
-        repeat
+        repeat -- Each step scans some of the data. `after` is where the next step continues, or nil at the end.
             local result = step { part, after = after }
             for _, name in ipairs(COUNTS) do totals[name] = (totals[name] or 0) + result[name] end
             after = result.after
@@ -37,6 +40,7 @@ end
 --- Punycode, so the orders are searched for both.
 local function spellings_of(address)
     local spellings = { [address:lower()] = true }
+    -- The domain is international if it has a non-ASCII byte or the Punycode prefix "xn--".
     local has_international_domain = address:find "@.*[\128-\255]" or address:lower():find "@.*xn%-%-"
     if has_international_domain then
         for _, row in ipairs(usher.call("usher:search", { text = json.list { address }, limit = 1000 }) or {}) do
@@ -58,7 +62,8 @@ local function forget_email(_, req)
         list[#list + 1] = { kind = "email", hash = node.require("engine.erasures").hash(spelling) }
     end
     local totals = erase(list)
-    totals.keys = nil -- The number of API keys, which erasing an address never removes.
+    -- Omit the count of removed API keys, because erasing an email address never removes any.
+    totals.keys = nil
     return totals
 end
 
@@ -82,6 +87,7 @@ end
 local function progress_of(index)
     local rows, waiting = json.list(), false
     for i, member in ipairs(node.members()) do
+        -- `vitals` is the status that the member last reported. `vitals.purged` is the log index of its last purge.
         local purged = member.vitals ~= nil and member.vitals.purged >= index
         local reachable = member.self or member.reachable
         if purged then
@@ -99,7 +105,9 @@ end
 --- Implements `purge`, which makes every node remove erased data from its files, and waits for the reachable nodes to
 --- finish.
 local function purge(ctx, req)
-    local index = step { "[]", purge = true }.purge -- Erase nothing, and get the log index of the purge request.
+    -- Request the purge with an empty list of erasures ("[]"). The response's field `purge` is the index of the log
+    -- entry that tells the nodes to purge their files.
+    local index = step { "[]", purge = true }.purge
     local deadline = now() + (req.timeout or PURGE_TIMEOUT_MS)
     ctx:progress("waiting for the nodes to purge their files")
     local rows, waiting = progress_of(index)

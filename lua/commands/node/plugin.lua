@@ -22,7 +22,8 @@ end
 
 function verbs.check(req) return call("install-plugin", { req.words[1], check = true }) end
 
---- Implements `plugin install` by passing the bundle to the transaction `install-plugin`.
+--- Implements `plugin install` by running the transaction `install-plugin`. The first argument, `req.words[1]`, is a
+--- plugin's name or its files as a JSON object.
 function verbs.install(req)
     return call("install-plugin", { req.words[1], set = req.set, yes = req.yes, expect = req.expect,
         author = req.author, request = req.request })
@@ -35,8 +36,10 @@ local function change(req, extra)
     return call("change-plugin", arguments)
 end
 
---- Implements `plugin set`. Assignments may be given as arguments or with --set.
+--- Implements `plugin set`, which changes a plugin's settings. Each SETTING=VALUE may be given as an argument or with
+--- --set.
 function verbs.set(req)
+    -- Append the arguments after the plugin's name to the values of --set.
     local assignments = table.move(req.words, 2, #req.words, #req.set + 1, req.set)
     if not assignments[1] and not req.unset[1] then
         return nil, "usage: plugin set NAME SETTING=VALUE... [--unset SETTING]", "BADARG"
@@ -98,9 +101,14 @@ local function run(_, req)
         local name = option[1]
         local value = req[name]
         local is_empty_list = type(value) == "table" and not value[1]
+        -- `form[name]` is true if the subcommand accepts this option.
         if value and not is_empty_list and not form[name] then fits = false end
     end
-    if not fits then return nil, (("usage: plugin %s %s"):format(req.verb, usage):gsub(" $", "")), "BADARG" end
+    if not fits then
+        -- If `usage` is empty, gsub removes the trailing space.
+        local message = ("usage: plugin %s %s"):format(req.verb, usage):gsub(" $", "")
+        return nil, message, "BADARG"
+    end
     return verbs[req.verb](req)
 end
 

@@ -6,14 +6,16 @@ local PERIOD_DEFAULT_MS = 30 * 86400000
 --- left out.
 local function provider_names(wanted)
     local names = {}
-    for _, one in ipairs(assert(usher.call "usher:commands")) do
-        local name = one.name:match "^(.+)%-reconcile$"
+    for _, definition in ipairs(assert(usher.call "usher:commands")) do
+        local name = definition.name:match "^(.+)%-reconcile$"
         if name and (not wanted or name == wanted) then names[#names + 1] = name end
     end
     return names
 end
 
---- Runs each provider's NAME-reconcile command for the period, and returns all differences as one table.
+--- Implements `reconcile`. It runs the command NAME-reconcile of each payment plugin, which compares the ledger with
+--- the payment provider's records between --from and --to. Returns the differences that all plugins found, as one
+--- table.
 local function reconcile(ctx, req)
     local names, rows = provider_names(req.provider), json.list()
     if req.provider and #names == 0 then

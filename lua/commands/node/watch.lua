@@ -2,17 +2,19 @@
 --- seats and their status, never a customer, an order or a code.
 local node = ...
 
---- Waits for the next change. Fails with NOTREADY if the feed is silent because this node is cut off, so that the
---- client moves to another node.
+--- Waits up to 2 seconds for the next change, and returns its text and log index. Returns nil if there was no change,
+--- or nil, a message and an error code on failure. If no change arrived and this node is lagging or partitioned from
+--- the cluster, the code is NOTREADY, which makes the client switch to another node.
 ---@return string? text, integer|string? index_or_message, string? code
 local function next_change(feed)
     local text, index_or_message, code = feed:next(2000)
     if text or code then return text, index_or_message, code end
-    local _, message, stale_code = node.current()
+    local _, message, stale_code = node.current() -- Both are nil if this node is up to date.
     return nil, message, stale_code
 end
 
---- Sends one event's changes after the log index `from` to the client, until the event is removed or the feed fails.
+--- Sends the client one event's changes that come after the log index `from`. Returns nothing once the event has been
+--- removed. If the feed fails, it returns nil, a message and an error code.
 local function follow(ctx, feed, from, event)
     while true do
         ctx:resume("watch", event) -- The command with which the client continues if it loses this node.
@@ -26,31 +28,37 @@ local function follow(ctx, feed, from, event)
     end
 end
 
---- Sends the changes of all events until the feed fails. One log entry can produce changes for several events. The
---- position from which the client resumes on another node is therefore the last log entry whose changes were all sent.
+--- Sends the client the changes of all events that come after the log index `from`. It runs until the feed fails, and
+--- then returns nil, a message and an error code.
+--- It also keeps telling the client the log index after which to resume if the connection is lost. One log entry can
+--- produce several changes, so an index is announced only after all changes of its entry have been sent.
 local function follow_all(ctx, feed, from)
-    local last = from
+    local last_index = from -- The log index of the latest change that was sent.
     while true do
-        -- feed:next returns a change and its log index, or nothing if it is empty, or nil, a message and an error code.
+        -- Poll without waiting. feed:next returns a change and its log index, or nothing if no change is ready. On
+        -- failure, it returns nil, a message and an error code.
         ---@type string?, any, string?
         local text, index_or_message, code = feed:next(0)
         local is_empty = not text and not code
-        -- All changes up to `last` have been sent once the feed is empty, or once a later log entry begins.
-        if is_empty or (text and index_or_message > last) then
-            ctx:resume("watch", "--after", tostring(last)) -- Tell the client how to continue after a disconnection.
+        -- The log entry `last_index` has been sent completely if no change is ready, or if the next change belongs to a
+        -- later entry.
+        if is_empty or (text and index_or_message > last_index) then
+            ctx:resume("watch", "--after", tostring(last_index)) -- The client runs this command if it reconnects.
         end
         if is_empty then text, index_or_message, code = next_change(feed) end
         if text then
             -- The client already has the changes up to the index `from`.
             if index_or_message > from then ctx:frame("change", text) end
-            last = math.max(last, index_or_message)
+            last_index = math.max(last_index, index_or_message)
         elseif code then
             return nil, index_or_message, code
         end
     end
 end
 
---- Follows the changes of all events, starting after the log index `after` if it is given.
+--- Sends the client the changes of all events, starting after the log index `after`, or from now on if `after` is nil.
+--- If the feed that starts at `after` fails, it warns the client and continues with new changes only. The error
+--- NOTREADY is returned instead, so that the client switches to another node.
 local function watch_all(ctx, after)
     if after then
         local feed <close> = node.feed("changes", "", after) -- "" selects all events.
@@ -62,7 +70,8 @@ local function watch_all(ctx, after)
     return follow_all(ctx, feed, node.status().applied)
 end
 
---- Streams an event's seat map and then its changes, and starts again if the feed is interrupted.
+--- Sends the client an event's seat map and then its changes. If the feed is interrupted, it starts again with a new
+--- seat map. It stops with an error if the event is removed or this node is out of date (NOTREADY).
 local function watch_one(ctx, event)
     while true do
         -- Subscribe before reading the seats, so that no change is missed. Changes up to `seats.index` are skipped
