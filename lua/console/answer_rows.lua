@@ -10,7 +10,7 @@ local function extent(list)
     return last, count < last
 end
 
---- Returns whether the value is a list with holes.
+--- Returns whether the value is a list with a nil before its last element, as decoded from the JSON [1, null, 3].
 function M.has_holes(value)
     if not is_list(value) then return false end
     local _, has_holes = extent(value)
@@ -66,7 +66,8 @@ end
 ---@return string
 local function cell(context, key, value)
     if value == nil then return "" end
-    -- A smaller number would be before 1974 as milliseconds, so it is not treated as a timestamp.
+    -- Timestamps are in milliseconds since 1970. A value of up to 1e11 would be a date before 1974, so it is shown as a
+    -- plain number.
     if type(value) == "number" and is_time(context, key) and value > 1e11 then
         local seconds = value // 1000
         if context.piped then return tostring(os.date("!%Y-%m-%dT%H:%M:%SZ", seconds)) end
@@ -101,16 +102,17 @@ end
 local FIRST = { "command", "was", "now", "order", "event", "rule", "id", "address", "name", "status", "role",
     "leader", "customer", "chart", "seats", "expires_at", "price", "paid", "balance", "refund_owed", "currency" }
 
---- Removes the last row of a list response if that row only marks the list as incomplete. Returns the rows, and the
---- command that fetches the next page or nil.
+--- Splits off the marker row `{ more = true, next = COMMAND }` with which an incomplete list response ends. Returns the
+--- other rows, and the command that fetches the next page. Without a marker, it returns `rows` and nil.
 local function rest_of(rows)
     local last = rows[#rows]
-    local rest = type(last) == "table" and last.more == true and last.next or nil
-    return rest and table.move(rows, 1, #rows - 1, 1, {}) or rows, rest
+    local next_command = type(last) == "table" and last.more == true and last.next or nil
+    return next_command and table.move(rows, 1, #rows - 1, 1, {}) or rows, next_command
 end
 
---- Chooses the columns of a table. If the list `wanted` is not empty, it is the result. Otherwise the columns are those
---- in `always`, followed by all other fields of the rows.
+--- Chooses the columns of a table. If the list `wanted` is not empty, it is the result. Otherwise the columns in
+--- `always` come first. The fields of the rows follow: those listed in FIRST in that order, and then the rest
+--- alphabetically.
 ---@param rows table[]
 ---@param wanted? string[]
 ---@param always? string[]
@@ -149,12 +151,12 @@ end
 local function with_event(rows)
     local out = {}
     for i, row in ipairs(rows) do
-        -- `places` is set only if the row is an order that has no `event` field yet.
-        local places = type(row) == "table" and row.order and row.event == nil and row.seats
-        local first = type(places) == "table" and places[1]
+        -- `seats` is the order's list of seats. It is nil or false if the row is not an order or already has an event.
+        local seats = type(row) == "table" and row.order and row.event == nil and row.seats
+        local first_seat = type(seats) == "table" and seats[1]
         out[i] = row
-        if type(first) == "table" and first.event and not several_events(places) then
-            out[i] = { event = first.event }
+        if type(first_seat) == "table" and first_seat.event and not several_events(seats) then
+            out[i] = { event = first_seat.event }
             for key, value in pairs(row) do out[i][key] = value end
         end
     end
@@ -164,15 +166,15 @@ end
 --- Replaces the `counts` column with one column for each seat status, and returns the new rows and columns. The new
 --- columns go where `counts` was if `in_place` is true, and otherwise at the end.
 local function expand_counts(rows, columns, in_place)
-    local at
-    for j, name in ipairs(columns) do at = name == "counts" and j or at end
-    if not at then return rows, columns end
+    local counts_at
+    for j, name in ipairs(columns) do counts_at = name == "counts" and j or counts_at end
+    if not counts_at then return rows, columns end
     local out, names = {}, {}
     for j, name in ipairs(columns) do
-        if j ~= at then names[#names + 1] = name end
+        if j ~= counts_at then names[#names + 1] = name end
     end
-    at = in_place and at or #names + 1
-    for j, name in ipairs(COUNTS) do table.insert(names, at + j - 1, name) end
+    local insert_at = in_place and counts_at or #names + 1
+    for j, name in ipairs(COUNTS) do table.insert(names, insert_at + j - 1, name) end
     for i, row in ipairs(rows) do
         local copy = {}
         for key, value in pairs(row) do copy[key] = value end
@@ -194,7 +196,7 @@ function M.is_price_list(value)
     return next(value.prices) == nil or type(value.prices[1]) == "table"
 end
 
---- Returns whether the value describes the seats of an event, as a response of the `seats` command does.
+--- Returns a true value if `value` describes the seats of an event, as a response of the `seats` command does.
 function M.is_seat_map(value)
     if type(value) ~= "table" then return false end
     return value.event and value.counts and (value.taken or value.rows)

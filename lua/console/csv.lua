@@ -57,7 +57,8 @@ local function csv_value(context, key, value)
     return cell(context, key, value)
 end
 
---- Formats one field of a row. A column such as `price_decimal` shows the field `price` in major units.
+--- Formats the field `name` of a row. If the row has no field such as `price_decimal`, that column shows the field
+--- `price` as a decimal amount, for example 12.50 for 1250 cents.
 local function csv_field(context, row, name)
     local amount_field = row[name] == nil and tostring(name):match "^(.+)_decimal$"
     return amount_field and amounts.decimal(row, amount_field) or csv_value(context, name, row[name])
@@ -105,7 +106,8 @@ local function order_rows(value)
     return rows
 end
 
---- Converts a response of `prices` to one row for each price and each charge.
+--- Converts a response of `prices` to one row for each price and each charge, such as a fee. A charge's `text` field
+--- goes into the column "charge". Returns the rows and the column names.
 local function price_rows(value)
     local rows = {}
     for _, list in ipairs { value.prices, value.charges } do
@@ -132,6 +134,7 @@ local function as_csv(context, value, columns, header)
         value = order_rows(value)
     end
     local rows, next_command = answer_rows.rest_of(is_list(value) and value or { value })
+    -- Some commands have a predefined list of CSV columns. A non-empty `columns` overrides that list.
     local fixed_columns = csv_columns.of(context.command, rows[1])
     local note = next_command and "more: " .. next_command
     local has_columns = fixed_columns or (columns and #columns > 0)
@@ -142,17 +145,17 @@ local function as_csv(context, value, columns, header)
         return table.concat(lines, "\n"), note
     end
     rows = answer_rows.with_event(rows)
-    local is_fixed = fixed_columns ~= nil and #(columns or {}) == 0
-    rows, columns = answer_rows.expand_counts(rows, columns_of(rows, columns, fixed_columns), is_fixed)
-    local function line(get)
+    local uses_fixed_columns = fixed_columns ~= nil and #(columns or {}) == 0
+    rows, columns = answer_rows.expand_counts(rows, columns_of(rows, columns, fixed_columns), uses_fixed_columns)
+    local function format_line(text_of_column)
         local parts = {}
-        for j, name in ipairs(columns) do parts[j] = csv_cell(get(name)) end
+        for j, name in ipairs(columns) do parts[j] = csv_cell(text_of_column(name)) end
         return table.concat(parts, ",")
     end
     local lines = {}
-    if header ~= false then lines[1] = line(function(name) return name end) end
+    if header ~= false then lines[1] = format_line(function(name) return name end) end
     for _, row in ipairs(rows) do
-        lines[#lines + 1] = line(function(name) return csv_field(context, row, name) end)
+        lines[#lines + 1] = format_line(function(name) return csv_field(context, row, name) end)
     end
     return table.concat(lines, "\n"), note
 end

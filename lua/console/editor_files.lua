@@ -47,7 +47,7 @@ local function add_declarations(blocks, source)
 end
 
 --- Returns the text of an annotation file with the classes and aliases that `files` refer to, directly or indirectly.
---- `blocks` maps each type's name to its declaration.
+--- `blocks` maps each type's name to its declaration. The declarations that are used are removed from `blocks`.
 local function referenced_declarations(files, blocks)
     local found = {}
     local function follow(text)
@@ -67,21 +67,23 @@ local function referenced_declarations(files, blocks)
     return "---@meta\n\n" .. table.concat(found, "\n\n") .. "\n"
 end
 
---- Returns the annotation files for the hidden folder `.usher` of a user's project, which the Lua language server
---- reads.
+--- Returns the annotation files with which the Lua language server checks a policy, a plugin or a script (`kind`). They
+--- belong in the hidden folder `.usher` of the user's project.
 ---@param kind "policy"|"plugin"|"script"
 ---@param sources table<string, string> The built-in files, by their path below lua/ without the extension.
 ---@param commands table[] The definitions, as the command `commands` lists them.
 ---@return table<string, string> files The text of each file by path.
 function M.files(kind, sources, commands)
-    local files, blocks = kind == "policy" and {} or M.generated(commands), {}
+    local files = kind == "policy" and {} or M.generated(commands)
+    local blocks = {} -- The engine's type declarations by name.
     for name, text in pairs(sources) do
         if name:find "^engine/[^/]*$" then -- Of the engine, only the type declarations are needed.
             add_declarations(blocks, text)
-        elseif name:find "^usher/" and name ~= GLOBALS.policy[1] then -- The globals depend on `kind`; see below.
+        elseif name:find "^usher/" and name ~= GLOBALS.policy[1] then -- Only some kinds get the policy's globals.
             files[name .. ".lua"] = text
         end
     end
+    -- Add the files that declare the globals for this kind of project, under their base names.
     for _, name in ipairs(GLOBALS[kind]) do files["usher/types/" .. name:match "[^/]*$" .. ".lua"] = sources[name] end
     files["usher/types/engine.lua"] = referenced_declarations(files, blocks)
     return files

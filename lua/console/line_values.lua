@@ -1,10 +1,10 @@
 --- Replaces arguments such as `$_.order` in a command line with the values of Lua expressions. The console first has
 --- the node evaluate the expressions (M.query builds that statement), and then inserts the results into the command.
---- The result is an ordinary command, which can be retried in another session.
+--- The finished command no longer depends on Lua variables, so the console can retry it on another connection.
 local M = {}
 
--- The argument types whose values never start with $. In lines from -c or from a pipe, `$` expressions are evaluated
--- only in arguments of these types, because a program may pass text that starts with $ as data in other arguments.
+--- The argument types whose values never start with $. If a line comes from -c or from a pipe, the console evaluates
+--- `$` expressions only in arguments of these types. In any other argument, a leading $ may be literal data.
 local NEVER_TEXT = { order = true, int = true, duration = true, time = true }
 
 --- Returns the Lua expression in an argument such as `$a.b[1]` or `$(1 + 2)`. For the first form, the second result is
@@ -12,7 +12,8 @@ local NEVER_TEXT = { order = true, int = true, duration = true, time = true }
 local function expression_of(text)
     if text:find "^%$%b()$" then return text:sub(2) end
     local variable, path = text:match "^%$([%a_][%w_]*)(.*)$"
-    -- Only `.field` and `[NUMBER]` may follow the variable. `load` rejects keywords, as in `$end`.
+    -- Only `.field` and `[NUMBER]` may follow the variable, so nothing may remain after removing those. The text must
+    -- also compile, which rules out Lua keywords such as `$end`.
     if variable and path:gsub("%.[%a_][%w_]*", ""):gsub("%[%d+%]", "") == "" and load("return " .. text:sub(2)) then
         return text:sub(2), variable
     end
@@ -42,7 +43,8 @@ end
 function M.query(words, typed)
     local entries = {}
     for i, word in ipairs(expressions(words, typed)) do
-        -- `$name` may be plain text, so it gives false if there is no such variable. `$_` and `$_1` never do.
+        -- If there is no variable `name`, then `$name` is plain text, and its entry in the printed list is false. `$_`
+        -- and the numbered forms such as `$_1` are always treated as expressions.
         local is_optional = word.variable and not word.variable:find "^_%d?$"
         entries[i] = (is_optional and ("rawget(_ENV, %q) ~= nil and "):format(word.variable) or "")
             .. ("{ value = %s }"):format(word.expression)
@@ -65,6 +67,7 @@ end
 --- words. Returns nil and a reason if the value does not fit the argument.
 local function arguments_of(value, argument, encode)
     if value == nil then return nil, "is nil" end
+    -- An argument that takes JSON or a single string receives a table as JSON text.
     local takes_json = argument.type == "json" or argument.type == "string" and not argument.many
     if type(value) == "table" and takes_json then return quoted(encode(value)) end
     local is_list = type(value) == "table" and argument.many and value[1] ~= nil
@@ -83,7 +86,7 @@ end
 --- line, or nil and an error message.
 ---@param line string
 ---@param words LineWord[]
----@param typed boolean
+---@param typed boolean true if the user entered the line at the prompt
 ---@param results table[] the decoded output of the statement from M.query
 ---@param encode fun(value: table): string encodes JSON
 ---@return string? line, string? message

@@ -19,13 +19,13 @@ local function seats_by_label(value)
 end
 
 --- Shortens the lines of a seat map to `available` lines. It keeps the last line, and inserts a line that reports how
---- many lines are hidden.
-local function fit(lines, available, columns)
+--- many lines are hidden. `terminal_width` limits the width of the inserted line.
+local function fit(lines, available, terminal_width)
     if #lines <= available then return lines end
     local out = table.move(lines, 1, available - 2, 1, {})
     local notice = ("... %d more lines: make the window taller, or see `seats EVENT --full`")
         :format(#lines - available + 1)
-    out[#out + 1] = width.short(notice, columns)
+    out[#out + 1] = width.short(notice, terminal_width)
     out[#out + 1] = lines[#lines]
     return out
 end
@@ -35,6 +35,7 @@ end
 local function redraw(context, changed)
     local lines = seat_map.draw(context, state.map, changed)
     if state.note then lines[#lines + 1] = width.short(state.note, context.width) end
+    -- Leave one terminal line for the cursor, but show at least 3 lines. Assume 24 lines if the height is unknown.
     lines = fit(lines, math.max(3, (context.height or 24) - 1), context.width)
     -- Move the cursor up to the first line of the previous map, and clear the screen from there.
     local erase = state.lines and state.lines > 0 and ("\27[%dA\r\27[J"):format(state.lines) or ""
@@ -44,7 +45,7 @@ end
 
 --- Applies a message of seat changes to the displayed map and its status line. Returns the set of changed seats.
 local function apply_changes(value)
-    local changed, words = {}, {}
+    local changed, labels = {}, {}
     for _, change in ipairs(value.changes) do
         local seat = change.seat and state.seats[change.seat]
         if seat then
@@ -56,17 +57,17 @@ local function apply_changes(value)
         end
         for _, area in ipairs(change.area and state.map.areas or {}) do
             if area.area == change.area then
-                -- Move the places from the counter of their previous status to the counter of their new one.
+                -- Move `change.count` standing tickets from the total of their old status to that of the new one.
                 if area[change.was] then area[change.was] = area[change.was] - change.count end
                 if area[change.status] then area[change.status] = area[change.status] + change.count end
             end
         end
-        words[#words + 1] = change.seat or ("%s*%d"):format(change.area, change.count)
+        labels[#labels + 1] = change.seat or ("%s*%d"):format(change.area, change.count)
     end
     -- A message without changes means that the event was removed.
     local last = value.changes[#value.changes] or { status = "the event has been removed" }
     state.note = ("%s  index %d: %s %s"):format(os.date("%H:%M:%S"), value.index,
-        table.concat(words, " "), last and last.status or "")
+        table.concat(labels, " "), last and last.status or "")
     return changed
 end
 
@@ -87,7 +88,8 @@ local function change_line(context, value)
     return ("%s  event %s  index %d  %s\n"):format(time, value.event, value.index, table.concat(parts, ", "))
 end
 
---- Formats a message of seat changes as CSV lines, preceded by the header the first time.
+--- Formats a message of seat changes as CSV lines, preceded by the header the first time. If the event has been
+--- removed, a final line has the status "removed".
 local function csv_changes(render, value)
     local lines = {}
     if not state.header then
@@ -103,7 +105,7 @@ local function csv_changes(render, value)
 end
 
 -- Typical column widths, so that later rows line up with the first.
-local USUAL = { index = 7, term = 4, user = 8, client = 6 }
+local USUAL = { index = 7, term = 4, user = 8, client = 6, time = 20 }
 
 --- Formats one row of a table that is streamed row by row, preceded by the header the first time. Columns widen as
 --- needed and never shrink.
@@ -115,7 +117,7 @@ local function row_line(render, context, value, columns)
     for j, name in ipairs(state.columns) do
         local text = render.cell(context, name, value[name])
         -- Start with the column's usual width, so that later rows line up with the header.
-        local usual = USUAL[name] or name == "time" and 20 or width.of(name)
+        local usual = USUAL[name] or width.of(name)
         state.widths[j] = math.max(state.widths[j] or usual, width.of(text))
         parts[j] = width.pad(text, j < #state.columns and state.widths[j] or 0) -- The last column is not padded.
     end
@@ -129,8 +131,9 @@ local function row_line(render, context, value, columns)
     return table.concat(lines, "\n") .. "\n"
 end
 
---- Formats one message of a streaming command, including the final newline. "live" is an event's initial seat map,
---- "change" is an update to that map, and "row" is one row of a list.
+--- Formats one message of a streaming command, including the final newline. `text` is the message as JSON, and `value`
+--- is the decoded message. `kind` is "live" for an event's initial seat map, "change" for an update to that map, or
+--- "row" for one row of a list.
 ---@param render table the module console.render
 ---@param kind string "live" | "change" | "row"
 function M.frame(render, kind, text, value, columns, context)

@@ -1,5 +1,5 @@
---- Provides `usher help` without a node, the manual page, and shell completion. It runs the node's own `help` and
---- `complete` commands against the built-in command definitions.
+--- Provides `usher help`, the manual page and shell completion when no server is running. It runs the server's own
+--- `help` and `complete` commands in this process, on the built-in command definitions.
 local M = {}
 
 ---@class OfflineSource
@@ -8,8 +8,8 @@ local M = {}
 ---@field codecs table the module engine.codecs
 ---@field files table<string, string> the source code of the commands `help` and `complete`
 
---- Loads the node's `help` or `complete` command, so that it can run without a node. The command gets a stub for its
---- `node` library, which knows only the command definitions.
+--- Loads the server's `help` or `complete` command so that it can run in this process. The command expects the server's
+--- library `node` as an argument. It gets a stub instead, which knows only the command definitions.
 local function load_command(source, name)
     local by_name = {}
     for _, definition in ipairs(source.commands) do
@@ -44,7 +44,8 @@ local function usage_of(source, word)
     return #lines > 0 and table.concat(lines, "\n") or nil
 end
 
---- Returns the text of `help TOPIC`, or nil, message, code and hint if the topic is unknown.
+--- Returns the text of `help TOPIC`. If that command does not know the topic, returns the usage lines of `usher TOPIC`.
+--- If there are none either, returns nil, a message, an error code and a hint.
 ---@param source OfflineSource
 ---@param topic string|nil
 function M.help(source, topic)
@@ -71,13 +72,15 @@ function M.complete(source, line, answer)
         end
     end
     local usage = first and usage_of(source, first)
-    -- If the first word has a usage text and no node offered anything, take the completions from that text.
+    -- If the line starts with a subcommand of the binary and the server sent no completions, take the completions from
+    -- the usage text of that subcommand.
     if usage and not (answer and #answer.items > 0) then
         for text in usage:gmatch("[^\n]+") do
             -- Remove the leading "usher NAME" and the description, which follows three spaces.
             text = text:gsub("^.-usher %l+", ""):gsub("   .*", "")
-            for option in text:gmatch("%-%-%l[%l%-]*") do add(option) end
+            for option in text:gmatch("%-%-%l[%l%-]*") do add(option) end -- Matches options such as --dry-run.
             if not rest:find("%s") then -- The second word is being typed, so offer subcommands such as "add|remove".
+                -- Take the lowercase words at the start of the text, except for those that follow a hyphen.
                 for word in (text:match("^[%s%l|,%-]+") or ""):gmatch("%f[%w%-]%l+") do add(word) end
             end
         end
@@ -99,8 +102,9 @@ end
 --- Escapes text for troff, so that no line is read as a troff command, and hyphens stay plain ASCII when the reader
 --- copies them.
 local function troff(text)
-    text = text:gsub("\\", "\\e"):gsub("%-", "\\-")
-    -- Put \& before a . or ' at the start of a line. The temporary newline makes this work for the first line too.
+    text = text:gsub("\\", "\\e"):gsub("%-", "\\-") -- In troff, \e prints a backslash.
+    -- troff reads a line that starts with . or ' as a command, unless the invisible character \& comes first. The
+    -- temporary newline lets the pattern match the first line too.
     return (("\n" .. text):gsub("\n([.'])", "\n\\&%1"):sub(2))
 end
 
@@ -108,6 +112,7 @@ end
 local function command_entry(help, definition)
     local text = help.run(nil, { topic = definition.name })
     local usage, summary, rest = text:match("^([^\n]*)\n([^\n]*)\n(.*)$")
+    -- .TP starts a list entry, .B prints its title in bold, and the lines between .nf and .fi are not reflowed.
     return (".TP\n.B %s\n%s\n.nf\n%s\n.fi"):format(troff(usage), troff(summary), troff(rest))
 end
 
@@ -119,10 +124,12 @@ function M.manual(source, version)
     local out = {
         (".TH USHER 1 \"\" \"usher %s\""):format(version),
         ".SH NAME\nusher \\- seat reservation node, its console and its clients",
+        -- The synopsis is the first paragraph of the usage text.
         ".SH SYNOPSIS\n.nf\n" .. troff(source.usage:gsub("\n\n.*", "")) .. "\n.fi",
         ".SH COMMANDS\nType a command after\n.B usher\nor in the console, or send it from any Redis client.",
     }
     for _, definition in ipairs(source.commands) do
+        -- Omit the commands that imitate the older reservation console (scripts/classic-console.lua).
         if definition.group ~= "classic" then out[#out + 1] = command_entry(help, definition) end
     end
     out[#out + 1] = ".SH FILES\n.I ./config.lua\nor\n.I /etc/usher/config.lua\n" ..

@@ -9,6 +9,8 @@ local MARKS = { free = ".", held = "h", booked = "X", blocked = "#" }
 local COLOURS = { free = "32", held = "33", booked = "31", blocked = "90", own = "1;36" }
 -- The colours of free seats in the first nine categories, if the chart has more than one category.
 local CATEGORY_COLOURS = { "32", "34", "35", "36", "92", "94", "95", "96", "37" }
+-- A shortened row or section name keeps this many final characters, because long names tend to differ there.
+local NAME_TAIL <const> = 3
 local ORDER = { "free", "held", "booked", "blocked" }
 
 --- Wraps text in an ANSI color sequence, if color is enabled.
@@ -39,7 +41,8 @@ local function set_of(list)
     return set
 end
 
---- Returns the character and the ANSI colour code with which a seat is drawn on the seat map.
+--- Returns the character and the ANSI colour code for a seat. The customer's own seats are "@", and free accessible
+--- seats are "w". If the chart has several categories, other free seats show their category's number, up to 9.
 local function seat_appearance(map, seat)
     if map.own[seat.seat] then return "@", COLOURS.own end
     if seat.status ~= "free" then return MARKS[seat.status] or "?", COLOURS[seat.status] or "0" end
@@ -79,8 +82,7 @@ end
 --- Appends one row of seats to `lines`, with gaps for aisles, wrapping it if it is too wide.
 local function draw_row(context, map, row, lines)
     local seat_width, available, used = map.step, map.available, 0
-    local kept_at_end = 3 -- Long row names tend to differ in their last characters.
-    local line = width.pad(width.short(row.row, map.name_width, kept_at_end), map.name_width + map.gap)
+    local line = width.pad(width.short(row.row, map.name_width, NAME_TAIL), map.name_width + map.gap)
     for _, seat in ipairs(row.seats) do
         if used + seat_width > available then
             lines[#lines + 1] = line
@@ -101,16 +103,17 @@ end
 --- Returns a map from terminal columns to seat numbers for one section. Returns nil if the seat numbers of its rows do
 --- not line up, or if a row wraps.
 local function numbers_of(map, rows)
-    local numbers, columns = {}, {}
+    local numbers, column_of = {}, {}
     for _, row in ipairs(rows) do
-        local at = 0
+        local column = 0
         if row_width(row, map.step) > map.available then return nil end
         for _, seat in ipairs(row.seats) do
             local number = seat.seat:match("(%d+)$")
+            if not number then return nil end
             -- Across all rows, each column must have only one number, and each number only one column.
-            if not number or (numbers[at] or number) ~= number or (columns[number] or at) ~= at then return nil end
-            numbers[at], columns[number] = number, at
-            at = at + map.step + (seat.aisle_after and map.step or 0)
+            if (numbers[column] or number) ~= number or (column_of[number] or column) ~= column then return nil end
+            numbers[column], column_of[number] = number, column
+            column = column + map.step + (seat.aisle_after and map.step or 0)
         end
     end
     return numbers
@@ -121,17 +124,17 @@ end
 local function ruler(map, rows)
     local numbers = numbers_of(map, rows) or {}
     local columns = {}
-    for at in pairs(numbers) do columns[#columns + 1] = at end
+    for column in pairs(numbers) do columns[#columns + 1] = column end
     if #columns < 5 then return nil end
     table.sort(columns)
     local line = (" "):rep(map.name_width + map.gap + map.step - 1)
     local margin = #line
-    for i, at in ipairs(columns) do
-        local text = numbers[at]
-        -- Skip a number that would touch the previous one.
-        local has_room = #line == margin or #line - margin < at
+    for i, column in ipairs(columns) do
+        local text = numbers[column]
+        -- `#line - margin` is the column after the previous number. Require at least one space after that number.
+        local has_room = #line == margin or #line - margin < column
         if (i == 1 or tonumber(text) % 5 == 0) and has_room then
-            line = line .. (" "):rep(margin + at - #line) .. text
+            line = line .. (" "):rep(margin + column - #line) .. text
         end
     end
     return line
@@ -139,6 +142,7 @@ end
 
 --- Returns false if the event has only standing areas, and otherwise true. `value` is a response of `seats`.
 function M.has_seats(value)
+    -- `value.counts` counts only seats, and leaves out standing areas.
     for _, n in pairs(value.counts) do
         if n > 0 then return true end
     end
@@ -164,12 +168,14 @@ local function legend(context, map)
     end
     if #map.categories > 1 then
         for i, name in ipairs(map.categories) do
+            -- A seat is one character wide, so only the first nine categories have their own digit.
             if i <= 9 then add(tostring(i), CATEGORY_COLOURS[i], "free, " .. (name ~= "" and name or "no category")) end
         end
         if #map.categories > 9 then add(".", COLOURS.free, "free, other categories") end
     else
         add(".", COLOURS.free, "free")
     end
+    -- `map.seen` is the set of characters that have been drawn.
     if map.seen.w then add("w", COLOURS.free, "free, accessible") end
     -- The other statuses. ORDER[1] is "free".
     for i = 2, #ORDER do add(MARKS[ORDER[i]], COLOURS[ORDER[i]], ORDER[i]) end
@@ -201,7 +207,7 @@ local function sections_of(rows)
     return list
 end
 
---- Draws an event's whole seat map as lines of text.
+--- Draws an event's whole seat map as lines of text, and highlights the seats in the set `changed`.
 ---@param context { width: integer, colour: boolean, piped?: boolean }
 ---@param value table the response of `seats EVENT --full`
 ---@param changed table<string, boolean>? the seats to highlight
@@ -215,13 +221,13 @@ function M.draw(context, value, changed)
     for _, row in ipairs(value.rows) do
         map.name_width = math.min(name_width_max, math.max(map.name_width, width.of(row.row)))
     end
-    map.gap = 1
-    map.available = math.max(2, context.width - map.name_width - map.gap)
+    map.gap = 1 -- The columns between the row name and the seats.
+    map.available = math.max(2, context.width - map.name_width - map.gap) -- The columns left for seats.
     map.step = columns_per_seat(value.rows, map.available)
     local lines = M.counts(context, value)
     for _, section in ipairs(sections_of(value.rows)) do
         if section.name then
-            lines[#lines + 1] = context.piped and section.name or width.short(section.name, context.width, 3)
+            lines[#lines + 1] = context.piped and section.name or width.short(section.name, context.width, NAME_TAIL)
         end
         lines[#lines + 1] = ruler(map, section.rows)
         for _, row in ipairs(section.rows) do draw_row(context, map, row, lines) end

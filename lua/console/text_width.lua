@@ -16,7 +16,7 @@ local RANGES = {
 
 --- Returns the width of a Unicode code point in terminal columns.
 local function columns(code)
-    if code < 0x300 then return 1 end -- The first entry of RANGES starts here.
+    if code < 0x300 then return 1 end -- RANGES has no code point below 0x300.
     local low, high = 1, #RANGES
     while low <= high do
         local mid = (low + high) // 2
@@ -59,12 +59,13 @@ function M.cut(text, width)
     return text
 end
 
---- Shortens the text to `width` columns, with an ellipsis if anything is removed.
----@param tail? integer the number of final characters to keep, because similar names often differ there
+--- Shortens the text to `width` columns, and puts an ellipsis in place of the removed part. If `tail` is given, that
+--- many final characters stay after the ellipsis.
+---@param tail? integer useful for similar names, which often differ only at the end
 function M.short(text, width, tail)
     if M.of(text) <= width then return text end
     local tail_start = tail and tail > 0 and utf8.len(text) and utf8.offset(text, -tail)
-    -- Keep the tail only if it takes less than half of the width.
+    -- Keep the last `tail` characters only if `tail` is less than half of `width`.
     local kept_tail = tail_start and width > 2 * tail and text:sub(tail_start) or ""
     return M.cut(text, math.max(0, width - 1 - M.of(kept_tail))) .. "\u{2026}" .. kept_tail
 end
@@ -90,7 +91,8 @@ function M.wrap(text, width)
     return lines
 end
 
---- Joins parts with `gap` into lines of at most `width` columns.
+--- Joins `parts` into lines of at most `width` columns, with the string `gap` between the parts of a line. The optional
+--- list `widths` gives the width of each part. Without it, the parts are measured.
 ---@param parts string[] may contain colour codes if `widths` gives the width of each part
 function M.flow(parts, gap, width, widths)
     local lines, line, used = {}, "", 0

@@ -1,12 +1,13 @@
---- Implements `usher verify-draw FILE`, which checks a saved list of a waiting room's draw without a cluster.
+--- Implements `usher verify-draw FILE`, which needs no cluster. A waiting room orders its visitors by a random draw.
+--- The command checks that draw, using the list of entries that a visitor has saved to FILE.
 local verifier = require "engine.room.verify"
 
 --- Verifies the draw in `text`. Returns the result as JSON. On failure, returns nil, a message and an error code.
 ---@param json Json
 ---@param text string The contents of the file, as UTF-8.
----@param token? string
----@param commitment? string
----@param position? string
+---@param token? string A visitor's token, whose entry must be in the list.
+---@param commitment? string The hash of the draw's seed that was published in advance.
+---@param position? string The position in the queue that the visitor was given.
 ---@return string|nil result
 ---@return string? message
 ---@return string? code

@@ -69,6 +69,8 @@ local function respond(adapter, request, ok, result)
         response.body = result
     else
         response.message = text.error(result)
+        -- In the protocol, `format` is a template that refers to `variables`. `showUser` asks the editor to display the
+        -- error.
         response.body = { error = { id = 1, format = "{text}", variables = { text = response.message },
             showUser = request.command == "launch" } }
     end
@@ -113,6 +115,7 @@ end
 --- several files have the same content, a file whose name also matches is preferred.
 local function file_of(adapter, source)
     local files = adapter.session:files()
+    -- A reference that this adapter has given to the editor is an index into `files`.
     if (source.sourceReference or 0) > 0 then return files[source.sourceReference] end
     local path = source.path or ""
     if adapter.uses_uris then
@@ -124,7 +127,7 @@ local function file_of(adapter, source)
         -- If several files have this content, prefer the one whose name is the end of the path.
         if has_same_content and (not found or path:sub(-#file) == file) then found = file end
     end
-    if found then adapter.paths[found] = path end
+    if found then adapter.paths[found] = path end -- Remember the local copy for later responses.
     return found
 end
 
@@ -176,7 +179,8 @@ function handlers.setBreakpoints(adapter, arguments)
     return { breakpoints = results }
 end
 
---- Sets whether the debugger stops at the line that rejects the request. Editors treat a rejection as an exception.
+--- Sets whether the debugger stops at the line that rejects the request. The adapter offers this option to the editor
+--- as an exception breakpoint named "rejection".
 function handlers.setExceptionBreakpoints(adapter, arguments)
     adapter.stops_at_rejection = arguments.filters[1] == "rejection"
 end
@@ -187,9 +191,9 @@ local STOP_REASONS = { step = "step", breakpoint = "breakpoint", decision = "exc
 --- printed and where it stopped.
 local function move(adapter, motion)
     local session = adapter.session
-    local from = math.max(session.position, 1)
+    local from = math.max(session.position, 1) -- The position is 0 before the first step.
     local reason, breakpoint, problem = session:move(motion, adapter.stops_at_rejection and session:decision() or nil)
-    adapter.references = {}
+    adapter.references = {} -- References to variables are valid for only one step.
     queue_output(adapter, "stdout", session:printed(from, session.position))
     queue_output(adapter, "console", problem and problem .. "\n" or "")
     if reason == "end" then
@@ -236,6 +240,7 @@ end
 
 --- Returns the text of a source file that the editor requests.
 function handlers.source(adapter, arguments)
+    -- Without `source`, the editor puts `sourceReference` directly in the arguments.
     local file = file_of(adapter, arguments.source or arguments) or text.fail("NOTFOUND", "there is no such source")
     return { content = adapter.session:source(file), mimeType = "text/x-lua" }
 end
@@ -261,6 +266,7 @@ function handlers.variables(adapter, arguments)
         or text.fail("NOTFOUND", "this variable belongs to an earlier step")
     local variables = json.list()
     for i, member in ipairs(adapter.session:query(query).members) do
+        -- A path selects a nested value by its position at each level. Copy the parent's path and add this member.
         local path = table.move(query.path, 1, #query.path, 1, {})
         path[#path + 1] = i
         local nested = { frame = query.frame, scope = query.scope, expression = query.expression, path = path }
@@ -272,9 +278,11 @@ end
 
 --- Evaluates an editor's Lua expression in a stack frame. For a table, the result has a reference to its members.
 function handlers.evaluate(adapter, arguments)
+    -- Frame 1 is the innermost. `text` asks for the complete value as a string.
     local query = { frame = arguments.frameId or 1, expression = arguments.expression, text = true }
     local value = adapter.session:query(query)
-    -- Reuse the query to list the value's members. The reference 0 tells the editor that there are none.
+    -- Turn the query into one that lists the value's members, in case the editor expands the value. A
+    -- `variablesReference` of 0 tells the editor that the value has no members.
     query.text, query.path = nil, {}
     return { result = value.expandable and value.summary or value.text, type = value.type,
         variablesReference = value.expandable and reference_to(adapter, query) or 0 }
@@ -284,8 +292,8 @@ end
 
 local WITHOUT_SESSION = { initialize = true, threads = true, disconnect = true }
 
---- Runs the handler for an editor's request and returns the response's body. The first `launch` request never gets
---- here, because the function `serve` handles it.
+--- Runs the handler for a message from the editor, and returns the body of the response. Most handlers need a debugging
+--- session. The function `serve` creates the session, and handles the first `launch` message itself.
 local function handle(adapter, request)
     local handler = handlers[request.command]
     if not handler then text.fail("BADARG", ("the request '%s' is not supported here"):format(request.command)) end
@@ -295,8 +303,9 @@ local function handle(adapter, request)
     return handler(adapter, request.arguments or {})
 end
 
---- Handles the editor's messages until it disconnects. After `launch`, the loop continues in a recursive call inside
---- the callback of `adapter.open`, because a spec's request can be debugged only while that spec is running.
+--- Handles the editor's messages until the editor disconnects. For `launch`, it calls `adapter.open`, which passes the
+--- new session to a callback. A session for a test is valid only until that callback returns, because the test is still
+--- running. The callback therefore calls `serve` recursively to handle the remaining messages.
 local function serve(adapter)
     for request in read_request do
         if request.command == "launch" and not adapter.session then
@@ -308,7 +317,7 @@ local function serve(adapter)
                 respond(adapter, request, true)
                 serve(adapter)
             end)
-            respond(adapter, request, false, problem) -- `open` exits the process on success, so it has failed.
+            respond(adapter, request, false, problem) -- Reached only on failure: otherwise `open` exits the process.
         else
             respond(adapter, request, pcall(handle, adapter, request))
             if request.command == "disconnect" then return end
@@ -317,8 +326,9 @@ local function serve(adapter)
 end
 
 --- Runs the debug adapter.
----@param open fun(arguments: table, debug_session: fun(session: DebugSession)) Opens the request that the arguments of
---- `launch` name, calls `debug_session` and exits the process. It returns only by raising an error.
+---@param open fun(arguments: table, debug_session: fun(session: DebugSession)) Receives the arguments of the editor's
+--- `launch` message. It must create the session, pass it to `debug_session`, and then exit the process. On failure, it
+--- must raise an error.
 return function(open)
     serve { output = native.take_output(), sequence = 0, events = {}, first_line = 1, first_column = 1, open = open,
         stops_at_rejection = false, paths = {}, references = {} }

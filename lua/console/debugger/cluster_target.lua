@@ -22,6 +22,7 @@ end
 --- Adds the source files and a description of the active policy and plugins to a debug target, and returns the target.
 ---@return DebugTarget
 local function with_policy(target)
+    -- `target.owner` is the replay in which the request runs. `problem` is the error if a newer policy failed to load.
     local version, bundle, plugins, problem = target.owner:policy()
     local names = {}
     for _, plugin in ipairs(plugins) do names[#names + 1] = plugin.enabled and plugin.name or nil end
@@ -78,13 +79,15 @@ end
 ---@param id string
 ---@return DebugTarget
 function M.request(id)
+    -- A malformed ID gets an index that no log entry has, and is reported below as not found.
     local index = math.tointeger(id:match "^%d+") or math.maxinteger
     local downloaded = window.download(math.max(index, 1), index)
     if index <= downloaded.start then
         text.fail("NOTFOUND", ("entry %d is older than this node's replay window, which starts at entry %d")
             :format(index, downloaded.start + 1), "try another node with --at, or raise replay_window and replay_bytes")
     end
-    -- For a bare entry number, collect the entry's requests. `logged` leaves out the rejected ones, whose IDs have "r".
+    -- If `id` has no dot, it is only the index of a log entry. `candidates` collects all requests with that index.
+    -- `logged` leaves out the rejected requests, whose IDs contain "r".
     local candidates, logged = {}, {}
     for request in downloaded:requests() do
         if request.id == id then return recorded_target(downloaded, request) end
@@ -93,6 +96,7 @@ function M.request(id)
             if not request.id:find "r" then logged[#logged + 1] = request end
         end
     end
+    -- Choose the only request in the log entry, or else the only rejected request.
     if #logged == 1 or #candidates == 1 then return recorded_target(downloaded, logged[1] or candidates[1]) end
     if candidates[1] then
         text.fail("BADARG", ("entry %d has several requests"):format(index), "choose " .. list_of(candidates))
@@ -128,14 +132,15 @@ function M.order(order)
     return target
 end
 
---- Returns a debug target that runs a new command on a copy of the current state.
+--- Returns a debug target that runs a new command on a copy of the current state, as the user `name`.
 ---@param words string[]
 ---@param name? string The user who sends it. The default is the user who is logged in.
 ---@return DebugTarget
 function M.command(words, name)
-    local downloaded = window.download(math.maxinteger) -- Only the entries after the newest snapshot.
+    -- Asking for an index past the end of the log downloads only the entries after the newest snapshot.
+    local downloaded = window.download(math.maxinteger)
     local replay = downloaded:replay_from(downloaded.start + 1)
-    repeat until not replay:next() -- Apply them all, to reach the current state.
+    repeat until not replay:next() -- Apply all downloaded log entries, to reach the current state.
     local user, is_known = window.users(replay)(name or window.call("usher:whoami").name or "")
     if not is_known then text.fail("NOTFOUND", ("there is no user %s"):format(name)) end
     return with_policy {

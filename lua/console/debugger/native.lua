@@ -15,30 +15,32 @@
 --- A cursor over recorded requests, which can run them again.
 ---@class Replay
 ---@field next fun(self: Replay): RecordedRequest?
---- Returns the JSON text of each stored value whose key starts with `prefix`.
+--- `values` returns the JSON text of each stored value whose key starts with `prefix`.
 ---@field values fun(self: Replay, prefix: string): string[]
---- Runs the current request and undoes its effects. Returns whether the outcome equals the recorded one, followed by
---- the results of `store:run` (src/policy/trial/house.h).
+--- `run` runs the current request and undoes its state changes. It returns whether the outcome equals the recorded one,
+--- followed by the results of `store:run` (src/policy/trial/house.h).
 ---@field run fun(self: Replay, user: table): boolean, ...
---- Runs a new command on the state after the last request.
+--- `run_new` runs a new command on the state after the last request.
 ---@field run_new fun(self: Replay, words: string[], user: table, now_ms: integer): ...
---- Returns the active policy's version, its packed files, the plugins and any error from loading.
+--- `policy` returns the active policy's version, its bundle of files, the plugins, and any error from loading a policy.
 ---@field policy fun(self: Replay): integer, string, table[], string?
 
 --- The debugger's functions that are implemented in C.
 ---@class DebuggerNative
---- Opens a cursor over recorded requests. It can run them only if it gets a snapshot ("" for the empty state).
+--- `replay` opens a cursor over recorded requests. Running them requires `snapshot`, which is "" for the empty state.
 ---@field replay fun(log: string, rejections: string, snapshot?: string, zone?: string): Replay
---- Records the Lua lines that the next request of a replay or a spec's VM runs. `finish` returns a `Trace` as JSON.
+--- `trace` records the Lua lines that the next request runs in `owner`, which is a replay or a spec's Lua VM. The
+--- result's method `finish` returns the `Trace` as JSON.
 ---@field trace fun(owner: any, builtins?: boolean, stop?: integer, query?: string): { finish: fun(self): string }
 ---@field files fun(bundle?: string): table<string, string>
---- Runs a command on the cluster. Returns the JSON response and any downloaded bytes, or nil, code, message and hint.
+--- `call` runs a command on the cluster, and returns the JSON response and any downloaded bytes. On failure, it returns
+--- nil, an error code, a message and a hint.
 ---@field call fun(words: string[]): string?, string, string?, string?
---- Calls `f` in a forked process. Returns the text that `f` passes to `reply`, or nothing if it does not reply.
+--- `in_child` calls `f` in a forked process. It returns the text that `f` passes to `reply`, or else nothing.
 ---@field in_child fun(f: fun()): string?
 ---@field reply fun(text: string)
 ---@field read_line fun(prompt: string): string?
---- Returns standard output as a file, and redirects everything else that is printed to stderr.
+--- `take_output` returns a file that writes to standard output. All other output then goes to standard error.
 ---@field take_output fun(): file*
 ---@field print_table fun(rows_json: string, columns_json: string): string?, string? Returns an error about -w.
 ---@field absolute_path fun(path: string): string? Returns nil if the file does not exist.

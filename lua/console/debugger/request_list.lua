@@ -9,7 +9,8 @@ local json = core.json
 
 local DEFAULT_LAST = 50
 
---- Converts an age such as "15m", or a date and time in UTC, to milliseconds since 1970.
+--- Converts an age such as "15m", or a date and time in UTC, to milliseconds since 1970. `option` is the name of the
+--- command-line option, for the error message.
 local function parse_time(option, value, now)
     local age = value:find "^%d+[smhd]$" and core.duration(value)
     if age then return now - age end
@@ -37,33 +38,35 @@ end
 local function find_requests(downloaded, options)
     local since = options.since and parse_time("since", options.since, downloaded.now) or 0
     local before = options["until"] and parse_time("until", options["until"], downloaded.now) or math.huge
-    local last, found, count = options.last or DEFAULT_LAST, {}, 0
+    local limit, found, count = options.last or DEFAULT_LAST, {}, 0
     for request in downloaded:requests() do
         local is_in_period = request.time >= since and request.time <= before
         local has_wanted_outcome = not options.rejected or request.code
+        -- The list part of `options` has the search terms.
         if is_in_period and has_wanted_outcome and mentions_all(request, options) then
             count = count + 1
             found[count] = request
-            found[count - last] = nil -- Keep only the newest `last` matches in memory.
+            found[count - limit] = nil -- Keep only the newest `limit` matches in memory.
         end
     end
-    return table.move(found, math.max(1, count - last + 1), count, 1, {}), count
+    return table.move(found, math.max(1, count - limit + 1), count, 1, {}), count
 end
 
 --- Replays the request of each row, and adds three fields to the row: whether the outcome was `reproduced`, the `rule`
 --- that rejected the request, and the number of Lua lines that ran (`steps`).
 local function replay_rows(downloaded, first_index, rows)
     local replay = downloaded:replay_from(first_index)
-    local user_named, row_of, left = window.users(replay), {}, #rows
+    local user_named, row_of, rows_left = window.users(replay), {}, #rows
     for _, row in ipairs(rows) do row_of[row.request] = row end
-    while left > 0 do
+    while rows_left > 0 do
         local request = assert(replay:next())
         local row = row_of[request.id]
-        if row then left, row.reproduced = left - 1, false end
+        if row then rows_left, row.reproduced = rows_left - 1, false end
         -- A request can be replayed only if the state that it saw could be rebuilt.
         if row and request.rebuilt then
             local trace = native.trace(replay)
             local reproduced, accepted, _, _, _, error_fields = replay:run((user_named(request.user)))
+            -- The trace is JSON text. Read its number of executed lines without decoding all of it.
             row.reproduced, row.steps = reproduced, math.tointeger(trace:finish():match '"executed":(%d+)')
             row.rule = not accepted and json.decode("{" .. error_fields .. "}").rule or nil
         end

@@ -11,7 +11,7 @@ local json = core.json
 
 local M = {}
 
---- The request that a session debugs, with the means to run it and its source files.
+--- A debug target describes the request to debug. It has a function that runs the request, and the source files.
 ---@class DebugTarget
 ---@field description string[] Lines that introduce the request.
 ---@field owner any The replay or the VM in which the request runs.
@@ -45,8 +45,8 @@ local M = {}
 ---@field line integer
 ---@field condition? string
 
---- Converts the results of running a command (`store:run`) to a table. On failure, `fields` has the error's extra JSON
---- members without braces.
+--- Converts the results of running a command (`store:run`) to a table. On failure, `fields` is a JSON fragment with
+--- further details of the error, such as `"rule":"no_orphans"`.
 ---@return DebugOutcome
 function M.outcome(ok, response_or_code, message, hint, fields)
     if ok then return { response = response_or_code } end
@@ -78,8 +78,8 @@ end
 local Session = {}
 Session.__index = Session
 
---- Runs the debugged request in a child process, and returns the trace of executed lines and the outcome. If `stop` is
---- given, the debugger query `query` is evaluated at that step.
+--- Runs the debugged request in a child process, and returns the trace of executed lines and the outcome. If the step
+--- number `stop` is given, `query` is evaluated at that step, and the trace has its result in `answer`.
 local function run_traced(session, stop, query)
     local reply = native.in_child(function()
         local trace = native.trace(session.target.owner, session.builtins, stop, query and json.encode(query))
@@ -90,7 +90,8 @@ local function run_traced(session, stop, query)
     return table.unpack(json.decode(reply))
 end
 
---- Runs the target's request, and returns a session that is at its first step.
+--- Runs the target's request, and returns a session that is at its first step. If `builtins` is true, the steps include
+--- Usher's own Lua code.
 ---@param target DebugTarget
 ---@param builtins? boolean Also step through the engine and the built-in commands.
 ---@return DebugSession
@@ -114,9 +115,12 @@ end
 ---@return integer?
 function Session:decision()
     local outcome = self.outcome
-    -- If a seat was simply taken, the rules ran only to find alternatives and did not cause the rejection.
+    -- TAKEN without a rule name means that a requested seat was occupied. The policy did not cause that rejection. Its
+    -- rules ran only to find alternative seats.
     if outcome.code == "TAKEN" and not outcome.rule then return nil end
-    return outcome.code and self.trace.steps[self.trace.decided] and self.trace.decided or nil
+    local position = self.trace.decided
+    local is_recorded_rejection = outcome.code and self.trace.steps[position]
+    return is_recorded_rejection and position or nil
 end
 
 --- Returns the lines that introduce the session, including whether the request was reproduced.
@@ -130,7 +134,7 @@ function Session:introduction()
     elseif self.outcome.reproduced == false then
         add "NOT REPRODUCED: the replay differs from the recorded decision. Possible reasons:"
         if trace.used_random then add "  - The policy uses random numbers, which are not recorded." end
-        for _, doubt in ipairs(self.target.doubts) do add("  - %s", doubt) end
+        for _, reason in ipairs(self.target.doubts) do add("  - %s", reason) end
     end
     if self:decision() then add("The last line before the rejection is %s:%d.", self:location(self:decision())) end
     if #trace.steps == 0 then
@@ -146,6 +150,7 @@ end
 ---@return string?, integer?
 function Session:location(position)
     local step = self.trace.steps[position or self.position]
+    -- A step starts with its file's index and its line number.
     if step then return self.trace.files[step[1]], step[2] end
 end
 
@@ -182,6 +187,7 @@ end
 function Session:query(query, position)
     position = position or self.position
     if not self:location(position) then text.fail("CONFLICT", "the request has ended", "step back first") end
+    -- The trace has no variables, so run the request again up to this step.
     local answer = run_traced(self, position, query).answer or { error = "the request did not reach this step again" }
     if answer.error then text.fail("BADARG", answer.error) end
     return answer
@@ -213,7 +219,7 @@ function Session:add_breakpoint(file, line, condition)
     return breakpoint
 end
 
---- Removes the breakpoints for which `matches` returns true, and returns their number.
+--- Removes the breakpoints for which `matches` returns true, and returns how many were removed.
 ---@param matches fun(breakpoint: Breakpoint): boolean
 function Session:remove_breakpoints(matches)
     local before = #self.breakpoints
@@ -241,11 +247,14 @@ end
 
 local function always() return true end
 local function never() return false end
-local function is_not_deeper(step, from) return step[3] <= from[3] end
---- Returns whether the function that was running at the step `from` has returned by the later `step`. Element 3 of a
---- step is the stack depth, and element 4 marks a function's first step. If a new function starts at the same depth,
---- the old one has returned. That happens when the engine calls one rule after another.
-local function has_returned(step, from) return step[3] < from[3] or step[3] == from[3] and step[4] end
+local function is_not_deeper(step, from) return step[3] <= from[3] end -- Element 3 of a step is its stack depth.
+
+--- Returns whether the function that was running at the step `from` has returned by the later `step`.
+local function has_returned(step, from)
+    local depth, from_depth, starts_function = step[3], from[3], step[4]
+    -- A new function at the same depth also means a return, for example when the engine calls the next rule.
+    return depth < from_depth or depth == from_depth and starts_function
+end
 
 --- For each stepping command, its direction through the trace and a function that tests whether to stop at a step.
 local MOTIONS = {
@@ -253,12 +262,13 @@ local MOTIONS = {
     back = { -1, is_not_deeper }, reverse = { -1, never },
 }
 
---- Performs the stepping command `motion`, stopping early at a breakpoint, and returns why it stopped. If it stopped at
---- a breakpoint, it also returns the breakpoint and any error from the breakpoint's condition.
+--- Performs the stepping command `motion`, and returns why it stopped. It stops early at a breakpoint, and then also
+--- returns the breakpoint and any error from its condition. It also stops at the step `rejection_step`, with the reason
+--- "decision". The reasons "entry" and "end" mean that it ran into the start or the end of the trace.
 ---@param motion "step"|"next"|"finish"|"continue"|"back"|"reverse"
----@param also_at? integer Another step at which to stop.
+---@param rejection_step? integer The step at which the policy rejected the request.
 ---@return "step"|"breakpoint"|"decision"|"entry"|"end", Breakpoint?, string?
-function Session:move(motion, also_at)
+function Session:move(motion, rejection_step)
     local steps = self.trace.steps
     local direction, is_target = table.unpack(MOTIONS[motion])
     -- Past the end of the trace there is no current step. Use one with no file, no line and an infinite stack depth.
@@ -268,7 +278,7 @@ function Session:move(motion, also_at)
         self.position = position
         local breakpoint, problem = breakpoint_at(self, position)
         if breakpoint then return "breakpoint", breakpoint, problem end
-        if position == also_at then return "decision" end
+        if position == rejection_step then return "decision" end
         if is_target(steps[position], from) then return "step" end
     end
     self.position = direction > 0 and #steps + 1 or 1

@@ -17,16 +17,17 @@ local store_methods = getmetatable(core.store())
 local run_command = store_methods.run
 
 --- Runs one of a spec's commands while tracing its lines, which also suppresses the output of `print`. Returns whether
---- any line of the policy ran, and the command's packed results.
+--- any line of the policy ran, and the command's results as from `table.pack`.
 local function run_traced(store, vm, ...)
-    local trace <close> = native.trace(vm, false)
+    local trace <close> = native.trace(vm, false) -- With `false`, Usher's own Lua code is not traced.
     local results = table.pack(run_command(store, vm, ...))
-    local has_no_steps = trace:finish():find '^{"steps":%[%]'
+    local has_no_steps = trace:finish():find '^{"steps":%[%]' -- The trace's JSON starts with an empty list.
     return not has_no_steps, results
 end
 
 --- Runs the specs without their usual output. `subscribe` is called with the busted module before the first test.
 local function run_specs(options, subscribe)
+    -- Register a busted output handler that prints nothing. busted calls its `subscribe` method before the tests.
     package.preload["usher.debugger.output"] = function()
         require "busted.languages.en" -- busted relies on the output handler to load its error messages.
         return function()
@@ -45,12 +46,14 @@ end
 local function find_failure(options)
     local reply = native.in_child(function()
         local requests, count = json.list(), 0
+        -- Wrap the method that runs commands, to record the requests of the current test.
         function store_methods.run(store, vm, words, ...)
             local ran_policy, results = run_traced(store, vm, words, ...)
             count = count + 1
             requests[#requests + 1] = { command = text.command(words), number = count, ran_policy = ran_policy }
             return table.unpack(results, 1, results.n)
         end
+        -- `native.reply` exits the child process, so only the first failure is reported.
         local function on_failure(element, _, message)
             message = type(message) == "table" and message.message or message
             native.reply(json.encode { test = element.name or options.path, message = tostring(message),
@@ -70,9 +73,9 @@ local function find_failure(options)
     return json.decode(reply)
 end
 
---- Returns the index of the request to debug by default: the failing test's last request that ran policy code, or else
---- its last request. A dry run that repeats the preceding request is skipped, because the test helpers send it only to
---- explain a failure.
+--- Returns the index of the request to debug by default. That is the last request that ran policy code, or the very
+--- last request if there is no such request. A dry run that repeats the preceding request does not count as running
+--- policy code, because the test helpers send it only to explain a failure.
 local function default_position(requests)
     for position = #requests, 1, -1 do
         local request, before = requests[position], requests[position - 1]
@@ -95,7 +98,7 @@ local function describe(failure, chosen)
 end
 
 --- Calls `debug_target` with a request of the first failing test, or raises an error if there is no such request.
---- `debug_target` must not return, because it is called while the specs are running.
+--- `debug_target` is called in the middle of that test. It must exit the process, or else the remaining specs run.
 ---@param options { path: string, is_folder: boolean, filter?: string, number?: integer }
 ---@param debug_target fun(target: DebugTarget)
 function M.run(options, debug_target)
@@ -108,8 +111,8 @@ function M.run(options, debug_target)
     elseif not wanted then
         text.fail("BADARG", ("the failing test has only %d requests"):format(#failure.requests))
     end
-    -- Run the specs again with two wrappers. One remembers the policy files of each VM. The other counts the commands,
-    -- and starts the debugger at the wanted one.
+    -- Run the specs again with two methods wrapped. The wrapper of `load` remembers which policy files each Lua VM has
+    -- loaded. The wrapper of `run` counts the commands, and starts the debugger at the wanted one.
     local bundles, vm_methods, count = {}, getmetatable(core.vm()), 0
     local load_policy = vm_methods.load
     function vm_methods.load(vm, bundle, ...)
@@ -120,7 +123,7 @@ function M.run(options, debug_target)
         count = count + 1
         if count == wanted.number and text.command(words) == wanted.command then
             debug_target { description = describe(failure, chosen), owner = vm, folder = native.absolute_path ".",
-                sources = session.sources(bundles[vm], store:plugins(true)),
+                sources = session.sources(bundles[vm], store:plugins(true)), -- `true` includes the plugins' files.
                 run = function() return session.outcome(run_command(store, vm, words, now, user)) end }
         end
         local _, results = run_traced(store, vm, words, now, user)

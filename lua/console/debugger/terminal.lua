@@ -148,6 +148,7 @@ function commands.locals(prompt)
     end
 end
 
+--- Evaluates the Lua expression `rest` in the selected stack frame, and prints its complete value.
 function commands.print(prompt, rest)
     if rest == "" then text.fail("BADARG", "print needs a Lua expression, such as `print ask.size`") end
     show("%s", prompt.session:query { frame = prompt.frame, expression = rest, text = true }.text)

@@ -37,13 +37,13 @@ Window.__index = Window
 ---@param last? integer
 ---@return ReplayWindow
 function M.download(first, last)
-    -- Download the rejected requests first, so that the log includes every entry that was applied before them.
-    local collected, rejections = M.call("policy", "download", "rejections")
+    -- Download the rejected requests before the log. The downloaded log then has every entry that preceded them.
+    local response, rejections = M.call("policy", "download", "rejections")
     local window = M.call("policy", "download", "window", (first or 1) - 1)
     last = math.min(last or window.commit, window.commit)
     local _, log_bytes = M.call("policy", "download", "log", window.start, last)
     window.log = log_bytes
-    window.rejections, window.nodes_missing = rejections, collected.nodes_missing
+    window.rejections, window.nodes_missing = rejections, response.nodes_missing
     return setmetatable(window, Window)
 end
 
@@ -53,12 +53,13 @@ function Window:requests()
     local list = native.replay(self.log, self.rejections)
     return function()
         local request = list:next()
+        -- Skip rejected requests that are older than the downloaded log entries.
         while request and request.index <= self.start do request = list:next() end
         return request
     end
 end
 
---- Downloads the newest snapshot before log entry `index`, and returns a replay that starts from it.
+--- Downloads the newest snapshot whose log index is less than `index`, and returns a replay that starts from it.
 ---@param index integer
 ---@return Replay
 function Window:replay_from(index)
@@ -86,9 +87,10 @@ local function find_api_key(replay, user_name)
     end
 end
 
---- Returns a function that looks up a user by name for a replay. The log stores only user names. A user from the
---- profile therefore gets today's permissions, while an API key is read from the replayed state. The returned
---- function's second result is false if there is no such user.
+--- Returns a function that finds the user record for a name, because the log stores only user names. A user from the
+--- cluster's configuration gets today's permissions. An API key is read from the replayed state. Guests, plugins,
+--- anonymous clients and internal users get fixed records. For an unknown name, the function returns a user with
+--- `client` access, and its second result is false.
 ---@param replay Replay
 ---@return fun(name: string): table, boolean
 function M.users(replay)
@@ -103,7 +105,7 @@ function M.users(replay)
             return { name = name, access = "client", guest = "" }, true
         elseif name:find "^plugin:" then
             return { name = name, access = "operator", roles = { "plugin" } }, true
-        elseif name == "" or name == "default" then -- An anonymous client is an admin if the profile has no users.
+        elseif name == "" or name == "default" then -- An anonymous client is an admin if no users are configured.
             return { name = name, access = has_users and "public" or "admin" }, true
         end
         return { name = name, access = INTERNAL_USERS[name] and "admin" or "client" }, INTERNAL_USERS[name] == true
