@@ -64,7 +64,8 @@ local function install_plugins()
     local installed, list = {}, usher.call("usher:plugins", {})
     if not list then return end
     for _, plugin in ipairs(list) do installed[plugin.name] = true end
-    -- The demo's cinema has no currency, so if a policy gives it prices, its buyers can only pay at the door.
+    -- Each entry is a plugin and one setting. `pay_at_door` is for the demo's other venue, a cinema. The cinema has no
+    -- currency, so if a policy gives it prices, its buyers cannot pay online.
     for _, plugin in ipairs { { "test-pay", "pay_at_door=true" }, { "mail", "venue=The Playhouse" } } do
         local name, setting = plugin[1], plugin[2]
         if not installed[name] then
@@ -73,7 +74,8 @@ local function install_plugins()
     end
 end
 
---- Adds a production with its dates and publishes it, unless the production already exists.
+--- Adds `show`, an entry of PRODUCTIONS, with its dates and publishes it. Does nothing if the production already
+--- exists.
 local function add_production(show)
     if usher.production { show.id } then return end
     must(usher.add_production { show.id, title = show.title, text = show.text, duration = show.duration, chart = CHART,
@@ -86,9 +88,11 @@ end
 --- Returns the event ID of tonight's performance, and adds that performance if necessary. A new performance starts at
 --- 19:30, or later if less than an hour would remain to buy tickets. After 22:30, tomorrow's performance is used.
 local function tonight(production)
-    -- Find the first start, at half past, that is at least an hour away. `hour` becomes 24 if there is none today.
+    -- Find the first of 19:30, 20:30 and so on up to 23:30 that is at least an hour away. If none is, `hour` becomes
+    -- 24.
     local hour = 19
     while hour <= 23 and time(("%s %d:30"):format(day(0), hour), zone) < now() + HOUR_MS do hour = hour + 1 end
+    -- Try today and then tomorrow. Prefer an existing performance that has not started, and otherwise add one.
     for days_ahead = 0, 1 do
         for _, one in ipairs(must(usher.programme { production = production, day = day(days_ahead) }).dates) do
             if one.starts_at > now() then return one.event end
@@ -100,7 +104,7 @@ local function tonight(production)
     end
 end
 
--- How many more seats than average are sold on each side of a row, by category.
+-- Half of the seats on each side of a row's aisle are sold. This table adjusts that number for each seat category.
 local EXTRA_SOLD = { premium = 2, stalls = 0, balcony = -2 }
 
 --- Returns seat ranges, such as "C3..C7", that together fill half of the chart. Their sizes and positions come from a
@@ -114,14 +118,15 @@ local function parties()
     end
     for _, row in ipairs(rows()) do
         local half = row.seats // 2
-        for side = 0, 1 do
-            -- Each side of the aisle gets one block of `size` seats, which is `gap` seats away from the aisle.
+        for side = 0, 1 do -- Side 0 has the low seat numbers, and side 1 the high ones.
+            -- Sell one block of `size` adjacent seats on each side of the aisle.
             local size = (half + side) // 2 + EXTRA_SOLD[row.category]
             local kept_free = row.accessible and 2 or 0 -- The wheelchair space and its companion seat.
-            local gap = roll(half - size - kept_free + 1)
-            local small_party = size > 4 and 2 + roll(2) or 0 -- A large block is split into two parties.
+            local gap = roll(half - size - kept_free + 1) -- The number of free seats between the aisle and the block.
+            -- A block of more than four seats is sold as two orders, and the first order gets two or three seats.
+            local first_order_size = size > 4 and 2 + roll(2) or 0
             local first = side == 0 and half - gap - size + 1 or half + 1 + gap
-            for _, count in ipairs { small_party, size - small_party } do
+            for _, count in ipairs { first_order_size, size - first_order_size } do
                 local last = first + count - 1
                 if count > 0 then list[#list + 1] = ("%s%d..%s%d"):format(row.row, first, row.row, last) end
                 first = first + count
@@ -134,11 +139,12 @@ end
 --- Sells half of an event's seats, unless an earlier run of this script has done so. Seats that are occupied or that
 --- the rules reject are skipped.
 local function sell_half(event)
+    -- Guests have random IDs, so detect an earlier run by the order of the first customer with a fixed ID.
     local first_named_customer = "demo-" .. (MAILED_ORDERS + 1)
     if must(usher.orders { event = event, customer = first_named_customer })[1] then return end
     for i, seats in ipairs(parties()) do
         local name = BUYERS[(i - 1) % #BUYERS + 1]
-        -- The orders that get a mail belong to guests, because only a guest's mail has a link to the order.
+        -- The first few buyers receive an email. They are guests, because only an email to a guest links to the order.
         local customer = i <= MAILED_ORDERS and "guest-" .. crypto.hex(crypto.random(16)) or "demo-" .. i
         -- Every fourth buyer pays cash, and every ninth uses the promotion code.
         usher.sell { event, customer, seats, name = name, method = i % 4 == 0 and "cash" or "card",
@@ -150,7 +156,9 @@ end
 --- Creates the demo's plugins, chart, price list and productions if they are missing, and sells half of tonight's
 --- seats.
 local function set_up()
-    for _ = 1, 200 do -- Wait for feature level 3, which a new cluster gets once all members have connected.
+    -- Plugins and productions need version 3 of the cluster's feature set. A new cluster enables that version once all
+    -- its nodes have connected. Wait up to 10 seconds for that.
+    for _ = 1, 200 do
         if must(usher.status {}).feature_level >= 3 then break end
         sleep "50ms"
     end
