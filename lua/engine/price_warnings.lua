@@ -6,7 +6,8 @@ local M = {}
 ---@type table<function, table>
 M.zones = setmetatable({}, { __mode = "k" })
 
-local EVENTS_MAX = 20000 -- Comparing more events would use much of a deployment's budget.
+--- The most events to examine. More would use too many of the Lua instructions that a policy deployment may run.
+local EVENTS_MAX = 20000
 local NAMES_SHOWN = 8
 
 --- Returns the first few keys of a set, in alphabetical order and separated by commas.
@@ -31,12 +32,13 @@ local function group_events(tx, candidate)
                 group = { zones = zones, categories = {}, charts = {} }
                 groups[#groups + 1], by_zones[zones] = group, group
             end
+            -- Events with the same seating chart have the same categories, so read each chart only once.
             if group and not group.charts[event.chart] then
                 group.charts[event.chart] = true
                 for _, category in ipairs(event:categories()) do group.categories[category] = true end
             end
         end
-        count, page = count + #page, tx:events(page[#page])
+        count, page = count + #page, tx:events(page[#page]) -- Fetch the events after the last one of this page.
     end
     return groups, page[1] == nil
 end
@@ -50,7 +52,10 @@ function M.of_policy(tx, candidate)
     local groups, complete = group_events(tx, candidate)
     for _, group in ipairs(groups) do
         local unknown, unpriced = {}, {}
-        for name in pairs(group.zones) do -- A price counts as unused only if all events have been examined.
+        -- `group.zones` maps category names to prices, and its entry "default" applies to all other categories. Report
+        -- a price without a category only if all events were examined, because a skipped event might have that
+        -- category.
+        for name in pairs(group.zones) do
             unknown[name] = complete and name ~= "default" and not group.categories[name] or nil
         end
         for name in pairs(group.categories) do

@@ -1,4 +1,5 @@
---- Reads the seats of a table. A line holds one seat, a range, a first and last seat, a count, or a row of a grid.
+--- Reads a seating plan that is written as a spreadsheet table. Each line of the table gives one seat, a range of
+--- seats, a first and a last seat, or a number of seats. In a grid, a line shows a row with one cell for each seat.
 ---
 ---     section,row,seat,category,x,y,accessible
 ---     Stalls,A,1-24,gold,,,
@@ -15,8 +16,11 @@ local M = {}
 local quote, reject, memo = report.quote, report.reject, words.memo
 
 local LONG_ROW = 500 -- A row with more seats than this is probably a mistake, and causes a warning.
+local AREA_CAPACITY_MAX <const> = 0x7fffffff
+local HINT_COLUMNS_MAX <const> = 50 -- The most columns that are examined to explain a duplicate seat.
 local YES = words.set "1 1.0 true t yes y x ja j wahr oui vrai si verdadero"
 local NO = words.set "0 0.0 false f no n - nein falsch non faux falso null"
+--- Cell texts that stand for a missing value.
 local NO_VALUE = words.set "- -- ? ?? ??? n/a null nan"
 local NOT_A_SEAT = words.set "aisle gap space empty blank none noseat blocked unavailable pillar"
 local FLAGS = { "accessible", "companion", "restricted" }
@@ -54,8 +58,8 @@ local whole_number = seat_numbers.plain_number
 
 -- ---- Names and attributes ----
 
---- Returns a line's section name: its heading and the cells of its section columns, joined together. Returns the
---- default section if the line has none of them.
+--- Returns the name of the section that a table line belongs to. The name joins the heading above the line, if any, and
+--- the line's cells in the section columns. If all of these are empty, the result is the default section.
 function Reader:section(line)
     local name = line.heading
     for _, column in ipairs(self.section_columns) do
@@ -64,14 +68,15 @@ function Reader:section(line)
             if not self.checked[text] then table_lines.check_name(line, column, "section") end
             self.checked[text] = true
             name = name and name .. " " .. text or text
-        elseif self.filled[column] then
+        elseif self.filled[column] then -- Other lines have a value in this column.
             self.notes:note(line, column, "the section is empty, unlike in other lines")
         end
     end
     return name and self.cleaned[name] or self.default_section
 end
 
---- Returns a line's row name, or "FIRST-LAST" if it covers a range of rows.
+--- Returns the name of the seat row that a table line describes, or "FIRST-LAST" if the line covers a range of rows. An
+--- invalid name in the row column rejects the plan. Each distinct name is validated only once.
 function Reader:row_text(line)
     local at = self.at
     if at.first_row then
@@ -84,7 +89,8 @@ function Reader:row_text(line)
     return self.row_names[text]
 end
 
---- Returns a line's validated category, or "default" if it has none.
+--- Returns the seat category of a table line, or "default" if it has none. An invalid category rejects the plan, and a
+--- suspicious one adds a warning. `self.categories` caches the result for each cell text.
 function Reader:category(line)
     local column = self.at.category
     local text = line[column] or ""
@@ -97,7 +103,8 @@ function Reader:category(line)
     end
     table_lines.check_cell(line, column, "category")
     if #text > 128 then reject(line, column, "write at most 128 bytes", "the category %s is too long", quote(text)) end
-    -- A category such as "8-12" is probably the rest of an unquoted list of seats, as in 1-6,8-12.
+    -- An unquoted list of seats, such as 1-6,8-12, spills into the next CSV cell. That has probably happened if the
+    -- category looks like a range and the line has more cells than the header.
     if text:find "^%d+%-%d+$" and #line > #self.layout.names and self.layout.header > 0 then
         reject(line, column, 'put a list of seats in quotes, as in "1-6, 8-12"',
             "the line has more cells than the header")
@@ -118,7 +125,7 @@ end
 function Reader:coordinate(line, role)
     local text = line[self.at[role]] or ""
     if text == "" then return nil end
-    -- "12", "-3.5", "3,5" or "1.2E+03"
+    -- The pattern matches numbers such as "12", "-3.5", "3,5" and "1.2E+03".
     local number = text:find "^[%-+]?%d*[%.,]?%d+[eE]?[+-]?%d*$" and tonumber((text:gsub(",", ".")))
     if not number or math.abs(number) > 1e30 then
         reject(line, self.at[role], "write a number such as 1.5 or 1,5", "%s is %s, which is not a number", role,
@@ -168,17 +175,19 @@ end
 --- Splits a whole label such as "Stalls-A12" or "Row 3 Seat 7" into its section, row and number. Returns nil if the
 --- label has no such form.
 local function split_label(text)
-    -- "12A" or "12-A", where the number is the row and the letter is the seat
+    -- In a label such as "12A" or "12-A", the digits name the row and the letter names the seat.
     local row, number = text:match "^(%d+)%-?(%a)$"
     if row then return { text = text, row = row, number = number, label = text } end
     local prefix = text:match "^(.*%D)%d+$" -- Everything before the final number.
-    local parts = {} -- The words of the prefix, without "row" and "seat". The last one names the row.
+    -- Collect the words before the seat number, except for words such as "row" and "seat". The last collected word
+    -- names the row, and any others name the section.
+    local parts = {}
     for part in (prefix or ""):gmatch "[^%s%-_/%.,:]+" do
         local folded = words.fold(part)
         if not words.ROW[folded] and not words.SEAT[folded] then parts[#parts + 1] = part end
     end
     row = table.remove(parts)
-    if not row or prefix:find "[?#]" then return nil end
+    if not row or prefix:find "[?#]" then return nil end -- A label may not contain ? or #.
     row = row:match "^([Rr]%d+)[SsCc]$" or row -- In "R3S7" or "R3C7", the S or C introduces the seat or column.
     return { text = text, row = row, number = text:sub(#prefix + 1), label = text,
         section = parts[1] and table.concat(parts, " ") }
@@ -193,9 +202,11 @@ function Reader:parse_seats(text)
     end
     if not self.label_form then
         local runs = seat_numbers.read(text)
-        -- Without a row column, a single name of no known form is split as a whole label below.
+        -- The result is final, except for a single name of an unknown form, such as "L-2.1", in a table without row
+        -- names. Such a name may be a label that includes the row.
         if runs and (self.has_rows or #runs > 1 or not runs[1].unusual) then return runs end
-        -- Only a table without rows can have whole labels here. A date or a malformed range is not a label.
+        -- Do not try the text as a label such as "Stalls-A12" if the table has its own row names, or if the text is a
+        -- date or ends like a range ("1-12", "A1-A12").
         if self.has_rows or words.is_date(text) or text:find "%d%-%a*%d+$" then return false end
     end
     local label = split_label(text)
@@ -205,12 +216,12 @@ end
 --- Returns the number of seats that a cell gives, such as "12" or "12 seats", or rejects the plan.
 function Reader:count_in(line, column)
     local text = whole_number(line[column] or "")
-    -- "20" or "20 seats"
+    -- Accept "20" or "20 seats", with at most nine digits.
     local digits, unit = text:match "^(%d+)%s*(%D*)$"
     local is_count = digits and #digits < 10 and (unit == "" or words.SEAT[words.fold(unit)])
     local count = is_count and tonumber(digits)
     if not count or count < 1 then
-        table_lines.check_cell(line, column, "seat")
+        table_lines.check_cell(line, column, "seat") -- Gives a more specific error for a date or a failed formula.
         reject(line, column, "write how many seats the row has, such as 12", "%s is not a number of seats", quote(text))
     elseif count > LONG_ROW then
         self.notes:note(line, column, "%d is a large number of seats for one row", count)
@@ -233,10 +244,11 @@ function Reader:range_text(line)
     end
     local first, last = whole_number(line[at.first] or "1"), whole_number(line[at.last] or "")
     if last ~= "" then return first .. "-" .. last end
-    -- "101" or "A1", with at most nine digits
+    -- Compute the last seat from the count. The first seat must look like "101" or "A1", with at most nine digits.
     local prefix, digits = first:match "^(%D*)(%d%d?%d?%d?%d?%d?%d?%d?%d?)$"
     if not digits then reject(line, at.first, SEAT_HINT, "%s is not a seat number", quote(first)) end
-    local step = self:numbering(line) ~= "" and 2 or 1 -- Only odd or only even numbers rise by 2.
+    -- If the row has only odd or only even seat numbers, neighbouring seats differ by 2.
+    local step = self:numbering(line) ~= "" and 2 or 1
     return ("%s-%s%d"):format(first, prefix, tonumber(digits) + step * (self:count_in(line, at.count) - 1))
 end
 
@@ -248,17 +260,18 @@ function Reader:numbering(line)
     return " " .. text
 end
 
---- Reads one line of a seat table (not of a seat grid). Returns two values: the list of the line's seats and seat
---- ranges, and the column that they came from.
+--- Parses the seats of one table line that is not part of a grid. Returns a list of runs, where a run is one seat or a
+--- range of seats. The second result is the number of the column that they were read from.
 function Reader:runs(line)
     local at = self.at
     local column = at.seat or at.first or at.last or at.count or at.label or at.capacity
     local text, label = line[column] or "", line[at.label] or ""
-    if label ~= "" and not self.ranged then -- A line with a label normally describes exactly one seat.
+    -- A line with a cell in the label column describes one seat, unless the label itself is a range.
+    if label ~= "" and not self.ranged then
         table_lines.check_name(line, at.label, "seat")
         local runs = self.parsed[at.seat and text or label]
-        if runs and runs[1].first then
-            -- A label such as "A1-A6" is a range, but "3-12" is one seat.
+        if runs and runs[1].first then -- The text was parsed as a range.
+            -- A label counts as a range only if a letter follows the dash, as in "A1-A6". "3-12" is one seat.
             local label_is_range = label:find "%-%a"
             if not at.seat then
                 if label_is_range then return runs, column end
@@ -267,8 +280,10 @@ function Reader:runs(line)
                     "the seats %s cannot share one label", quote(text))
             end
         end
+        -- If the table has no row names, take the row and the section from the label.
         local parts = not self.has_rows and not words.is_date(label) and split_label(label) or {}
         local number = parts.number or ""
+        -- The seat column, if there is one, takes precedence over the number in the label.
         if at.seat then number = runs and runs[1].number or parts.number or text end
         return { { text = label, label = label, number = number, row = parts.row, section = parts.section } }, at.label
     end
@@ -291,13 +306,13 @@ function Reader:runs(line)
     return runs, column
 end
 
---- Decides which row a seat or seat range (`run`) belongs to. The row can be named in `run` itself and in the line's
---- row cell (`row`). Returns two values: the row name, and the seat or range to use. For example, seat "S1" in row A
---- gets the seat number "S1", but the range "S1-S9" in row A rejects the plan.
+--- Decides which row a seat or a range of seats (`run`) belongs to. `row` is the text of the line's row cell. `run` may
+--- name a row too: the seat "S1" reads as seat 1 in row S. Returns the row name, and the seat or range to use.
 function Reader:place(run, row, line, column)
     if row == "" then return run.row and self.cleaned[run.row] or "", run end
     if not run.row or run.label or words.fold(run.row) == words.fold(row) then return row, run end
-    -- The two rows differ. That is an error for a range or a grid cell. A single seat keeps its text as its number.
+    -- The seat text and the row cell name different rows, as for "S1" in row A. That is an error for a range
+    -- (`run.first` is set) and in a grid. Otherwise the whole text "S1" becomes the seat number.
     if run.first or self.layout.cells then
         reject(line, column, "correct the row or the seats", "%s is not in row %s", quote(run.text), quote(row))
     end
@@ -314,7 +329,9 @@ function Reader:add_run(line, column, section, row_name, run, aisle_before, seat
     end
     if run.section and #self.section_columns == 0 then section = self.cleaned[run.section] end
     local row, category = rows:row(section, row_name, line), self:category(line)
-    if not row.seats[1] then -- With its first seats, record how the row is written (see the type LabelRow).
+    -- These are the row's first seats. Record the notation that the file uses for the row, for example whether it is a
+    -- grid or a range. The class LabelRow in labels.lua describes the four fields.
+    if not row.seats[1] then
         row.drawn, row.explicit_aisles = self.is_drawn, self.at.aisle ~= nil
         row.counted, row.joined = run.first ~= nil, run.row and run.letters
     elseif aisle_before then
@@ -333,19 +350,20 @@ end
 --- Returns the names of the rows that a line's row cell `text` stands for. `count` is the line's number of seats. A
 --- cell such as A-F is a range of rows if the line has several seats.
 function Reader:rows_of(line, text, count)
-    local names = self.row_ranges[text] -- False unless the text is a range of rows.
+    local names = self.row_ranges[text] -- The names of the rows if `text` is a range, and otherwise false.
     -- If the table has columns for the first and the last row (`at.first_row`), a range is expected.
     if self.at.first_row and not names and text:find "%-" then
         reject(line, self.at.first_row, "write rows such as A and F, or 1 and 12", "%s is not a range of rows",
             quote(text))
     elseif names and (count > 1 or self.at.first_row) then
+        -- Report how the range was expanded, unless it is a numeric range from the first-row and last-row columns.
         if not self.at.first_row or text:find "%a" then
             self.notes:note(line, self.row_column, "%s was read as the rows %s", quote(text), table.concat(names, " "))
         end
         return names
     elseif names and not self.at.label then
         self.notes:note(line, self.row_column, "%s was read as the name of one row", quote(text))
-    elseif count > 1 and text:find "^%w%w?%s*[,;&]" then
+    elseif count > 1 and text:find "^%w%w?%s*[,;&]" then -- The cell is a list such as "A, B" or "A & B".
         reject(line, self.row_column, "write one row per line, or a range such as A-F", "%s is a list of rows",
             quote(text))
     end
@@ -370,21 +388,23 @@ function Reader:check_count(line, count)
     end
 end
 
---- Parses one line of a table or grid, and adds its seats to their rows. A run is one seat or a range of seats.
---- `self.at` maps roles such as "count" to column numbers. `self.is_drawn` marks a grid line with several seats, whose
---- order and aisles are kept as written.
+--- Parses one line of a table or grid, and adds its seats to their rows. If the line names a range of rows, each of
+--- those rows gets the same seats.
 function Reader:read_seats(line)
     local section, row_text, seats = self:section(line), self:row_text(line), {}
+    -- A run is one seat or a range of seats. In a grid, `entries` has each run with its column, aisle and
+    -- accessibility.
     local entries, runs, column = nil, {}, nil
     if self.read_grid then
         entries = self.read_grid(line, row_text, self.parsed)
         for i, entry in ipairs(entries) do runs[i] = entry.run end
+        -- A grid line with several seats shows their physical order, which must be kept.
         self.is_drawn = #runs > 1 or runs[1] and runs[1].first ~= nil
         if #runs == 0 then return self.notes:note(line, nil, "row %s has no seats and was ignored", quote(row_text)) end
         -- "Row A" becomes "A".
         local word, name = row_text:match "^(%S+)%s+(%S+)$"
         if word and words.ROW[words.fold(word)] then row_text = name end
-        -- Number the row if neither a column nor the seats' labels name it.
+        -- If neither a row column nor the first seat's label names the row, use the next row number as its name.
         if row_text == "" and not self.has_rows and not runs[1].row then row_text = self:unnamed_row(line, section) end
     else
         runs, column = self:runs(line)
@@ -404,6 +424,7 @@ function Reader:read_seats(line)
 end
 
 --- Returns a name for the next row of a grid that has no row names. The rows of each section are numbered from 1.
+--- `self.positions` holds the last number used in each section. The first call also adds a warning.
 function Reader:unnamed_row(line, section)
     if not next(self.positions) then
         self.notes:note(line, nil, "the grid has no row names, so its lines were numbered from 1")
@@ -412,12 +433,14 @@ function Reader:unnamed_row(line, section)
     return tostring(self.positions[section])
 end
 
---- Returns true if a line describes a standing area: it has a capacity, but no row or no seat numbers.
+--- Returns true if a table line describes a standing area. Such a line has a capacity. In addition, either its row cell
+--- is empty or its seat cell has no digit.
 function Reader:is_area(line)
     local at = self.at
     if (line[at.capacity] or "") == "" or self.layout.cells then return false end -- A grid has no areas.
     if (line[self.row_column] or "") == "" then return true end
-    if not self.has_seat_column then return false end -- The capacity is then the number of seats in the row.
+    -- In a table without a seat column, the capacity of a named row is its number of seats.
+    if not self.has_seat_column then return false end
     local seats = line[at.seat or at.first or at.last or at.count or at.label] or ""
     return not seats:find "%d"
 end
@@ -432,12 +455,13 @@ function Reader:read_area(line)
         end
     end
     local capacity = math.tointeger(tonumber(line[at.capacity]))
-    if not capacity or capacity < 1 or capacity > 0x7fffffff then
+    if not capacity or capacity < 1 or capacity > AREA_CAPACITY_MAX then
         reject(line, at.capacity, "write how many people the area holds", "the capacity is %s",
             quote(line[at.capacity]))
     end
     if name == "" then reject(line, nil, "write it in the column 'label' or 'section'", "the area has no name") end
-    if (line[self.row_column] or "") ~= "" then -- The line names a row, so an area may not be what was meant.
+    -- Warn if the line names a row, because the author may have meant seats rather than a standing area.
+    if (line[self.row_column] or "") ~= "" then
         self.notes:note(line, at.capacity, "the line has a capacity and no seats, so it is the area %s", quote(name))
     end
     table.insert(self.rows.areas, { name = name, capacity = capacity, category = self:category(line) })
@@ -452,9 +476,9 @@ function Reader:row_key(line)
     return key
 end
 
---- Returns whether a spreadsheet column holds numbers of seats, such as "20" or "20 seats", rather than seat names.
---- Each non-empty cell must be a number, and no two such lines may have the same key. Standing areas are skipped.
---- `key_of` returns a line's key, such as the name of the row of seats that the line describes.
+--- Returns whether a column holds counts, such as "20" or "20 seats", rather than names. `key_of` returns the group
+--- that a table line belongs to, such as its row of seats. The column must have at least one count, at most one count
+--- for each group, and no other text. Empty cells and standing areas are skipped.
 function Reader:has_one_number_each(data, column, key_of)
     local seen, found = {}, false
     for _, line in ipairs(data) do
@@ -473,7 +497,7 @@ end
 --- in the columns `cells` looks like 1A, "dashed" if every seat looks like 1-12, and otherwise nil. Viewed alone, 1A
 --- would be read as a seat number with a suffix, and 1-12 as a range.
 function Reader:find_label_form(data, cells)
-    local lettered, dashed, repeated, seen = true, true, false, {}
+    local all_lettered, all_dashed, prefix_repeats, seen = true, true, false, {}
     for _, line in ipairs(data) do
         for _, column in ipairs(cells) do
             local text, row = line[column], line[self.row_column]
@@ -481,20 +505,25 @@ function Reader:find_label_form(data, cells)
             if text:find "%d" then
                 -- `number` is "12" for "12A", and `prefix` is "A3" for "A3-7".
                 local number, prefix = text:match "^(%d+)%a$", text:match "^(.*%d)%-%d+$"
-                -- If the table has a row column, the label must agree with it.
-                lettered = lettered and number and (not row or whole_number(row) == number)
-                dashed = dashed and prefix and (not row or prefix:sub(-#row) == row)
-                if not lettered and not dashed then return nil end
+                -- A form remains possible only if this cell has that form and agrees with the row cell, if any.
+                all_lettered = all_lettered and number and (not row or whole_number(row) == number)
+                all_dashed = all_dashed and prefix and (not row or prefix:sub(-#row) == row)
+                if not all_lettered and not all_dashed then return nil end
+                -- Detect whether two seats in the same section and row have the same text before the dash.
                 local key = self:row_key(line) .. "\0" .. (prefix or "")
-                repeated, seen[key] = repeated or seen[key], true
+                prefix_repeats, seen[key] = prefix_repeats or seen[key], true
             elseif text ~= "" and not self.layout.cells then
-                return nil -- A seat without digits fits neither form. Only a grid has such cells, for aisles.
+                -- Text without digits is neither like 1A nor like 1-12. In a grid it may mark an aisle, so it is
+                -- ignored there.
+                return nil
             end
         end
     end
     if not next(seen) then return nil end
-    if lettered then return "lettered" end
-    return dashed and repeated and "dashed" or nil -- Without a repeated prefix, "1-12" is more likely a range.
+    if all_lettered then return "lettered" end
+    -- Cells such as "1-11" and "1-12" are labels only if the part before the dash repeats. Otherwise they are more
+    -- likely ranges.
+    return all_dashed and prefix_repeats and "dashed" or nil
 end
 
 --- Decides whether the table gives its seats as counts, as first and last seats, or as labels, and stores the result in
@@ -515,13 +544,15 @@ function Reader:choose_mode(data, header)
         reject(header, at.first, "add a column 'last seat' or 'count'", "the rows have a first seat but no last one")
     end
     local has_range_column = (at.first or at.last or at.count) ~= nil
+    -- `ranged` means that the seats come from the columns for the first seat, the last seat or the count.
     self.ranged = has_range_column and not at.seat and not layout.cells
     local count_column -- A column that may hold the number of seats in each row.
-    if layout.plural and at.seat then -- Its header is a plural, such as "seats".
+    if layout.plural and at.seat then -- The seat column has a plural name, such as "seats".
         count_column = at.seat
     elseif not self.has_seat_column then
         count_column = at.capacity
     end
+    -- `counts` means that `count_column` really has one number of seats for each row.
     self.counts = count_column and not layout.cells and not at.label
         and self:has_one_number_each(data, count_column, self.row_key)
     if self.counts or self.ranged and not at.first then -- Without a first seat, each row is numbered from 1.
@@ -539,6 +570,7 @@ function Reader:choose_mode(data, header)
         self.notes:note(data[1], at.seat,
             "seats such as 1-2 were read as labels with a row and a number, not as ranges")
     end
+    -- A column with a plural name such as "rows" and one number for each section probably counts the rows.
     if layout.plural_rows
         and self:has_one_number_each(data, at.row, function(_, line) return self:section(line) end) then
         reject(header, at.row, "write the names of the rows as a range, such as 1-10 or A-J",
@@ -549,7 +581,7 @@ end
 --- Returns the columns that the reader does not use.
 function Reader:unused_columns(data)
     local layout, used, width = self.layout, {}, #self.layout.names
-    -- The "level" column counts as used only if it is also among the section columns below.
+    -- Every column with a role is used, except for "level", which is used only if it is in `self.section_columns`.
     for role, column in pairs(self.at) do used[column] = role ~= "level" or nil end
     for _, list in ipairs { layout.halls, layout.cells or {}, self.section_columns } do
         for _, column in ipairs(list) do used[column] = true end
@@ -586,9 +618,10 @@ function Reader:note_columns(data, header, unused)
             #named > 1 and "s" or "",
             report.list(named))
     end
+    -- Warn about each value in a column without a name. Skip the scan if there is no such column.
     for _, line in ipairs(#unnamed > 0 and data or {}) do
         for _, column in ipairs(unnamed) do
-            if not line[column] then break end
+            if not line[column] then break end -- The line has no more cells.
             if line[column] ~= "" then
                 self.notes:note(line, column, "%s is in a column without a name and was ignored", quote(line[column]))
             end
@@ -596,19 +629,19 @@ function Reader:note_columns(data, header, unused)
     end
 end
 
---- Returns the error hint for two lines that have the same seat. The hint names an unused column in which the two lines
---- differ. The column whose value changes least often is chosen, because that column probably names a hall or a
---- section.
+--- Returns the error hint for two table lines, `line` and `other`, that have the same seat. `unused` lists the columns
+--- that the reader ignores. If the two lines differ in such a column, it may name a hall or a section, and the hint
+--- suggests that. Among several such columns, it picks the one whose value changes least often from line to line.
 function Reader:duplicate_hint(data, unused, line, other)
-    local best, fewest = nil, #data
-    for i = 1, math.min(#unused, 50) do
-        local column, count = unused[i], 0
+    local best, fewest_changes = nil, #data
+    for i = 1, math.min(#unused, HINT_COLUMNS_MAX) do
+        local column, changes = unused[i], 0
         if line[column] ~= other[column] then
             for k = 2, #data do
-                if data[k][column] ~= data[k - 1][column] then count = count + 1 end
+                if data[k][column] ~= data[k - 1][column] then changes = changes + 1 end
             end
         end
-        if count > 0 and count < fewest then best, fewest = column, count end
+        if changes > 0 and changes < fewest_changes then best, fewest_changes = column, changes end
     end
     if best then
         return ("if the column %s names a hall or a section, add --columns hall=%d or --columns section=%d")
@@ -628,8 +661,9 @@ function Reader:check_total(total, since_last, all)
     end
 end
 
---- Creates a reader that converts the table lines in `data` to seat rows and adds those to `rows`. The argument
---- `layout` gives the role of each column.
+--- Creates a reader that converts the table lines in `data` to rows of seats, and adds them to `rows`. `layout` gives
+--- the role of each column. The class SheetReader describes the fields. Those made with `memo` are tables that compute
+--- and cache a value for each cell text.
 local function new_reader(layout, data, section_columns, rows, default_section)
     local at = layout.at
     local self = setmetatable({ layout = layout, at = at, rows = rows, notes = rows.notes, checked = {}, filled = {},
@@ -641,7 +675,7 @@ local function new_reader(layout, data, section_columns, rows, default_section)
             or at.aisle,
     }, Reader)
     self.parsed = memo(function(text) return self:parse_seats(text) end)
-    -- Record which of these columns have a value in any line with seats.
+    -- For the section, level, category and row columns, record whether any line with seats has a value there.
     for _, column in pairs { at.section, at.level, at.category, self.row_column } do
         for _, line in ipairs(data) do
             self.filled[column] = (line[column] or "") ~= "" and not self:is_area(line)
@@ -652,11 +686,12 @@ local function new_reader(layout, data, section_columns, rows, default_section)
     return self
 end
 
---- Reads a table and adds its seats and areas to `rows`.
+--- Reads a spreadsheet table, and adds its seats and standing areas to `rows`. `layout` gives the role of each column.
 ---@param lines PlanLine[]
 ---@param layout PlanLayout
 ---@param rows PlanRows
----@param options { hall?: string, section?: string } `section` is for the lines that name none
+---@param options { hall?: string, section?: string } `hall` selects one hall of a table that has several. `section` is
+--- the default for lines without a section.
 function M.read(lines, layout, rows, options)
     local data, section_columns = table_lines.prepare(lines, layout, options.hall, rows.notes)
     local self = new_reader(layout, data, section_columns, rows, options.section or "main")
@@ -669,7 +704,7 @@ function M.read(lines, layout, rows, options)
     local seats_at_start, seats_at_last_total = rows.seats, rows.seats -- `rows.seats` counts the seats read so far.
     for _, line in ipairs(data) do
         if layout.at.capacity and self:is_area(line) then self:read_area(line) else self:read_seats(line) end
-        if line.total then
+        if line.total then -- A line of totals follows this line in the file.
             self:check_total(line.total, rows.seats - seats_at_last_total, rows.seats - seats_at_start)
             seats_at_last_total = rows.seats
         end

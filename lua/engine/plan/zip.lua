@@ -34,16 +34,19 @@ end
 
 --- Returns the offset of the central directory.
 local function find_directory(bytes)
-    local tail = math.max(0, #bytes - 22 - 0xffff) -- The end record is 22 bytes plus up to 65,535 of comment.
-    local position = bytes:match("^.*()" .. DIRECTORY_END, tail + 1) -- The last occurrence of its signature.
+    -- The archive finishes with an end record, which has 22 bytes plus a comment of up to 65,535 bytes. Find the last
+    -- occurrence of the end record's signature.
+    local search_start = math.max(0, #bytes - 22 - 0xffff)
+    local position = bytes:match("^.*()" .. DIRECTORY_END, search_start + 1)
     if not position then M.damaged("the file is incomplete") end
-    local record = position - 1
-    if has_signature(bytes, record - 20, ZIP64_LOCATOR) then
-        -- The 20-byte locator before the end record points to the ZIP64 end record, which has the offset at byte 48.
-        local zip64_record = integer(bytes, record - 12, 8)
+    local end_record = position - 1
+    if has_signature(bytes, end_record - 20, ZIP64_LOCATOR) then
+        -- A ZIP64 archive has a 20-byte locator directly before the end record. Byte 8 of the locator starts the offset
+        -- of the ZIP64 end record. Byte 48 of that record starts the offset of the central directory.
+        local zip64_record = integer(bytes, end_record - 12, 8)
         return integer(bytes, zip64_record + 48, 8)
     end
-    return integer(bytes, record + 16, 4) -- An ordinary end record has the offset at byte 16.
+    return integer(bytes, end_record + 16, 4) -- Without ZIP64, the directory's offset is at byte 16.
 end
 
 --- Replaces an entry's placeholder sizes and offset with the values in the ZIP64 extra field between `at` and `stop`.
@@ -68,6 +71,7 @@ local function read_directory(bytes)
             crc = integer(bytes, at + 16, 4), packed_size = integer(bytes, at + 20, 4),
             size = integer(bytes, at + 24, 4), offset = integer(bytes, at + 42, 4) }
         read_zip64_fields(bytes, name_end, extra_end, entry)
+        -- The name starts after the 46 fixed bytes. Treat a backslash in it as a slash.
         entries[bytes:sub(at + 47, name_end):lower():gsub("\\", "/")] = entry
         at = extra_end + integer(bytes, at + 32, 2)
     end
