@@ -22,7 +22,7 @@ local MISSING_FUNCTIONS = { "collectgarbage", "dofile", "load", "loadfile", "war
 --- Harmless replacements for the `debug` functions that third-party libraries call whenever those functions exist.
 local DEBUG = { getmetatable = getmetatable, traceback = function(message) return message end }
 
---- Returns a function that always raises the formatted error.
+--- Returns a function that always raises an error with the message text:format(...).
 local function failing(text, ...)
     local message = text:format(...)
     return function() error(message, 2) end
@@ -40,6 +40,7 @@ end
 --- Raises the error for reading an undefined global, and suggests a similar name from `globals`.
 local function raise_unknown_global(globals, name)
     local near = type(name) == "string" and did_you_mean.nearest(name, globals)
+    -- Level 3 skips this function and the __index handler, so the error points to the line that read the global.
     error(("there is no global '%s'%s"):format(tostring(name), near and ("; did you mean '%s'?"):format(near) or ""), 3)
 end
 
@@ -49,8 +50,9 @@ local function copy_of(t)
     return out
 end
 
---- Returns the table of globals for the files of a policy or plugin other than its main file. It includes placeholders
---- for the standard functions that the sandbox omits.
+--- Returns the read-only table of globals for every file of a policy or plugin except its main file. The standard
+--- functions that the sandbox omits are present as stubs that raise an error when they are called. `loaded` becomes
+--- package.loaded.
 local function module_environment(globals, chunks, loaded, try_require)
     local env, lock = copy_of(globals), chunks.lock
     for name in next, MISSING_LIBRARIES do
@@ -61,7 +63,8 @@ local function module_environment(globals, chunks, loaded, try_require)
     for _, name in ipairs(MISSING_FUNCTIONS) do
         env[name] = env[name] or failing("there is no global '%s' in the sandbox", name)
     end
-    env.require = chunks.raising(function(name) -- It returns true and the module, or false and an error to raise.
+    -- The inner function returns true and the module, or false and an error. chunks.raising raises that error.
+    env.require = chunks.raising(function(name)
         if MISSING_LIBRARIES[name] then return true, env[name] end
         return try_require(name)
     end)
@@ -72,6 +75,8 @@ local function module_environment(globals, chunks, loaded, try_require)
     -- Some libraries add missing functions to `_G`, so each policy or plugin gets a separate, writable `_G` table.
     local writable = copy_of(env)
     env._G, writable._G = writable, writable
+    -- Look up an unknown global in the writable `_G`. If it is not there either, raise an error, except for the names
+    -- in ABSENT.
     return lock(setmetatable(env, { __index = function(_, name)
         local added = rawget(writable, name)
         if added == nil and not ABSENT[name] then raise_unknown_global(globals, name) end
@@ -96,6 +101,8 @@ function M.run(options, main)
     local files, chunks, prefix = options.files, options.chunks, options.prefix or ""
     local globals = chunks.globals()
     for name, value in pairs(options.globals or {}) do globals[name] = value or nil end -- False removes a global.
+    -- `loaded` caches modules by name, and `loading` detects circular requires. `module_env`, the globals of all files
+    -- except the main file, is created on first use.
     local loaded, loading, module_env, try_require = {}, {}, nil, nil
 
     -- Loads a module from the bundle or from the built-in ones. Returns true and the module, or false and the error.
@@ -129,8 +136,10 @@ function M.run(options, main)
         loading[name] = true
         local ok, result = load_module(name)
         loading[name] = nil
-        -- Report a missing module at the line that requires it. Other errors already include their location.
+        -- The third result is set for a "module '...' not found" error, so that it is reported at the `require` call.
+        -- Other errors already include their location.
         if not ok then return false, result, type(result) == "string" and result:find "^module '" end
+        -- As in standard Lua, a module that returns nothing is cached as true, unless it set package.loaded itself.
         if result ~= nil then loaded[name] = result elseif loaded[name] == nil then loaded[name] = true end
         return true, loaded[name]
     end

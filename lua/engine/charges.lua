@@ -5,6 +5,7 @@ local M = {}
 
 M.MOST = 8
 local TEXT_BYTES_MAX = 60
+local PRICE_MAX <const> = 10 ^ 12 -- In minor units, such as cents.
 local KEYS = { text = true, price = true, percent = true, per = true, included = true, refundable = true,
     same_base = true, skip_free = true }
 
@@ -14,6 +15,7 @@ local function rate_of(percent)
     local is_number = type(percent) == "number" and percent == percent -- The comparison excludes NaN.
     if not is_number or math.abs(percent) > 100 then return nil end
     local rate = math.floor(percent * 1000 + 0.5)
+    -- The tolerance of 1e-6 allows for floating-point error in the multiplication.
     return math.abs(rate - percent * 1000) < 1e-6 and math.tointeger(rate) or nil
 end
 
@@ -27,7 +29,7 @@ local function charge_error(charge)
         return ("text must be a UTF-8 string of 1 to %d bytes"):format(TEXT_BYTES_MAX)
     end
     if (charge.price == nil) == (charge.percent == nil) then return "a charge needs either price or percent" end
-    if charge.price ~= nil and (math.type(charge.price) ~= "integer" or math.abs(charge.price) > 10 ^ 12) then
+    if charge.price ~= nil and (math.type(charge.price) ~= "integer" or math.abs(charge.price) > PRICE_MAX) then
         return "price must be a whole number of minor units"
     end
     if charge.percent ~= nil and (not rate_of(charge.percent) or rate_of(charge.percent) == 0) then
@@ -63,36 +65,38 @@ function M.read(list)
     for _ in pairs(list) do count = count + 1 end
     if count ~= #list then return nil, "expected a list without named keys or nil entries" end
     if count > M.MOST then return nil, ("at most %d charges are allowed"):format(M.MOST) end
-    for i, one in ipairs(list) do
-        local problem = type(one) ~= "table" and "a charge must be a table" or charge_error(one)
-        if not problem and seen[one.text] then problem = "another charge has the same text" end
-        if not problem and one.same_base and not is_added_percentage(out[i - 1]) then
+    for i, charge in ipairs(list) do
+        local problem = type(charge) ~= "table" and "a charge must be a table" or charge_error(charge)
+        if not problem and seen[charge.text] then problem = "another charge has the same text" end
+        if not problem and charge.same_base and not is_added_percentage(out[i - 1]) then
             problem = "a charge with same_base must follow another percentage that is added to the price"
         end
         if problem then return nil, ("[%d]: %s"):format(i, problem) end
-        seen[one.text] = true
-        out[i] = { text = one.text, price = one.price or 0, rate = one.percent and rate_of(one.percent) or 0,
-            per_ticket = one.per == "ticket", included = one.included == true, kept = one.refundable == false,
-            same_base = one.same_base == true, skip_free = one.skip_free == true }
+        seen[charge.text] = true
+        out[i] = { text = charge.text, price = charge.price or 0,
+            rate = charge.percent and rate_of(charge.percent) or 0, per_ticket = charge.per == "ticket",
+            included = charge.included == true, kept = charge.refundable == false,
+            same_base = charge.same_base == true, skip_free = charge.skip_free == true }
     end
     return out
 end
 
 --- Converts a charge from the engine's form back to the form in which a policy writes it.
----@param one table An element of the list that M.read returns.
+---@param stored table An element of the list that M.read returns.
 ---@return Charge
-function M.describe(one)
-    local charge = { text = one.text, per = one.per_ticket and "ticket" or "order", refundable = not one.kept,
-        included = one.included or nil, same_base = one.same_base or nil, skip_free = one.skip_free or nil }
-    if one.rate == 0 then
-        charge.price = one.price
+function M.describe(stored)
+    local charge = { text = stored.text, per = stored.per_ticket and "ticket" or "order", refundable = not stored.kept,
+        included = stored.included or nil, same_base = stored.same_base or nil, skip_free = stored.skip_free or nil }
+    if stored.rate == 0 then
+        charge.price = stored.price
     else
-        charge.percent = one.rate / 1000 -- The rate is in thousandths of a percent.
+        charge.percent = stored.rate / 1000 -- The rate is in thousandths of a percent.
     end
     return charge
 end
 
---- Returns what an order costs, and the amount of each of its charges. Real orders are priced by the same function.
+--- Returns the total price of an order with these charges and ticket prices, and the amount of each charge. It uses the
+--- same calculation as real orders do.
 ---@param list table[] The charges, as M.read returns them.
 ---@param prices integer[] The price of each ticket.
 ---@return integer total

@@ -2,7 +2,7 @@
 --- the time and memory limits, and produces the same text on every node. docs/guides/scripts.md lists the differences
 --- from lua-cjson.
 
---- The sandbox's `encode` and `decode` have a second parameter, which only this module uses.
+--- The sandbox's JSON library. Only this module passes the optional second argument of `encode` and `decode`.
 ---@type { encode: (fun(value: any, settings: table): string), decode: function, [string]: any }
 local json = json
 
@@ -42,9 +42,10 @@ local SETTERS = {
     decode_invalid_numbers = { { "decode_invalid", switch() } },
 }
 
---- Returns the settings of a new cjson instance, which the encoder in src/sandbox/lua_json.c reads. Two defaults are
---- more lenient than in the lua-cjson library: `slack` allows more holes in an array, and an unset `precision` keeps
---- all digits of floats.
+--- Returns the settings of a new cjson instance, which the encoder in src/sandbox/lua_json.c reads. An array is too
+--- sparse to encode if its highest index exceeds both `safe` and (number of elements) * `ratio` + `slack`. Two defaults
+--- differ from the lua-cjson library: that library has no `slack`, and here `precision` is unset, so that floats keep
+--- all their digits.
 local function default_settings()
     return { dialect = "cjson", convert = "off", ratio = 2, safe = 10, slack = 64, encode_depth = 1000,
         decode_depth = 1000, keep_buffer = "on", encode_invalid = "off", decode_invalid = "on" }
@@ -54,7 +55,7 @@ end
 local function reported(settings, field)
     local value = settings[field]
     if value == "on" or value == "off" then return value == "on" end
-    return value or 14 -- Only `precision` can be unset, and 14 is lua-cjson's default for it.
+    return value or 14 -- `precision` is the only setting that can be nil. Report lua-cjson's default of 14 digits.
 end
 
 --- Returns the cjson configuration function called `name`. That function stores each argument that is not nil in
@@ -63,12 +64,12 @@ local function setter(name, settings)
     return function(...)
         local results = {}
         for i, parameter in ipairs(SETTERS[name]) do
-            local field, read, given = parameter[1], parameter[2], select(i, ...)
-            if given ~= nil then
-                local value, expected = read(given)
+            local field, validate, argument = parameter[1], parameter[2], select(i, ...)
+            if argument ~= nil then
+                local value, expected = validate(argument)
                 if not value then error(("bad argument #%d to '%s' (expected %s)"):format(i, name, expected), 2) end
                 settings[field] = value
-                -- `slack` allows extra holes in arrays by default. An explicit limit must apply exactly.
+                -- Once the caller sets its own limit for sparse arrays, drop the default allowance for extra holes.
                 if name == "encode_sparse_array" then settings.slack = 0 end
             end
             results[i] = reported(settings, field)

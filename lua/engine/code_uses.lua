@@ -5,7 +5,7 @@
 --- was applied. After every change of an order, the function `save` adds the difference between the old and the new
 --- record to the counters, so the counters always equal the sum of the records. The keys are:
 ---   \1code-uses:ORDER        the order's list of CodeUse
----   \1code-parts:CODE\1ORDER  how many orders share a use that began with ORDER, if it is more than one
+---   \1code-parts:CODE\1ORDER  after ORDER was split, how many orders share its one use of CODE (absent if only one)
 local charges = require "engine.charges"
 local code_data = require "engine.code_data"
 local gift_cards = require "engine.gift_cards"
@@ -17,7 +17,7 @@ local M = {}
 local USES, PARTS = "\1code-uses:", "\1code-parts:"
 local RULE_NAME = "codes"
 
---- One code that an order uses.
+--- The record of one voucher, pass, gift card or access code that an order uses.
 ---@class CodeUse
 ---@field code string The code in its normal form.
 ---@field kind string The kind of code.
@@ -28,6 +28,7 @@ local RULE_NAME = "codes"
 ---@field purchase? string For a per-order code, the ID of the order that first used it. Split orders share this use.
 ---@field tickets? table<string, integer> For uses per ticket, the number of tickets at each event.
 
+--- Returns whether the order exists and is held or booked.
 local function is_live(order) return order ~= nil and (order.status == "held" or order.status == "booked") end
 
 ---@return CodeUse[]
@@ -59,8 +60,9 @@ end
 --- that table identifies the request.
 local current = { user = nil, used = {} }
 
--- Returns whether the current request has already used up a voucher, pass or gift card on another order. If so, further
--- orders ignore it instead of failing, so that a customer can confirm several holds with one voucher.
+-- Returns whether the current request has already used up a voucher, pass or gift card on another order. The request's
+-- remaining orders then ignore that code instead of failing. This lets a customer confirm several holds with one
+-- voucher.
 local function is_spent_by_request(tx, name, code)
     return current.used[name] and current.user == tx.user and code.kind ~= "access"
         and code_data.describe(tx, name).left == 0
@@ -98,15 +100,16 @@ function M.new_use(uses, name, code)
 end
 
 --- Returns the vouchers and other codes that an order will use: its current ones, followed by those that the request
---- adds. Unknown codes are ignored. It stores nothing.
+--- adds. An entered code is skipped if it is unknown, or if this request has used it up on another order. Nothing is
+--- stored.
 ---@param order Order|nil
 ---@return CodeUse[] uses
 ---@return table<string, true> new The codes that the order does not use yet.
 local function planned_uses(tx, order)
-    local uses, new, given = uses_of(tx, order), {}, tx:codes()
-    if next(given) == nil then return uses, new end
+    local uses, new, entered = uses_of(tx, order), {}, tx:codes()
+    if next(entered) == nil then return uses, new end
     local names = {}
-    for typed in pairs(given) do names[#names + 1] = code_data.normalize(typed) end
+    for typed in pairs(entered) do names[#names + 1] = code_data.normalize(typed) end
     table.sort(names)
     for _, name in ipairs(names) do
         local code = not find_use(uses, name) and code_data.find(tx, name)
@@ -120,7 +123,7 @@ end
 
 -- ---- Limits -----------------------------------------------------------------------
 
---- An order as it will be after a request.
+--- Describes an order as it will be after the current request, for checking the limits of its codes.
 ---@class CodeRequest
 ---@field order? Order The order, unless it is new.
 ---@field customer string
@@ -131,19 +134,21 @@ end
 -- once per ticket. A per-order code counts once for all orders that were split from the same purchase.
 local function customer_uses(tx, request, use)
     local count = 0
-    local purchases = { [use.purchase or ""] = true } -- The purchases not to count again, starting with this one.
+    -- `use.purchase` is the ID of the order that first used the code. Orders with the same value count as one use.
+    local seen_purchases = { [use.purchase or ""] = true }
     for order in tx:each_order { customer = request.customer, status = "live" } do
         local other = order ~= request.order and find_use(uses_of(tx, order), use.code)
         if other and other.tickets then
             count = count + sum(other.tickets)
-        elseif other and other.purchase and not purchases[other.purchase] then
-            count, purchases[other.purchase] = count + 1, true
+        elseif other and other.purchase and not seen_purchases[other.purchase] then
+            count, seen_purchases[other.purchase] = count + 1, true
         end
     end
     return count
 end
 
--- Returns an error message if a voucher or other code is not valid for the events or the currency of these tickets.
+-- Returns an error message if a voucher or other code is not valid for the event or the currency of one of the tickets
+-- in `places`. Returns nil otherwise.
 local function event_problem(tx, name, code, places)
     local currency, allowed = code_data.currency(tx, name, code), {}
     for _, id in ipairs(code.events or {}) do allowed[id] = true end
@@ -157,9 +162,9 @@ local function event_problem(tx, name, code, places)
     end
 end
 
--- Checks the usage limits of a redeemable code such as a voucher, and returns an error message or nil. `new_uses` is
--- checked against the total limit. `tickets`, the order's number of tickets by event ID, is checked against the limit
--- per event.
+-- Checks the usage limits of a voucher or other code, and returns an error message or nil. `new_uses` is the number of
+-- uses to add, which must fit the code's total limit. `tickets` maps each event ID to the order's number of tickets
+-- there, which must fit the code's limit per event.
 local function count_problem(tx, use, code, new_uses, tickets)
     local left = code_data.describe(tx, use.code).left
     if left == 0 and new_uses > 0 then
@@ -181,7 +186,8 @@ local function period_problem(tx, code)
 end
 
 --- Checks that the request may use the voucher or other code in `use`, and returns a rejection or nil. `is_new` is true
---- if the order does not use that code yet. `request.given` is true if the order is going to another customer.
+--- if the order does not use that code yet. `request.given` is true if the order is being transferred to another
+--- customer.
 ---@param request CodeRequest
 ---@param use CodeUse
 ---@param is_new boolean
@@ -189,24 +195,25 @@ end
 local function check_use(tx, request, use, is_new)
     if use.kind == "gift-card" and not is_new then return nil end
     local tickets = tickets_by_event(request.places)
-    local count = use.per == "ticket" and sum(tickets) or 1
-    local more = 0 -- The number of uses that the request adds.
+    local count = use.per == "ticket" and sum(tickets) or 1 -- The order's total number of uses.
+    local added_uses = 0 -- The number of uses that the request adds.
     if is_new then
-        more = count
+        added_uses = count
     elseif use.per == "ticket" then
-        more = count - sum(use.tickets)
+        added_uses = count - sum(use.tickets)
     end
     local code = code_data.find(tx, use.code)
-    if not code or code.kind ~= use.kind or code.per ~= use.per then -- It was deleted or redefined after it was used.
-        return more > 0 and { code = "DENIED", message = "the code is no longer valid for more tickets" } or nil
+    -- If the code has been deleted or redefined, the order keeps its existing uses but cannot add more.
+    if not code or code.kind ~= use.kind or code.per ~= use.per then
+        return added_uses > 0 and { code = "DENIED", message = "the code is no longer valid for more tickets" } or nil
     end
     local problem
-    if more > 0 then problem = period_problem(tx, code) end
+    if added_uses > 0 then problem = period_problem(tx, code) end
     if not problem and not request.given then problem = event_problem(tx, use.code, code, request.places) end
     if problem then return { code = "DENIED", message = problem } end
-    problem = count_problem(tx, use, code, more, tickets)
+    problem = count_problem(tx, use, code, added_uses, tickets)
     if problem then return { code = "CONFLICT", message = problem } end
-    local customer_gains_uses = more > 0 or request.given
+    local customer_gains_uses = added_uses > 0 or request.given
     if code.per_customer and customer_gains_uses and customer_uses(tx, request, use) + count > code.per_customer then
         return { code = "LIMIT", message = ("the code's limit for each customer is %d"):format(code.per_customer) }
     end
@@ -244,11 +251,11 @@ local RULE = policy.rule {
 --- per-order discounts.
 ---@return Charge[]
 function M.discounts(uses, is_first)
-    local list, percentages = {}, 0
+    local list, percentage_count = {}, 0
     for _, use in ipairs(uses) do
         if use.percent then
-            percentages = percentages + 1
-            table.insert(list, percentages, { text = use.text, percent = -use.percent })
+            percentage_count = percentage_count + 1
+            table.insert(list, percentage_count, { text = use.text, percent = -use.percent })
         elseif use.amount and (use.per == "ticket" or is_first) then
             list[#list + 1] = { text = use.text, price = -use.amount, per = use.per }
         end
@@ -256,13 +263,14 @@ function M.discounts(uses, is_first)
     return list
 end
 
--- Returns a `charges` function that lists the discounts of an order's codes, followed by the policy's own charges
--- (`own`). The discounts come first, so that taxes apply to the reduced price.
+-- Returns a `charges` function that lists the discounts of an order's codes, followed by the policy's own charges.
+-- `own` is the policy's `charges` setting: a validated list, a function or nil. The discounts come first, so that taxes
+-- apply to the reduced price.
 local function with_discounts(own)
-    local fixed = {}
-    for i, one in ipairs(type(own) == "table" and own or {}) do fixed[i] = charges.describe(one) end
-    return function(tx, ask, event)
-        local uses, own_charges = planned_uses(tx, ask.order), fixed
+    local listed_charges = {}
+    for i, charge in ipairs(type(own) == "table" and own or {}) do listed_charges[i] = charges.describe(charge) end
+    return function(tx, ask, event) -- `ask` is the booking request.
+        local uses, own_charges = planned_uses(tx, ask.order), listed_charges
         local discounts = uses[1] and M.discounts(uses, event == ask.seats[1].event) or {}
         if type(own) == "function" then own_charges = own(tx, ask, event) end
         -- Invalid charges are returned unchanged, so that the caller reports them.
@@ -270,7 +278,8 @@ local function with_discounts(own)
         if #discounts + #(own_charges or {}) > charges.MOST then
             policy.deny { code = "TOOBIG", message = "the order has too many codes" }
         end
-        return table.move(own_charges or {}, 1, #(own_charges or {}), #discounts + 1, discounts) -- Appends them.
+        -- Append the policy's charges to the discounts.
+        return table.move(own_charges or {}, 1, #(own_charges or {}), #discounts + 1, discounts)
     end
 end
 
@@ -285,15 +294,16 @@ end
 
 -- ---- Counting ---------------------------------------------------------------------
 
--- When an order is split, its parts share one use of a voucher or other code. This function adds `change` (1 or -1) to
--- the number of orders that share the use. `begins` is true when the use is first recorded.
-local function add_part(tx, use, change, begins)
+-- Adds `change` (1 or -1) to the number of orders that share one use of a per-order code. Several orders share a use
+-- after the original order has been split. `begins` is true if no order had this use before.
+local function add_sharing_orders(tx, use, change, begins)
     local key = PARTS .. use.code .. "\1" .. use.purchase
-    local default_parts = begins and 0 or 1 -- The number is stored only while it is above 1.
-    local parts = (tx:get(key) or default_parts) + change
-    if parts > 1 or tx:get(key) then tx:set(key, parts > 1 and parts or nil) end
-    -- The use counts toward the code's limit from its first order until the last of its orders has ended.
-    if begins or parts == 0 then code_data.add_used(tx, use.code, change) end
+    -- The number of orders is stored only while it is above 1. A missing key means 0 for a new use, and otherwise 1.
+    local default_count = begins and 0 or 1
+    local order_count = (tx:get(key) or default_count) + change
+    if order_count > 1 or tx:get(key) then tx:set(key, order_count > 1 and order_count or nil) end
+    -- Count one use of the code when the first order gets it, and release that use when no order has it any more.
+    if begins or order_count == 0 then code_data.add_used(tx, use.code, change) end
 end
 
 -- Records that a voucher or pass now covers `tickets`, the order's number of tickets at each event. It adds the
@@ -317,7 +327,7 @@ local function save(tx, order, uses)
             count_tickets(tx, use, tickets_by_event(order.seats))
         elseif use.per == "order" and not use.purchase then -- A new use, which has not been counted yet.
             use.purchase = order.id
-            add_part(tx, use, 1, true)
+            add_sharing_orders(tx, use, 1, true)
         end
     end
     if #uses > 0 or tx:get(USES .. order.id) then tx:set(USES .. order.id, #uses > 0 and uses or nil) end
@@ -329,8 +339,8 @@ local function end_uses(tx, order)
     local uses = tx:get(USES .. order.id)
     if not uses then return end
     for _, use in ipairs(uses) do
-        if use.tickets then count_tickets(tx, use, {}) end -- The code counts per ticket, and no tickets remain.
-        if use.purchase then add_part(tx, use, -1) end -- The code counts per order.
+        if use.tickets then count_tickets(tx, use, {}) end -- Per-ticket code: release the uses of all tickets.
+        if use.purchase then add_sharing_orders(tx, use, -1) end -- Per-order code: release this order's share.
     end
     tx:set(USES .. order.id, nil)
 end
@@ -353,8 +363,8 @@ local function enforce(tx, order, uses, new, given)
     policy.deny(denial)
 end
 
--- Adds a voucher or other code to the response's `codes_applied`, spelled as the buyer typed it. It also remembers that
--- the request has used the code.
+-- Adds a voucher or other code to the response's `codes_applied`, spelled as the buyer typed it. Also records in
+-- `current` that this request has used the code.
 local function report_applied(tx, name)
     for typed in pairs(tx:codes()) do
         if code_data.normalize(typed) == name then tx:code_applied(typed) end
@@ -363,8 +373,9 @@ local function report_applied(tx, name)
     current.used[name] = true
 end
 
--- Pays as much as possible of the order's balance with the gift card `use.code`. Returns a true value if the card paid
--- something now, or if the order already used the card before this request (`is_new` is false).
+-- Pays as much as possible of the order's balance with the gift card `use.code`. A card pays nothing if it has been
+-- deleted, has expired or is not valid for the order's events. Returns a true value if the card paid something now, or
+-- if the order already used the card before this request (`is_new` is false).
 local function pay_with_card(tx, order, use, is_new)
     local card = code_data.find(tx, use.code)
     local has_expired = card and card.to and tx.now >= card.to
@@ -380,7 +391,7 @@ local function update(tx, order)
     if not is_live(order) then return end
     local uses, new = planned_uses(tx, order) -- `new` is the set of the codes that this request adds.
     if #uses == 0 then return end
-    -- A newly entered discount code is not used up if it does not lower the price, for example on free tickets.
+    -- Drop a newly entered discount code that does not lower the price, as with free tickets, so that it is not wasted.
     uses = filter(uses, function(use)
         local is_new_discount = new[use.code] and use.text -- Only a code that gives a discount has a text.
         return not is_new_discount or discount_of(order, use) > 0
@@ -389,14 +400,15 @@ local function update(tx, order)
     uses = filter(uses, function(use)
         local applies = use.kind ~= "gift-card" or pay_with_card(tx, order, use, new[use.code])
         if applies then report_applied(tx, use.code) end
-        -- A gift card also pays for seats that are added to a hold, but never for later changes to a booking.
+        -- A gift card stays attached to a hold, so that it also pays for seats that are added. It is detached from a
+        -- booking, so that it does not pay for later changes.
         return applies and (use.kind ~= "gift-card" or order.status == "held")
     end)
     save(tx, order, uses)
 end
 
--- Updates the usage counters of an order's vouchers and other codes after it has lost places, or has expired.
--- `remaining` is the order that keeps the other places, if there is one.
+-- The hook for a release, a cancellation or an expiry. Updates the usage counters of the order's vouchers and other
+-- codes. If only some tickets were removed, `remaining` is the order that keeps the rest.
 local function shrink(tx, order, _, remaining)
     if not is_live(order) then end_uses(tx, order) end
     if remaining then save(tx, remaining, uses_of(tx, remaining)) end
@@ -404,21 +416,21 @@ end
 
 local function is_not_card(use) return use.kind ~= "gift-card" end
 
--- Copies an order's vouchers and other codes, except gift cards, to `part`, the new order of a split. A fixed discount
--- per order is divided between the two orders.
-local function split(tx, order, _, part)
-    local uses, shared = uses_of(tx, order), filter(uses_of(tx, order), is_not_card)
-    for _, use in ipairs(shared) do
-        use.tickets = nil -- `save` counts the new order's tickets from zero.
-        if use.purchase then add_part(tx, use, 1) end -- A code that counts per order: both orders share one use.
+-- The hook for a split. Copies the vouchers and other codes of `order`, except gift cards, to `new_order`, which was
+-- split off. A fixed discount per order is divided between the two orders.
+local function split(tx, order, _, new_order)
+    local uses, copied_uses = uses_of(tx, order), filter(uses_of(tx, order), is_not_card)
+    for _, use in ipairs(copied_uses) do
+        use.tickets = nil -- Clear the copied ticket counts, so that `save` counts all tickets of the new order.
+        if use.purchase then add_sharing_orders(tx, use, 1) end -- Both orders share one use of a per-order code.
         if use.purchase and use.amount then
             local original_use = find_use(uses, use.code)
-            use.amount = math.min(discount_of(part, use), original_use.amount)
+            use.amount = math.min(discount_of(new_order, use), original_use.amount)
             original_use.amount = original_use.amount - use.amount
         end
     end
     save(tx, order, uses)
-    save(tx, part, shared)
+    save(tx, new_order, copied_uses)
 end
 
 -- Handles the transfer of an order to another customer. It checks the new customer against the limits of the order's
@@ -434,8 +446,9 @@ end
 ---@return CodeUse[]
 function M.of(tx, order) return uses_of(tx, order) end
 
--- Returns whether another held or booked order of the customer shares this use of a voucher or other code. That happens
--- when an order with a per-order code is split, and `use.purchase` then names the original order in both parts.
+-- Returns whether a held or booked order of the same customer shares this use of a per-order code. `order` itself has
+-- no recorded uses yet, so it never matches. Orders share a use after a split, and `use.purchase` is then the ID of the
+-- original order in each of them.
 local function is_shared(tx, order, use)
     for other in tx:each_order { customer = order.customer, status = "live" } do
         local other_use = find_use(uses_of(tx, other), use.code)
@@ -453,16 +466,16 @@ function M.restore(tx, order, uses)
     for _, use in ipairs(uses) do
         local code = code_data.find(tx, use.code)
         local shared = use.purchase and is_shared(tx, order, use)
-        local more = 0 -- The number of uses that the restored booking adds.
+        local added_uses = 0 -- The number of uses that the restored booking adds.
         if use.tickets then
-            more = sum(tickets)
+            added_uses = sum(tickets)
         elseif use.purchase and not shared then
-            more = 1
+            added_uses = 1
         end
         use.tickets = nil -- None of the order's tickets are counted yet. `save` counts them.
-        local problem = code and count_problem(tx, use, code, more, tickets)
+        local problem = code and count_problem(tx, use, code, added_uses, tickets)
         if problem then policy.deny { code = "CONFLICT", message = problem, rule = RULE_NAME } end
-        if use.purchase then add_part(tx, use, 1, not shared) end
+        if use.purchase then add_sharing_orders(tx, use, 1, not shared) end -- An unshared use is counted again.
     end
     save(tx, order, uses)
 end
@@ -478,8 +491,9 @@ local HOOKS = {
 
 -- ---- Installation -----------------------------------------------------------------
 
---- Enables voucher and other codes in a validated policy and in each of its rulesets, by adding the rule, the discounts
---- and the hooks that implement codes. If the policy has no key `codes`, only the ruleset for productions is changed.
+--- Enables vouchers and other codes in a validated policy, by adding RULE, HOOKS and the discounts to its rulesets. If
+--- the policy has the key `codes`, the policy itself and all its rulesets are changed. Otherwise, only the built-in
+--- ruleset for the events of productions is changed.
 ---@param validated table The policy, as engine/policy.lua has normalized it.
 ---@param specs any The value of the policy's key `codes`.
 ---@return string|nil problem An error message if that value is invalid.
@@ -494,7 +508,7 @@ function M.install(validated, specs)
         if not code or declared[name] then return ("%s: %s"):format(text, problem or "it is declared twice") end
         declared[name] = code
     end
-    -- hooks_free_codes() in src/policy/rules/order_hooks.c calls this.
+    -- Releases the code uses that an order no longer needs. It is called from src/policy/rules/order_hooks.c.
     function validated.free_codes(tx, order) shrink(tx, order, nil, is_live(order) and order) end
     for _, set in pairs(specs and validated.rulesets or {}) do sets[#sets + 1] = set end
     for _, set in ipairs(sets) do

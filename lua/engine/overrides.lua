@@ -19,7 +19,7 @@ local current = { user = nil, rules = {} }
 ---@return boolean
 function M.skips(tx, rule)
     if not current.user or current.user ~= tx.user or rule.name == "codes" or rule.overbook then return false end
-    -- `current.rules` is both a list and a set of the skipped rules' names.
+    -- `current.rules` lists the names of the skipped rules. Each name is also a key, to avoid duplicates.
     if not current.rules[rule.name] then table.insert(current.rules, rule.name) end
     current.rules[rule.name] = true
     return true
@@ -29,13 +29,15 @@ end
 --- an order, it records them in the audit trail with the reason from req.override.
 local function run_overriding(tx, req, run)
     staff.require_role(tx, "manager", "--override")
+    -- Reject a reason that is blank, too long or not valid UTF-8.
     if not req.override:find "%S" or (utf8.len(req.override) or math.huge) > REASON_CHARACTERS_MAX then
         policy.deny { code = "BADARG",
             message = ("--override needs a reason of up to %d characters"):format(REASON_CHARACTERS_MAX) }
     end
     current = { user = tx.user, rules = {} }
     local response = run(tx, req)
-    -- The order is either an argument of the command, or the command's response.
+    -- Find the affected order. It is the command's argument `order`, or else the response if that is an order object
+    -- (a userdata).
     local order = req.order or type(response) == "userdata" and response ---@type any
     if order and current.rules[1] then
         audit.record(tx, "override", "overridden", order.id,

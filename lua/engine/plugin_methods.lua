@@ -1,5 +1,7 @@
---- The `tx` methods that plugins may use. Plugins cannot call a method that is not listed here, so a new method is safe
---- by default. Plugins get separate versions of `get`, `set`, `keys` and `settings` from engine/plugin_runner.lua.
+--- The `tx` methods that plugins may use. A method that is not listed here, such as a newly added one, is unavailable
+--- to plugins. Plugins get separate versions of `get`, `set`, `keys` and `settings` from engine/plugin_runner.lua.
+
+--- Returns the set of the words in `names`, which are separated by white space.
 local function set_of(names)
     local out = {}
     for name in names:gmatch "%S+" do out[name] = true end

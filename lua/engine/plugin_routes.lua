@@ -51,7 +51,7 @@ local function compile_path(where, path)
         fail(where, 'the path must start with "/" and have at most %d bytes, such as "/orders/:id"', PATH_BYTES_MAX)
     end
     local parts, names, seen = {}, {}, {}
-    for segment, after in path:gmatch "/([^/]*)()" do
+    for segment, after in path:gmatch "/([^/]*)()" do -- `after` is the position just past the segment.
         local sign, name = segment:match "^([:*])([%a_][%w_]*)$"
         if sign == "*" and after <= #path then fail(where, "`%s` must be the last part of the path", segment) end
         if seen[name] then fail(where, "the parameter `%s` appears twice", name) end
@@ -150,6 +150,7 @@ function M.match(routes, method, path)
     local found, allowed = {}, {}
     for _, route in ipairs(routes) do found[route.method] = found[route.method] or has_path(route, path) end
     for _, name in ipairs(METHODS) do
+        -- OPTIONS is allowed for every path that has a route. It comes last in METHODS.
         if found[name] or name == "OPTIONS" and #allowed > 0 then
             allowed[#allowed + 1] = name == "GET" and "GET, HEAD" or name
         end
@@ -157,7 +158,8 @@ function M.match(routes, method, path)
     return nil, table.concat(allowed, ", ")
 end
 
---- Returns a true value if `every` is a valid timer interval, or a daily time such as "24h at 03:00 Europe/Berlin".
+--- Returns a true value if `every` is an interval from 10 ms to 7 days, or a daily time such as "24h at 03:00
+--- Europe/Berlin".
 local function is_schedule(every)
     local hour, minute, zone = tostring(every):match "^24h at (%d%d?):(%d%d)(.*)$"
     if hour then return tonumber(hour) < 24 and tonumber(minute) < 60 and (zone == "" or zone:find "^ %S+$") end

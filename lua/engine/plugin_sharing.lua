@@ -7,8 +7,9 @@ local M = {}
 
 local MAIN = "plugin.lua"
 
---- Finds the upvalues that are reachable from the functions in `roots`. Returns a map from upvalue ID to { name =,
---- users = }. `users` lists the first and last line of each function that refers to the upvalue.
+--- Finds the upvalues that are reachable from `roots`, a table that holds functions directly or in nested tables.
+--- `describe(f)` returns a function's file, first line, last line and upvalues. The result maps each upvalue's ID to a
+--- table with its `name` and its `users`, which lists the { first, last } lines of each function that refers to it.
 local function reachable_variables(describe, roots)
     local variables, seen, queue = {}, {}, { roots }
     local function visit(value)
@@ -19,14 +20,15 @@ local function reachable_variables(describe, roots)
     for _, value in ipairs(queue) do
         if type(value) == "table" then
             for _, member in next, value do
-                if #queue < 10000 then visit(member) end -- The limit keeps large data tables cheap to search.
+                if #queue < 10000 then visit(member) end -- Stop early, so that large data tables cost little.
             end
         else
             local file, first, last, upvalues = describe(value)
-            for _, one in ipairs(file == MAIN and upvalues or {}) do -- Only functions from plugin.lua count.
-                variables[one.id] = variables[one.id] or { name = one.name, users = {} }
-                table.insert(variables[one.id].users, { first, last })
-                if one.name ~= "_ENV" then visit(one.value) end
+            -- Ignore the upvalues of functions that are defined outside plugin.lua.
+            for _, upvalue in ipairs(file == MAIN and upvalues or {}) do
+                variables[upvalue.id] = variables[upvalue.id] or { name = upvalue.name, users = {} }
+                table.insert(variables[upvalue.id].users, { first, last })
+                if upvalue.name ~= "_ENV" then visit(upvalue.value) end
             end
         end
     end
@@ -41,16 +43,17 @@ local function is_inside(ranges, line)
     return false
 end
 
---- Returns the number of the first line that assigns to the top-level local `name`, or nil. It marks the variable
---- <const> and reads the line from the compiler's error. A pattern match could not tell an assignment from a field in a
---- table constructor.
+--- Returns the number of the first line that assigns to the top-level local `name`, or nil. To find the line, it
+--- compiles a copy of the source in which the variable is declared <const>, and reads the line number from the
+--- compiler's error. A pattern match could not tell an assignment from a field in a table constructor.
 local function assigning_line(compile, lines, name)
     local changed = {}
     for i, line in ipairs(lines) do
+        -- Split a top-level declaration such as "local a, b = 1, 2" into "local a, b " and the rest.
         local names, rest = line:match "^(local%s[%w_,%s]*)(.*)$"
-        -- A local function cannot have an attribute, and a variable that is followed by "<" already has one.
+        -- Skip local functions, which cannot be <const>, and declarations that already have <const> or <close>.
         if names and not names:find "^local%s+function" and not rest:find "^<" then
-            changed[i] = names:gsub("%f[%w_]" .. name .. "%f[^%w_]", "%0 <const>") .. rest
+            changed[i] = names:gsub("%f[%w_]" .. name .. "%f[^%w_]", "%0 <const>") .. rest -- Whole words only.
         else
             changed[i] = line
         end
@@ -64,8 +67,9 @@ end
 --- Returns a true value if a line of Lua source assigns to a field of the table `name`, or passes that table to
 --- table.insert or table.remove.
 local function changes_field(line, name)
-    -- Empty the strings, drop the comment, and rewrite an index such as t[k] as the field t.x.
+    -- Simplify the line: remove the contents of string literals and any comment, and rewrite t[k] as t.x.
     local code = " " .. line:gsub('"[^"]*"', '""'):gsub("%-%-.*", ""):gsub("%b[]", ".x")
+    -- Look for "name.field =" (but not "=="), "table.insert(name" or "table.remove(name".
     return code:find("[^%w_.]" .. name .. "%.[%w_.]+%s*=[^=]") or code:find("table%.insert%(%s*" .. name .. "[,.]")
         or code:find("table%.remove%(%s*" .. name .. "[,.)]")
 end
@@ -86,22 +90,25 @@ end
 ---@param source string The text of plugin.lua.
 ---@param native table The functions of src/policy/engine/loading/plugin_load.c.
 function M.check(definition, source, native)
-    local d, lines, found = definition, {}, nil
+    local d, lines, first_change = definition, {}, nil
     local in_policy_vm = reachable_variables(native.describe, { d.hooks, d.rules, d.commands, d.price })
     local in_script_vm = reachable_variables(native.describe, { d.jobs, d.timers, d.routes, d.node_commands })
     for line in (source .. "\n"):gmatch "([^\n]*)\n" do lines[#lines + 1] = line end
     for id, variable in next, in_policy_vm do
         if in_script_vm[id] and variable.name ~= "_ENV" then
-            local script_users = in_script_vm[id].users -- The line ranges of the functions that use the variable.
+            -- Combine the line ranges of the functions that use the variable in either VM.
+            local script_users = in_script_vm[id].users
             local users = table.move(script_users, 1, #script_users, #variable.users + 1, variable.users)
             local line = changing_line(native.chunks.compile, lines, variable.name, users)
-            if line and (not found or line < found.line) then found = { line = line, name = variable.name } end
+            if line and (not first_change or line < first_change.line) then
+                first_change = { line = line, name = variable.name }
+            end
         end
     end
-    if found then
+    if first_change then
         error(("%s:%d: '%s' is changed here, but hooks, rules and transaction commands run in another VM than jobs, "
             .. "timers and routes, and the two share no variables; pass values with tx:enqueue or tx:set"):format(MAIN,
-            found.line, found.name), 0)
+            first_change.line, first_change.name), 0)
     end
 end
 

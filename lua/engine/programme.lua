@@ -29,15 +29,16 @@ local function price_range(tx, event)
     return ok and { lowest, highest } or {}
 end
 
---- Returns a function that describes an event as the response type ProgrammeDate. It computes the prices of each
---- production only once.
+--- Returns a function that describes an event as the response type ProgrammeDate. That function computes the price
+--- range only once for each combination of production and chart.
 ---@param tx Tx
 ---@return fun(event: Event): table
 function M.date_describer(tx)
     local ranges = {}
     return function(event)
         local production, attributes = productions.of_event(tx, event), event.attributes
-        -- A production's events share a price range if they have the same chart. Any other event has its own.
+        -- Events with the same production and chart share one cached price range. An event without a production is
+        -- its own cache key.
         local key = production and production.id .. ":" .. event.chart or event
         ranges[key] = ranges[key] or price_range(tx, event)
         local free, capacity = sale_dates.availability(event)
@@ -59,7 +60,8 @@ local STATE_RANKS = { on_sale = 1, presale = 2, scheduled = 3, sold_out = 4, clo
     draft = 8 }
 
 --- Returns the sale state of a production, and its next performance that is neither over nor cancelled. The state is
---- that of the performance whose sale is most open, according to STATE_RANKS.
+--- the one with the lowest rank in STATE_RANKS among the performances that have not ended, up to the first one that is
+--- on sale, in presale or scheduled. A draft production always has the state "draft".
 local function sale_of(tx, production, events)
     local best, next_date = { state = events[1] and "over" or "closed" }, nil
     for _, event in ipairs(events) do
@@ -67,7 +69,7 @@ local function sale_of(tx, production, events)
             local sale = sale_dates.state(tx, event, production)
             if sale.state ~= "cancelled" then next_date = next_date or event end
             if STATE_RANKS[sale.state] < STATE_RANKS[best.state] then best = sale end
-            -- Stop at the first performance that is on sale or will be, or if the production is a draft.
+            -- Stop at the first performance that is on sale, in presale, scheduled for sale, or a draft.
             if STATE_RANKS[best.state] <= STATE_RANKS.scheduled or sale.state == "draft" then break end
         end
     end
@@ -79,7 +81,8 @@ local function add_private_fields(response, production, events)
     response.price_list, response.presale_code = production.price_list, production.presale_code
     response.free, response.capacity = 0, 0
     for _, event in ipairs(events) do
-        if event.status == "open" or event.attributes.cancelled ~= true then -- Skip cancelled performances.
+        -- Skip cancelled performances. The attribute `cancelled` counts only while the event is not open.
+        if event.status == "open" or event.attributes.cancelled ~= true then
             local free, capacity = sale_dates.availability(event)
             response.free, response.capacity = response.free + free, response.capacity + capacity
         end

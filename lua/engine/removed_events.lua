@@ -1,8 +1,8 @@
 --- Remembers what `remove-event --cancel-orders` takes away, so that `restore-event` can bring it back.
 ---
 --- Each removed event has one record with its settings, and further numbered records (parts) with its order IDs and
---- seats. They are split so that each fits the size limit of a key-value entry, and they hold no personal data. Expired
---- records are deleted when another event is removed.
+--- seats. The data is split into parts so that each record fits the size limit of a key-value entry. No record holds
+--- personal data. Expired records are deleted when another event is removed.
 local code_uses = require "engine.code_uses"
 local helpers = require "engine.order_helpers"
 local house_seats = require "engine.house_seats"
@@ -17,8 +17,8 @@ local RECORD, PART, ATTRIBUTES = "\1removed/", "\1removed-part/", "\1removed-att
 local PART_ITEMS = 100
 --- Expired records are deleted only until the transaction has used this percentage of its budget.
 local CLEANUP_USED_MAX = 10
---- If a removed event's attributes are longer than this, they are stored under a separate key. Quoted as a JSON string,
---- they might not fit into the event's record.
+--- The longest attributes, in bytes, that are stored inside a removed event's record. The record holds them as a JSON
+--- string, and escaping makes them longer. Longer attributes might not fit, so they get a separate key.
 local QUOTED_BYTES_MAX = 16000
 
 ---@class Removal
@@ -62,6 +62,7 @@ end
 ---@return Removal[], string|nil
 function M.list(tx, after, limit)
     local keys, removals = tx:keys(RECORD, after and RECORD .. after, limit), {}
+    -- M.get returns nil for an expired record, which adds nothing to the list.
     for _, key in ipairs(keys) do removals[#removals + 1] = M.get(tx, key:sub(#RECORD + 1)) end
     return removals, #keys == limit and keys[limit]:sub(#RECORD + 1) or nil
 end
@@ -75,7 +76,9 @@ function M.put(tx, removal) tx:set(RECORD .. removal.event, removal) end
 ---@param tx Tx
 ---@param id string
 function M.delete(tx, id)
-    if not (tx:get(RECORD .. id) and helpers.drop_keys(tx, part_prefix(id))) then return end
+    if not tx:get(RECORD .. id) then return end
+    local all_parts_deleted = helpers.drop_keys(tx, part_prefix(id))
+    if not all_parts_deleted then return end
     tx:set(RECORD .. id, nil)
     tx:set(ATTRIBUTES .. id, nil)
 end
@@ -99,7 +102,8 @@ function M.take_part(tx, id)
     return part
 end
 
---- Stores `part`, one batch of a removed event's orders or blocked seats, under the next number.
+--- Stores `part`, one batch of a removed event's orders or blocked seats, with the current time. Its key has the next
+--- sequence number, and `removal.parts` is advanced to that number.
 local function add_part(tx, removal, part)
     removal.parts, part.at = removal.parts + 1, tx.now
     tx:set(("%s%08d"):format(part_prefix(removal.event), removal.parts), part)
@@ -129,8 +133,9 @@ local function blocked_seats(tx, event)
     return blocked
 end
 
---- Starts recording the removal of an event that has active orders. Cancel each order's places with `cancel`, then
---- call `finish`. The event gets the attribute `removed_until`, so that hooks know that it may come back.
+--- Starts recording the removal of an event that has active orders, and returns a recorder. The caller must call the
+--- recorder's `cancel` for each order, with the order's tickets for this event, and then its `finish`. The event gets
+--- the attribute `removed_until`, so that hooks know that the event may be restored.
 ---@param tx Tx
 ---@param event Event
 ---@return { cancel: fun(order: Order, places: Place[]), finish: fun() }
@@ -140,26 +145,27 @@ function M.begin(tx, event)
         if tx:used() < CLEANUP_USED_MAX and not M.get(tx, id) then M.delete(tx, id) end
     end
     local earlier = M.get(tx, event.id)
-    -- If this event is still being restored from an earlier removal, keep the parts that have not been restored yet.
+    -- Delete the record of an earlier removal of this event, unless its orders and seats are still being restored.
     if not (earlier and earlier.restoring) then M.delete(tx, event.id) end
     local removal = { event = event.id, at = tx.now, chart = event.chart, attributes = event.attributes_text,
         ruleset = event.ruleset, currency = event.currency, open = event.status == "open",
         parts = earlier and earlier.parts or 0 }
-    local text = event.attributes_text ~= "" and event.attributes_text or nil
-    if text and #text > QUOTED_BYTES_MAX then
+    local attributes_json = event.attributes_text ~= "" and event.attributes_text or nil
+    if attributes_json and #attributes_json > QUOTED_BYTES_MAX then
         removal.attributes = nil
-        tx:set(ATTRIBUTES .. event.id, json.decode(text))
+        tx:set(ATTRIBUTES .. event.id, json.decode(attributes_json))
     end
     add_list(tx, removal, "blocked", blocked_seats(tx, event))
-    tx:attempt(function() -- If the attributes have no room for `removed_until`, remove the event anyway.
-        local mark = ('{"removed_until":%d}'):format(tx.now + M.WINDOW_MS)
-        tx:event_set(event, { attributes = helpers.merge_text(text, mark) })
+    -- Adding `removed_until` fails if the attributes would exceed their size limit. The removal then continues anyway.
+    tx:attempt(function()
+        local patch = ('{"removed_until":%d}'):format(tx.now + M.WINDOW_MS)
+        tx:event_set(event, { attributes = helpers.merge_text(attributes_json, patch) })
     end)
 
     local cancelled, recorder = {}, {}
     function recorder.cancel(order, places)
         local booked, price = order.status == "booked", order.price
-        local partial = #places < #order.seats -- The order keeps its places at other events.
+        local partial = #places < #order.seats -- True if the order also has tickets for other events.
         local codes = code_uses.of(tx, order)
         order = tx:finish(order, "cancelled", partial and places or nil)
         if not booked then return end -- Holds are not restored.
@@ -172,7 +178,8 @@ function M.begin(tx, event)
         for i, place in ipairs(places) do
             saved[i] = { label = place.label, area = place.area and true, count = place.count, type = place.type }
         end
-        -- Store how much the price fell, and not the old price, because the order may change again before the restore.
+        -- Store the amount by which the order's price fell. The old price would be wrong if the order changed again
+        -- before the event is restored.
         add_part(tx, removal, { order = order.id, places = saved, reduction = price - order.price })
     end
     function recorder.finish()

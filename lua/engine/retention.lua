@@ -1,9 +1,10 @@
 --- Erases old personal data. Once a minute, the leader removes contact details whose retention time (the configuration
---- key `keep_contacts`) has passed, deletes outdated records about guests' IP addresses, and starts automatic purges.
+--- key `keep_contacts`) has passed, and deletes outdated records about guests' IP addresses. It also starts any purge
+--- that is due. A purge removes the erased data from the nodes' files.
 ---
 --- A sweep visits all orders once a day, a few thousand each minute. The key `\1retention` holds the progress. During a
 --- sweep, its field `after` is the last order visited. Between sweeps, `next_at` is when the next one starts. `keep_ms`
---- is the setting in use.
+--- is the retention time that the last sweep used. If the setting changes, a sweep starts at once.
 local addresses = require "engine.addresses"
 local erasures = require "engine.erasures"
 local guest_records = require "engine.guest_records"
@@ -16,7 +17,7 @@ local M = {}
 local SWEEP = "\1retention"
 local DAY_MS = 24 * 3600 * 1000
 local PAGE = 100
-local USED_MAX = 10 -- The share of the transaction's budget, in percent, that one minute's work may use.
+local USED_MAX = 10 -- Each call of `sweep_orders` stops after using this percentage of the transaction's budget.
 
 local function has_ended(event, cutoff) return (productions.ends_at(event) or math.huge) <= cutoff end
 
@@ -24,7 +25,7 @@ local function has_ended(event, cutoff) return (productions.ends_at(event) or ma
 --- last change is used as its end.
 local function is_past(order, cutoff)
     for _, place in ipairs(order.seats) do
-        -- Using the event of a place raises an error if that event has been removed.
+        -- Reading `place.event` or its fields raises an error if the ticket's event has been removed.
         local exists, ended = pcall(function() return has_ended(place.event, cutoff) end)
         if not exists then ended = order.changed_at <= cutoff end
         if not ended then return false end
@@ -32,19 +33,23 @@ local function is_past(order, cutoff)
     return true
 end
 
+--- Returns whether an order has metadata, contact details, answers, custom data on a ticket, or an email address in its
+--- customer ID.
 local function has_personal_data(tx, order)
     if order.metadata or order.contact or order.answers or order.ticket_answers then return true end
-    for _, row in ipairs(tx:order_field(order, "ticket_data") or {}) do
-        if row then return true end
+    for _, data in ipairs(tx:order_field(order, "ticket_data") or {}) do
+        if data then return true end
     end
     return addresses.is_in(order.customer)
 end
 
---- Erases the personal data of orders whose events ended by `cutoff`, starting after the order ID `after`. Returns the
---- ID of the last order visited, or nil if no orders remain.
+--- Erases the personal data of orders whose events ended by `cutoff`, starting after the order ID `after`. Stops early
+--- once it has used USED_MAX percent of the transaction's budget. Returns the ID to continue after, or nil if all
+--- orders have been visited.
 local function sweep_orders(tx, after, cutoff)
-    local stop = tx:used() + USED_MAX
-    after = after and tx:order(after) and after -- Start over if the order `after` has been deleted.
+    local budget_limit = tx:used() + USED_MAX
+    -- If the order with the ID `after` has been deleted, start again from the first order.
+    after = after and tx:order(after) and after
     repeat
         local orders, more = tx:orders { after = after, limit = PAGE }
         for _, order in ipairs(orders) do
@@ -56,13 +61,14 @@ local function sweep_orders(tx, after, cutoff)
             end
         end
         after = more and orders[#orders].id or nil
-    until not after or tx:used() >= stop
+    until not after or tx:used() >= budget_limit
     return after
 end
 
 --- Deletes the waiting lists of past events, whose entries may have contact details.
 local function sweep_waiting_lists(tx, cutoff)
     helpers.each_event(tx, function(event)
+        -- Fetch at most one entry, to see whether the event has a waiting list.
         if has_ended(event, cutoff) and #waiting_list.list(tx, event, nil, 1) > 0 then
             waiting_list.clear(tx, event)
             erasures.schedule_purge(tx)

@@ -45,20 +45,21 @@ M.SEATS_MAX = report.SEATS_MAX
 ---@field sheet? string the sheets to read from a workbook: names or numbers, separated by commas
 ---@field columns? string the roles of a table's columns, such as "row=Line,seat=3"
 
---- Groups the rows by section, as a chart requires.
+--- Returns the rows reordered so that the rows of each section are adjacent, as a chart requires. The sections keep the
+--- order in which they first appear.
 local function by_section(rows)
-    local order, groups = {}, {}
+    local groups_in_order, group_by_section = {}, {}
     for _, row in ipairs(rows) do
-        local group = groups[row.section]
+        local group = group_by_section[row.section]
         if not group then
             group = {}
-            groups[row.section] = group
-            order[#order + 1] = group
+            group_by_section[row.section] = group
+            groups_in_order[#groups_in_order + 1] = group
         end
         group[#group + 1] = row
     end
     local out = {}
-    for _, group in ipairs(order) do
+    for _, group in ipairs(groups_in_order) do
         for _, row in ipairs(group) do out[#out + 1] = row end
     end
     return out
@@ -66,16 +67,17 @@ end
 
 --- Labels the seats that have no label of their own.
 local function give_labels(plan, notes)
-    local rows, taken = {}, {}
-    for _, area in ipairs(plan.areas) do taken[area.name] = true end
+    local unlabelled_rows, taken_labels = {}, {}
+    for _, area in ipairs(plan.areas) do taken_labels[area.name] = true end
     for _, row in ipairs(plan.rows) do
-        if type(row.seats) == "table" and row.seats[1].label ~= nil then -- All seats of a row have a label, or none.
-            for _, seat in ipairs(row.seats) do taken[seat.label] = true end
+        -- Either all seats of a row have a label or none has, so checking the first seat is enough.
+        if type(row.seats) == "table" and row.seats[1].label ~= nil then
+            for _, seat in ipairs(row.seats) do taken_labels[seat.label] = true end
         else
-            rows[#rows + 1] = row
+            unlabelled_rows[#unlabelled_rows + 1] = row
         end
     end
-    labels.give(rows, taken, notes)
+    labels.give(unlabelled_rows, taken_labels, notes)
 end
 
 --- Returns a parsed row as tx:chart_put() takes it, without the fields that were needed only during parsing.
@@ -103,7 +105,7 @@ end
 local function wraps_seat_list(source)
     if #source > 0 or type(source.seats) ~= "table" or type(source.seats[1]) ~= "table" then return false end
     local first_key = next(source)
-    return next(source, first_key) == nil
+    return next(source, first_key) == nil -- There is no second member.
 end
 
 --- Detects a plan's format and parses it. Returns three values: the rows, the areas, and whether the format is Usher's
@@ -112,19 +114,19 @@ local function read_source(source, options, notes)
     local is_text = type(source) == "string"
     if not is_text and wraps_seat_list(source) then source = source.seats end
     local forms = require "engine.plan.forms"
-    local found
+    local parsed
     if is_text and source:find "^data:[^,\n]*;base64," then
-        found = forms.read_workbook(source, options, notes)
+        parsed = forms.read_workbook(source, options, notes)
     else
         reject_options(options, "a file that is not a workbook", "sheet")
         if is_text then
             local without_byte_order_mark = source:gsub("^\u{feff}", "")
-            found = forms.read_text(without_byte_order_mark, options, notes)
+            parsed = forms.read_text(without_byte_order_mark, options, notes)
         elseif source.zones == nil and forms.is_list(source, options) then
-            found = forms.read_list(source, options, notes)
+            parsed = forms.read_list(source, options, notes)
         end
     end
-    if found then return found.rows, found.areas end
+    if parsed then return parsed.rows, parsed.areas end
     reject_options(options, "a plan that is not a table", "hall", "columns")
     if source.zones ~= nil then return require("engine.plan.pretix").read(source, notes), {} end
     local seatsio = require "engine.plan.seatsio"
@@ -141,7 +143,8 @@ function M.read(source, options)
     if type(source) ~= "string" and type(source) ~= "table" then
         report.reject(nil, nil, "write lines such as A 1-24, a table, or a JSON list of rows", "the plan is %s",
             source == nil and "missing" or "only a " .. type(source))
-    elseif type(source) == "table" and type(source.encoded) == "string" then -- A chart built by `usher plan import`.
+    elseif type(source) == "table" and type(source.encoded) == "string" then
+        -- `usher plan import` has already converted this plan to an encoded chart, so pass it on with its warnings.
         local notes = type(source.answer) == "table" and source.answer.notes
         return { encoded = source.encoded, rows = {}, areas = {}, notes = type(notes) == "table" and notes or {} }
     end
@@ -152,7 +155,7 @@ function M.read(source, options)
     end
     local plan = { rows = by_section(rows), areas = areas }
     give_labels(plan, notes)
-    if not is_own then -- A plan in Usher's own JSON format is taken as written.
+    if not is_own then -- Only plans in formats other than Usher's own JSON are checked for likely mistakes.
         warnings.drop_bad_aliases(plan, notes)
         warnings.note(plan, notes)
     end
@@ -167,10 +170,11 @@ end
 ---@return Plan
 function M.parse(text, options)
     text = text:gsub("^\u{feff}", "") -- Drop a byte order mark.
-    if text:find "^```" then text = text:match "^```%w*(\r?\n.*)```%s*$" or text end -- a Markdown code block
+    if text:find "^```" then text = text:match "^```%w*(\r?\n.*)```%s*$" or text end -- Strip Markdown code fences.
     local source, message = json.decode(text)
     if source == nil and text:find "^%s*[%[{]" then report.reject(nil, nil, nil, "%s", message) end -- Malformed JSON.
-    if type(source) == "string" then return M.parse(source, options) end -- HTTP clients send a file as a JSON string.
+    -- HTTP clients send a file's text as a JSON string, so parse the content of that string.
+    if type(source) == "string" then return M.parse(source, options) end
     if source == nil and text:find "^%s*/[/*]" and text:find "\n%s*[%[{]" then -- JSON after a // or /* comment.
         report.reject(nil, nil, "remove the comment", "%s", message)
     end

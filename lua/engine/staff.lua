@@ -8,10 +8,11 @@ M.ROLES = { "door", "cashier", "manager" }
 local RANKS = { door = 1, cashier = 2, manager = 3, none = 4 }
 local LEVELS = { public = 0, guest = 0, client = 1, operator = 2, admin = 3 }
 --- For each access level, the lowest staff role that may use a route with that level. It applies if the route declares
---- no `staff_role`.
+--- no `staff_role`. "none" means that no staff role is sufficient.
 local DEFAULT_ROLES = { public = "door", guest = "door", client = "cashier", operator = "manager", admin = "none" }
 
---- Returns true if a user has at least the staff role `role`. Operators and admins without a role have every role.
+--- Returns true if a user has at least the staff role `role`. A user who has no staff role passes only with the access
+--- level operator or admin.
 ---@param user User
 ---@param role "door"|"cashier"|"manager"
 ---@return boolean
@@ -34,7 +35,7 @@ end
 ---@return boolean
 function M.is_requirement(value) return RANKS[value] ~= nil end
 
---- Returns the lowest role that may use a plugin's route, or "none".
+--- Returns the lowest staff role that may use a plugin's route, or "none" if no staff role may use it.
 ---@param route { access: string, staff_role?: string }
 ---@return string
 function M.role_for(route) return route.staff_role or DEFAULT_ROLES[route.access] end

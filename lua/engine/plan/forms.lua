@@ -15,8 +15,9 @@ local HEAD_BYTES = 65536 -- Only this many leading bytes are examined to guess t
 local FORMS_HINT = "write a table with a header such as section,row,seat (--columns maps other names), a grid with one "
     .. "cell per seat, or lines such as A 1-24"
 
---- Detects the header and the meaning of each column, in a table (which lists seats or rows) or in a grid (which has
---- one cell per seat). Returns nil if the lines are neither. `mapping` is the parsed --columns option.
+--- Returns the layout of a plan: its header line and the meaning of each column. The plan may be a table, which has one
+--- line per seat or per row, or a grid, which has one cell per seat. Returns nil if it is neither. `mapping` is the
+--- parsed --columns option.
 local function find_layout(lines, mapping)
     local layout = columns.find_header(lines, mapping) or #mapping > 0 and columns.of_mapping(lines, mapping)
     if layout then
@@ -28,7 +29,8 @@ local function find_layout(lines, mapping)
     -- column, it is in the first line, and that line does not look like a row of a seat grid.
     local first = lines[1]
     local may_be_header = lines[2] -- A header needs a line below it.
-        and first[#first] ~= "" and not table.concat(first):find "%d" -- A grid's row may have digits or end empty.
+        -- A line that ends with an empty cell or contains a digit is more likely a row of seats than a header.
+        and first[#first] ~= "" and not table.concat(first):find "%d"
     layout = may_be_header and columns.of_header(first, mapping, 1)
     if layout and (layout.at.seat or layout.at.label) then return layout end
     return grid.infer(lines)
@@ -43,8 +45,8 @@ local function reject_hall(options)
     end
 end
 
---- Reads a plan's lines into `rows`: as a table if a column layout was recognized, and otherwise as lines such as "A
---- 1-24".
+--- Reads a plan's lines and adds the result to `rows`. With a `layout`, the lines are read as a table or a grid.
+--- Without one, they are read as seat ranges such as "A 1-24". `section`, if given, is the default section name.
 local function read_lines(lines, layout, rows, options, section)
     if not layout or #layout.halls == 0 then reject_hall(options) end
     if not layout then
@@ -60,8 +62,8 @@ local function read_lines(lines, layout, rows, options, section)
     sheet.read(lines, layout, rows, { hall = options.hall, section = section })
 end
 
---- Guesses the separator of CSV text. It picks the one that yields the most known column names or, if none yields a
---- header, the most cells.
+--- Guesses the separator of CSV text. It picks the separator that yields the most known column names. If no separator
+--- yields a header, it picks the one that yields the most cells.
 local function choose_separator(text, mapping)
     local best, best_score = ",", 0
     local declared = text:match "^sep=([%p\t])\n" -- Excel can declare the separator in a first line such as "sep=;".
@@ -69,12 +71,13 @@ local function choose_separator(text, mapping)
     local head = text:sub(1, HEAD_BYTES)
     for _, separator in ipairs(csv.SEPARATORS) do
         local ok, lines = pcall(csv.read, head, separator, report.new(), columns.HEADER_LINES)
-        -- If the text does not parse, for example because `head` ends inside quotes, try it without quotes.
+        -- Parsing can fail, for example if `head` was cut off inside a quoted cell. Then retry with all quotes removed.
         if not ok then lines = csv.read(head:gsub('"', ""), separator, report.new(), columns.HEADER_LINES) end
         local layout = head:find(separator, 1, true) and columns.find_header(lines, mapping)
         local score = 0
         if layout then
-            score = layout.score * HEAD_BYTES -- A header outweighs any number of cells.
+            -- `head` has at most HEAD_BYTES separators, so a recognized header scores at least as high as any count.
+            score = layout.score * HEAD_BYTES
         else
             for _, line in ipairs(lines) do score = score + #line - 1 end
         end
@@ -100,13 +103,15 @@ end
 ---@param notes PlanReport
 ---@return PlanRows
 function M.read_text(text, options, notes)
+    -- Reject XML, HTML, PDF and anything that is not UTF-8.
     if text:find "^%s*<" or text:find "^%%PDF" or not utf8.len(text) then
         report.reject(nil, nil, "save the plan as .xlsx, .ods or CSV in UTF-8", "this file format is not supported")
     end
     -- Convert all kinds of line ending to "\n".
     text = text:gsub("\r\r?\n?", { ["\r\r"] = "\n\n", ["\r"] = "\n", ["\r\n"] = "\n", ["\r\r\n"] = "\n" })
-    text = text:gsub("\27%[[%d;]*m", ""):gsub("[\0\26]", "") -- terminal colours, padding and DOS's end of file
-    local control = text:find "[\1-\8\14-\31]"
+    -- Remove terminal colour codes, NUL padding and the DOS end-of-file character.
+    text = text:gsub("\27%[[%d;]*m", ""):gsub("[\0\26]", "")
+    local control = text:find "[\1-\8\14-\31]" -- Any control character other than white space.
     if control then
         local _, line_breaks = text:sub(1, control):gsub("\n", "")
         report.reject({ number = line_breaks + 1 }, nil, "delete it",
@@ -116,15 +121,15 @@ function M.read_text(text, options, notes)
     local lines = csv.read(text, choose_separator(text, mapping), notes)
     if #lines == 0 then report.reject(nil, nil, "check that the file was saved", "the plan is empty") end
     local layout = find_layout(lines, mapping)
-    -- Without a layout, the text is not a table, so its lines are not split into cells.
+    -- If no table or grid was recognized, read the text again without splitting its lines into cells.
     read_lines(layout and lines or whole_lines(text), layout, rows, options)
     rows:finish()
     return rows
 end
 
---- Returns two values. The first is a function that checks whether the --sheet option selects a sheet. The second is a
---- table of the option's entries that have not matched a sheet yet. Each call of the function updates that table.
---- The option is a comma-separated list of names or numbers. Without it, all visible sheets are selected.
+--- Parses the --sheet option, a comma-separated list of sheet names or numbers. Returns two values:
+--- - A function(sheet, index) that returns whether a sheet is selected. Without the option, all visible sheets are.
+--- - A table of the list's entries that have not matched a sheet yet. The function removes each entry that matches.
 local function sheet_selector(option)
     local unmatched = {}
     for part in (option or ""):gmatch "[^,]+" do unmatched[words.fold(words.trim(part))] = part end
@@ -133,7 +138,8 @@ local function sheet_selector(option)
     return function(workbook_sheet, index)
         if not option then return not workbook_sheet.hidden end
         local name = words.fold(workbook_sheet.name)
-        if name == words.fold(words.trim(option)) then -- The whole option is one name, which may contain commas.
+        -- A sheet's name may contain commas, so first compare the name with the whole option.
+        if name == words.fold(words.trim(option)) then
             for key in pairs(wanted) do unmatched[key] = nil end
             return true
         end
@@ -143,15 +149,16 @@ local function sheet_selector(option)
     end, unmatched
 end
 
---- Reads a workbook and returns the sheets that contain the plan. Without --sheet, it rejects the workbook unless
---- exactly one visible sheet looks like a plan.
+--- Reads a workbook and returns the sheets that contain the plan. With --sheet, those are the selected sheets that are
+--- not empty. Without it, exactly one visible sheet must have text or look like a plan, or the workbook is rejected.
+--- Each other sheet that is hidden or has text then gets a warning.
 local function choose_sheets(url, options, mapping, notes)
     local is_wanted, unmatched = sheet_selector(options.sheet)
-    -- All sheets are listed, but only the wanted ones have lines.
-    local all, names, with_text = require("engine.plan.workbook").read(url, is_wanted), {}, {}
-    for index, each in ipairs(all) do
-        names[index] = each.name
-        if #each.lines > 0 then with_text[#with_text + 1] = each end
+    -- `all` has every sheet of the workbook, but `lines` is empty in the sheets that were not selected.
+    local all, names, nonempty = require("engine.plan.workbook").read(url, is_wanted), {}, {}
+    for index, candidate in ipairs(all) do
+        names[index] = candidate.name
+        if #candidate.lines > 0 then nonempty[#nonempty + 1] = candidate end
     end
     if next(unmatched) then
         local missing_name = unmatched[next(unmatched)]
@@ -159,31 +166,32 @@ local function choose_sheets(url, options, mapping, notes)
             report.quote(missing_name), report.list(names))
     end
     local by_name = {}
-    for _, each in ipairs(with_text) do
-        if words.fold(each.name) == words.fold(options.sheet or "") then by_name[#by_name + 1] = each end
+    for _, candidate in ipairs(nonempty) do
+        if words.fold(candidate.name) == words.fold(options.sheet or "") then by_name[#by_name + 1] = candidate end
     end
-    if #by_name == 1 and options.sheet then return by_name end -- If --sheet matches a name and a number, the name wins.
-    if #with_text == 0 then
+    -- A value such as "2" can be the name of one sheet and the number of another. The name wins.
+    if #by_name == 1 and options.sheet then return by_name end
+    if #nonempty == 0 then
         report.reject(nil, nil, "choose a sheet that is hidden with --sheet",
             "no visible sheet has any text; the sheets are %s", report.list(names))
     end
-    if options.sheet then return with_text end
+    if options.sheet then return nonempty end
     local plans, plan_names = {}, {}
-    for _, each in ipairs(with_text) do
-        if #with_text == 1 or columns.find_header(each.lines, mapping) or grid.has_seat_ranges(each.lines)
-            or grid.infer(each.lines) then
-            plans[#plans + 1], plan_names[#plans + 1] = each, each.name
+    for _, candidate in ipairs(nonempty) do
+        if #nonempty == 1 or columns.find_header(candidate.lines, mapping) or grid.has_seat_ranges(candidate.lines)
+            or grid.infer(candidate.lines) then
+            plans[#plans + 1], plan_names[#plans + 1] = candidate, candidate.name
         end
     end
     if #plans ~= 1 then
         report.reject(nil, nil, "choose one with --sheet NAME, or combine several as sections with --sheet NAME,NAME",
             "the workbook has several sheets: %s", report.list(#plans > 0 and plan_names or names))
     end
-    for _, each in ipairs(all) do
-        if each ~= plans[1] and (each.hidden or #each.lines > 0) then
-            notes:note("sheet " .. report.quote(each.name), nil,
+    for _, candidate in ipairs(all) do
+        if candidate ~= plans[1] and (candidate.hidden or #candidate.lines > 0) then
+            notes:note("sheet " .. report.quote(candidate.name), nil,
                 "the sheet was ignored, because it %s; --sheet reads it",
-                each.hidden and "is hidden" or "does not look like a plan")
+                candidate.hidden and "is hidden" or "does not look like a plan")
         end
     end
     return plans
@@ -197,10 +205,11 @@ end
 function M.read_workbook(url, options, notes)
     local mapping, rows = columns.parse_option(options.columns), new_rows(notes)
     local sheets = choose_sheets(url, options, mapping, notes)
-    for _, each in ipairs(sheets) do
-        if each.hidden_line then notes:note(each.hidden_line, nil, "hidden lines were read like the others") end
-        local section = #sheets > 1 and words.clean(each.name) or nil -- With several sheets, each names a section.
-        read_lines(each.lines, find_layout(each.lines, mapping), rows, options, section)
+    for _, chosen in ipairs(sheets) do
+        if chosen.hidden_line then notes:note(chosen.hidden_line, nil, "hidden lines were read like the others") end
+        -- If several sheets are combined, each sheet becomes a section with the sheet's name.
+        local section = #sheets > 1 and words.clean(chosen.name) or nil
+        read_lines(chosen.lines, find_layout(chosen.lines, mapping), rows, options, section)
     end
     rows:finish()
     return rows
@@ -219,8 +228,7 @@ local function member_names(objects)
 end
 
 --- Returns whether decoded JSON is a flat list of seats, such as [{"row": 1, "number": 1}, {"row": 1, "number": 2}],
---- rather than Usher's own list of rows. If no row name appears twice, the list usually counts as a list of rows,
---- because its member "seat" is then probably a typo for "seats".
+--- rather than Usher's own list of rows. With --columns or --hall, any list of objects counts as a flat list.
 ---@param source table
 ---@param options PlanOptions
 ---@return boolean
@@ -228,13 +236,17 @@ function M.is_list(source, options)
     local first, seen = source[1], {}
     if type(first) ~= "table" then return false end
     if options.columns or options.hall then return true end
-    if first.seats ~= nil then return false end
+    if first.seats ~= nil then return false end -- The member `seats` marks a row in Usher's own format.
     local names = member_names { first }
-    local at = columns.of_header(names, {}, 0).at -- Treat the first object's member names as a table's header.
-    -- Without rows, each seat must be a whole label. An object with `labels` comes from seats.io instead.
+    -- Treat the first object's member names as a table's header. `at` maps "row", "seat" and so on to an index in
+    -- `names`.
+    local at = columns.of_header(names, {}, 0).at
+    -- If no member names the row, the seat must be a string such as "A1". The member `labels` marks a seats.io report,
+    -- which has its own reader.
     if not at.row then return at.seat ~= nil and type(first[names[at.seat]]) == "string" and first.labels == nil end
     if at.last or at.count then return true end -- Each object has a range or a number of seats.
     if not at.seat then return false end
+    -- A flat list repeats row names. If none repeats, this is probably a list of rows with "seat" mistyped for "seats".
     for _, object in ipairs(source) do
         local name = type(object) == "table" and object[names[at.row]]
         if name and seen[name] then return true end
@@ -259,8 +271,8 @@ function M.read_list(source, options, notes)
         report.reject("--columns", nil, "the members are " .. report.list(names), "there is no member %s",
             report.quote(missing))
     end
-    local lines, used = {}, {}
-    for role, column in pairs(layout.at) do used[column] = role end
+    local lines, role_by_column = {}, {}
+    for role, column in pairs(layout.at) do role_by_column[column] = role end
     for i, object in ipairs(source) do
         local line = { number = i, item = true } -- `item` makes messages say "item 3" instead of "line 3".
         if type(object) ~= "table" or not next(object) then
@@ -268,8 +280,8 @@ function M.read_list(source, options, notes)
         end
         for column, name in ipairs(names) do
             local value = object[name]
-            -- A nested value is an error in a member that has a role, except for the optional alias.
-            if type(value) == "table" and used[column] and used[column] ~= "alias" then
+            -- Reject a list or an object in a member that the plan uses, such as the row. In an alias, it is ignored.
+            if type(value) == "table" and role_by_column[column] and role_by_column[column] ~= "alias" then
                 report.reject(line, nil, "write text or a number", "the member %s is a list or an object",
                     report.quote(name))
             end

@@ -11,6 +11,7 @@ local words = require "engine.plan.words"
 
 local M = {}
 
+--- The cell texts that stand for an aisle, for an unnumbered seat (a "mark"), and for a wheelchair space.
 local GAPS = words.set "- -- _ . | || aisle gangway gang allee couloir pasillo"
 local MARKS = words.set "x o s # * \u{d7} \u{2713} \u{2714} \u{25a0} \u{25a1} \u{25cf} \u{25cb} \u{2022}"
 local WHEELCHAIR_MARKS = words.set "w \u{267f}"
@@ -18,7 +19,8 @@ local SAMPLE_LINES = 200
 local CELL_HINT = "fill all cells of a grid in one way: with seat numbers, with labels such as A1, or with x; "
     .. "an aisle is an empty cell; if this is a table, give it a header or use --columns"
 
---- Classifies a grid cell. `folded` is its text after words.fold, and `run` is the first seat or range that it names.
+--- Classifies a grid cell as "gap", "mark" (a symbol such as x), "text", "range", "letter", "label" or "number".
+--- `folded` is words.fold(text). `run` is the first seat or seat range that was parsed from the text, or nil.
 local function kind_of(text, folded, run)
     if text == "" or GAPS[folded] then return "gap" end
     if MARKS[folded] then return "mark" end
@@ -30,8 +32,9 @@ local function kind_of(text, folded, run)
     return "number"
 end
 
---- Returns a cache that maps the text of a grid cell to its description. The field `kind` is a class such as "gap",
---- "mark" or "number", and `runs` has any seats that the text names.
+--- Returns a table that maps the text of a grid cell to a description, which is computed on first use. In a
+--- description, `kind` is the result of kind_of(), and `runs` lists the seats or seat ranges that the text names.
+--- `mark` is the symbol if the cell is one such as "x". `wheelchair` is true for a wheelchair symbol.
 local function cell_kinds()
     return setmetatable({}, { __index = function(kinds, text)
         local folded = words.fold(text)
@@ -57,10 +60,13 @@ end
 ---@param layout PlanLayout
 function M.detect(lines, layout)
     local at, names = layout.at, layout.names
-    local row = at.row or at.table
-    if not row or at.first or at.last or at.label or at.x then return end
-    local cells = {} -- The columns that may hold seats: the seat column, and those without a name of their own.
-    for column = at.seat or row + 1, width_of(lines) do
+    local row_column = at.row or at.table
+    -- A grid needs a column of row or table names. It has no columns for seat ranges, labels or coordinates.
+    if not row_column or at.first or at.last or at.label or at.x then return end
+    -- Collect the columns that may hold seats: the seat column, and each column whose header is empty, is a seat number
+    -- or repeats the seat column's header.
+    local cells = {}
+    for column = at.seat or row_column + 1, width_of(lines) do
         local name = names[column] or ""
         local is_numbered = layout.ruler and layout.ruler[column]
         if column == at.seat or name == "" or name == names[at.seat] or is_numbered then
@@ -69,69 +75,74 @@ function M.detect(lines, layout)
             break
         end
     end
-    local kinds, previous, repeats, has_wide_line = cell_kinds(), nil, 0, false
-    local last = math.min(#lines, layout.header + SAMPLE_LINES)
-    for i = layout.header + 1, #cells > 1 and last or 0 do
-        local line, extra = lines[i], 0 -- `extra` counts the seats outside the seat column.
+    -- If there are several such columns, sample the lines to see whether one line holds several seats.
+    local kinds, previous_key, repeats, has_wide_line = cell_kinds(), nil, 0, false
+    local last_line = math.min(#lines, layout.header + SAMPLE_LINES)
+    for i = layout.header + 1, #cells > 1 and last_line or 0 do
+        local line, extra_seats = lines[i], 0 -- `extra_seats` counts the seats outside the seat column.
         for _, column in ipairs(cells) do
             local kind = column ~= at.seat and kinds[line[column] or ""].kind
             if kind == "range" then -- A range has at least two seats.
-                extra = extra + 2
+                extra_seats = extra_seats + 2
             elseif IS_SEAT[kind] or kind == "letter" then
-                extra = extra + 1
+                extra_seats = extra_seats + 1
             end
         end
-        if extra >= 2 then has_wide_line = true end
-        local key = table.concat(line, "\0", 1, math.min(#line, row)) -- The cells up to the row's name.
-        if key == previous then repeats = repeats + 1 end
-        previous = key
+        if extra_seats >= 2 then has_wide_line = true end
+        -- The cells from the first column to the column of row names identify the line's row.
+        local row_key = table.concat(line, "\0", 1, math.min(#line, row_column))
+        if row_key == previous_key then repeats = repeats + 1 end
+        previous_key = row_key
     end
-    -- If most lines repeat the row of the line above, the table has one line per seat and is not a grid.
-    local has_line_per_row = 2 * repeats < last - layout.header
-    -- `layout.ruler` is set if the header itself has seat numbers.
+    -- If at least half of the lines name the same row as the line above, the table has one line per seat.
+    local has_line_per_row = 2 * repeats < last_line - layout.header
+    -- A header that consists of seat numbers (`layout.ruler`) is enough to make the table a grid.
     if layout.ruler or has_wide_line and has_line_per_row then layout.cells = cells end
 end
 
---- Returns whether the lines look like typed seat ranges, such as "A 1-24", rather than a grid with one cell per seat.
+--- Returns whether the lines look like a list of seat ranges, such as "A 1-24", rather than a grid with one cell per
+--- seat. Only the first SAMPLE_LINES lines are examined.
 ---@param lines PlanLine[]
 ---@return boolean
 function M.has_seat_ranges(lines)
-    local typed, labels = false, 0
+    local has_range, label_pairs = false, 0
     for i = 1, math.min(#lines, SAMPLE_LINES) do
         local line = lines[i]
-        -- A typed line such as "A: 1,2,3" was split at its commas into the cells "A: 1", "2" and "3".
-        typed = typed or #line > 1 and line[1]:find "^%w%w?:?%s+%d+$" ~= nil and line[2]:find "^%d+$" ~= nil
+        -- Recognize a line such as "A: 1,2,3", which the CSV reader has split into the cells "A: 1", "2" and "3".
+        has_range = has_range
+            or #line > 1 and line[1]:find "^%w%w?:?%s+%d+$" ~= nil and line[2]:find "^%d+$" ~= nil
         for column, cell in ipairs(line) do
+            -- Look for ranges only in cells that contain a digit and are not very long.
             for _, token in ipairs(cell:find "%d" and #cell < 200 and seat_numbers.tokenize(cell) or {}) do
                 local run = seat_numbers.item(token)
-                typed = typed or run ~= nil and run.first ~= nil -- The token is a range such as "1-24".
+                has_range = has_range or run ~= nil and run.first ~= nil -- Only a range such as "1-24" has `first`.
             end
             -- Adjacent cells such as "3-1" and "3-2" are seat labels of row 3, not ranges.
             local row = cell:match "^(%d+%-)%d+$"
-            if row and row == (line[column + 1] or ""):match "^(%d+%-)%d+$" then labels = labels + 1 end
+            if row and row == (line[column + 1] or ""):match "^(%d+%-)%d+$" then label_pairs = label_pairs + 1 end
         end
     end
-    return typed and labels == 0
+    return has_range and label_pairs == 0
 end
 
---- Returns two values: the grid's lines that contain a row of seats, and the leftmost column that is used in those
---- lines.
+--- Returns the lines that look like a row of seats. Such a line has at least two seats, or nothing but one seat label
+--- such as "A1". The second result is the leftmost column that is filled in any of those lines.
 local function drawn_lines(lines, kinds)
-    local drawn, first = {}, math.huge
+    local drawn, leftmost = {}, math.huge
     for _, line in ipairs(lines) do
-        local seats, filled, from = 0, 0, nil
+        local seats, filled, first_filled = 0, 0, nil
         for column, cell in ipairs(line) do
             local kind = kinds[cell].kind
-            if kind ~= "gap" then filled, from = filled + 1, from or column end
+            if kind ~= "gap" then filled, first_filled = filled + 1, first_filled or column end
             -- A letter counts as a seat unless it is the line's first filled cell, where it names the row.
-            if IS_SEAT[kind] or kind == "letter" and column > from then seats = seats + 1 end
+            if IS_SEAT[kind] or kind == "letter" and column > first_filled then seats = seats + 1 end
         end
-        local is_lone_label = seats == 1 and filled == 1 and kinds[line[from]].kind == "label"
+        local is_lone_label = seats == 1 and filled == 1 and kinds[line[first_filled]].kind == "label"
         if seats >= 2 or is_lone_label then
-            drawn[#drawn + 1], first = line, math.min(first, from)
+            drawn[#drawn + 1], leftmost = line, math.min(leftmost, first_filled)
         end
     end
-    return drawn, first
+    return drawn, leftmost
 end
 
 --- Returns whether the first line of a grid is a header with seat numbers. That is assumed if seats are marked with a
@@ -147,8 +158,9 @@ local function is_ruler(drawn, kinds)
 end
 
 --- Returns whether a grid column holds row names rather than seats. `drawn` lists the grid's lines that have seats, and
---- `kinds` classifies each cell's text. A numeric column counts as row names if the next column does not continue its
---- numbering, and its numbers do not repeat in consecutive lines.
+--- `kinds` is a cache from cell_kinds(). A column of numbers holds row names if both of these are true:
+--- - In some line, the next cell is not a number that differs by 1 or 2, as a neighbouring seat's would.
+--- - No two consecutive lines have the same number in this column.
 local function names_rows(drawn, column, kinds)
     local line_by_number, repeated, breaks_numbering = {}, false, false
     for i, line in ipairs(drawn) do
@@ -156,9 +168,9 @@ local function names_rows(drawn, column, kinds)
         local cell, following = kinds[text], kinds[line[column + 1] or ""]
         -- A letter or a word is a row's name, unless it stands for a wheelchair space.
         if (cell.kind == "letter" or cell.kind == "text") and not cell.wheelchair then return true end
-        -- So is text such as "R1", if the seats after it are plain numbers or marks such as "x".
+        -- A label such as "R1" is a row's name if the next cell is a plain number or a symbol such as "x".
         if cell.kind == "label" and (following.kind == "number" or following.kind == "mark") then return true end
-        -- The first line is skipped if it is a header with seat numbers (a ruler).
+        -- Compare a number with the next cell, unless this is the first line and it is a header of seat numbers.
         if cell.kind == "number" and (i > 1 or not is_ruler(drawn, kinds)) then
             local step = following.kind == "number"
                 and tonumber(following.runs[1].number) - tonumber(cell.runs[1].number)
@@ -171,10 +183,10 @@ local function names_rows(drawn, column, kinds)
     return breaks_numbering and not repeated
 end
 
---- Returns whether the numbers in neighbouring cells look like seat numbers: at least two thirds of the pairs differ by
---- at most two. In a table without a header, neighbouring numbers are unrelated. One or two numbers per line are too
---- little evidence, so some line must have three numbers, or a cell that is neither a number nor a gap.
---- `kinds` is a cache from cell_kinds().
+--- Returns whether the numbers in the lines look like seat numbers, rather than the unrelated values of a table without
+--- a header. `kinds` is a cache from cell_kinds(). Both of these must be true, from `first_column` on:
+--- - At least two thirds of the pairs of neighbouring numbers differ by at most 2.
+--- - Some line has three numbers, or a cell that is neither a number nor a gap. Anything less is too little evidence.
 local function is_consecutive(lines, first_column, kinds)
     local near_pairs, far_pairs, has_evidence = 0, 0, false
     for _, line in ipairs(lines) do
@@ -198,50 +210,54 @@ end
 ---@return PlanLayout|nil
 function M.infer(lines)
     local kinds = cell_kinds()
-    local drawn, first = drawn_lines(lines, kinds)
+    local drawn, first_column = drawn_lines(lines, kinds)
     if #drawn == 0 then return nil end
     local at = {}
-    if names_rows(drawn, first, kinds) then
-        at.row = first
-        -- The first column names sections if it has words other than "Row", and the second one has row names.
+    if names_rows(drawn, first_column, kinds) then
+        at.row = first_column
+        -- The first column may hold section names instead. That is assumed if the second column has row names, and if
+        -- the last line starts with a gap or with text other than a word for "row".
         local last_line = drawn[#drawn]
-        local lead = kinds[last_line[first] or ""].kind
-        local like_section = (lead == "text" or lead == "gap")
-            and not words.ROW[words.key(last_line[first]:match "^%S*")]
-        if like_section and names_rows(drawn, first + 1, kinds)
-            and kinds[last_line[first + 2] or ""].kind ~= "letter" then
-            at.section, at.row = first, first + 1
+        local leading_kind = kinds[last_line[first_column] or ""].kind
+        local like_section = (leading_kind == "text" or leading_kind == "gap")
+            and not words.ROW[words.key(last_line[first_column]:match "^%S*")]
+        -- If the third column has a letter, the letter in the second column is a seat and not a row name.
+        if like_section and names_rows(drawn, first_column + 1, kinds)
+            and kinds[last_line[first_column + 2] or ""].kind ~= "letter" then
+            at.section, at.row = first_column, first_column + 1
         end
     end
     local layout = columns.of_roles(at)
-    local from = (at.row or first - 1) + 1 -- The first column with seats.
-    -- The first line is a header with seat numbers (a ruler) if marks follow below it, or if it has no row name.
+    local first_seat_column = (at.row or first_column - 1) + 1 -- The first column with seats.
+    -- The first line is a header of seat numbers if it has no row name, or if symbols such as "x" start in the second.
     if #drawn > 1 and (is_ruler(drawn, kinds) or at.row and drawn[1][at.row] == "") then
         layout.ruler, layout.names = {}, drawn[1]
-        for column = from, #drawn[1] do layout.ruler[column] = columns.ruler_number(drawn[1][column]) end
+        for column = first_seat_column, #drawn[1] do layout.ruler[column] = columns.ruler_number(drawn[1][column]) end
+        -- Set `layout.header` to the index of that header in `lines`.
         repeat layout.header = layout.header + 1 until lines[layout.header] == drawn[1]
     end
-    if not is_consecutive(drawn, from, kinds) then return nil end
+    if not is_consecutive(drawn, first_seat_column, kinds) then return nil end
     layout.cells = {}
-    for column = from, width_of(lines) do layout.cells[#layout.cells + 1] = column end
+    for column = first_seat_column, width_of(lines) do layout.cells[#layout.cells + 1] = column end
     return layout
 end
 
---- Adds a warning for each seat in a grid line whose row or number does not continue from the previous seat.
+--- Adds a warning for each seat in a grid line that names another row than the previous seat, or whose number skips
+--- some numbers. `entries` lists the line's seats (GridSeat) from left to right.
 local function check_sequence(entries, line, notes)
     local step
     for i = 2, #entries do
-        local a, b = entries[i - 1].run, entries[i].run
-        if a.row ~= b.row then
-            notes:note(line, entries[i].column, "%s is in another row than %s beside it", report.quote(b.text),
-                report.quote(a.text))
-        elseif tonumber(a.number or "") and tonumber(b.number or "") then
-            local distance = math.abs(tonumber(b.number) - tonumber(a.number))
+        local left, right = entries[i - 1].run, entries[i].run
+        if left.row ~= right.row then
+            notes:note(line, entries[i].column, "%s is in another row than %s beside it",
+                report.quote(right.text), report.quote(left.text))
+        elseif tonumber(left.number or "") and tonumber(right.number or "") then
+            local distance = math.abs(tonumber(right.number) - tonumber(left.number))
             step = step or math.min(distance, 2) -- The first two seats show whether the numbers rise by 1 or by 2.
-            -- An aisle between the first two seats makes a step of 2 doubtful, because a seat may be missing there.
+            -- If the first two seats differ by 2 and an empty cell is between them, that cell may be a forgotten seat.
             local is_step_doubtful = i == 2 and entries[i].aisle_before and distance == 2
             if distance > step or is_step_doubtful then
-                notes:note(line, entries[i].column, "the seat numbers jump from %s to %s", a.number, b.number)
+                notes:note(line, entries[i].column, "the seat numbers jump from %s to %s", left.number, right.number)
             end
         end
     end
@@ -256,7 +272,8 @@ end
 ---@param notes PlanReport
 ---@return fun(line: PlanLine, row: string, parsed: table<string, SeatRun[]|false>): GridSeat[]
 function M.reader(lines, layout, notes)
-    local kinds, ruler = cell_kinds(), layout.ruler -- `ruler` has the seat numbers in the header, if there are any.
+    -- If the header consists of seat numbers, `ruler` maps each column to its seat number. Otherwise it is nil.
+    local kinds, ruler = cell_kinds(), layout.ruler
     local marks, ones, letters, others = 0, 0, 0, 0
     for _, line in ipairs(lines) do
         for column = layout.cells[1], math.min(#line, layout.cells[#layout.cells]) do
@@ -267,26 +284,29 @@ function M.reader(lines, layout, notes)
             elseif IS_SEAT[kind] then others = others + 1 end
         end
     end
-    -- The most common kind of cell decides whether the seats are marks such as "x", letters, or numbers. In a grid that
-    -- has only ones, each "1" is a mark.
+    -- The most common kind of cell decides whether the grid shows seats as symbols such as "x", as letters or as
+    -- numbers. If every seat cell contains "1", then "1" is treated as such a symbol.
     local only_ones = marks + letters + others == 0
-    local marked = only_ones or marks > ones + others + letters // 2
+    local uses_marks = only_ones or marks > ones + others + letters // 2
+    -- One arbitrary header cell shows whether the header has numbers rather than letters.
     local has_numbered_header = ruler and tonumber(select(2, next(ruler)) or "")
-    local lettered = not marked and letters > ones + others and not has_numbered_header
-    local mark -- the first mark that was found
-    if marked and not ruler and lines[1] then
+    local uses_letters = not uses_marks and letters > ones + others and not has_numbered_header
+    local first_mark -- The first seat symbol that was found, such as "x". All other seats must use the same one.
+    if uses_marks and not ruler and lines[1] then
         notes:note(lines[1], nil,
             "the grid has marks instead of seat numbers, so each row was numbered from 1, from left to right")
     end
 
-    -- Returns the seat for a cell with a mark, or nil. Without a ruler, its number is `position`, counted in its row.
+    -- Returns a list with the one seat of a cell that has a symbol such as "x". Returns nil for any other cell. The
+    -- seat's number comes from the header. If the header has no seat numbers, it is `position`, the seat's index in its
+    -- row.
     local function marked_run(line, column, position)
         local text, cell = line[column], kinds[line[column]]
         if not (cell.mark or cell.wheelchair or only_ones and text == "1") then return nil end
-        mark = mark or cell.mark
-        if cell.mark and cell.mark ~= mark then
+        first_mark = first_mark or cell.mark
+        if cell.mark and cell.mark ~= first_mark then
             report.reject(line, column, "mark every seat in the same way, and leave the other cells empty",
-                "the grid has two kinds of marks, %s and %s", report.quote(mark), report.quote(text))
+                "the grid has two kinds of marks, %s and %s", report.quote(first_mark), report.quote(text))
         elseif cell.wheelchair then
             notes:note(line, column, "%s was read as a wheelchair place", report.quote(text))
         end
@@ -296,38 +316,38 @@ function M.reader(lines, layout, notes)
         return { { text = text, number = ruler and ruler[column] or tostring(position) } }
     end
 
-    --- Returns whether a cell that equals its row's name is still a seat, like the seat 3 in row 3.
-    local function could_be_seat(cell) return lettered or cell.kind == "number" or marked and cell.mark end
+    --- Returns whether a cell whose text equals the name of its row can still be a seat, such as seat 3 in row 3.
+    local function could_be_seat(cell) return uses_letters or cell.kind == "number" or uses_marks and cell.mark end
 
     return function(line, row, parsed)
-        local entries, gap = {}, nil
+        local entries, follows_gap = {}, nil
         for _, column in ipairs(layout.cells) do
             local text = line[column]
             if not text then break end
             local cell = kinds[text]
-            -- A repeated row name counts as a gap. Many grids have one in the aisle or on the right.
+            -- Many grids repeat the row's name in the aisle or at the right edge. Such a cell counts as a gap.
             if cell.kind == "gap" or text == row and not could_be_seat(cell) then
-                gap = #entries > 0 or nil -- A gap before the first seat is not an aisle.
+                follows_gap = #entries > 0 or nil -- A gap before the first seat is not an aisle.
             else
                 local runs
-                -- In a grid of letters, the cell must be a letter too. In a grid of numbers, it must not be one.
-                if marked then
+                -- The cell must show its seat in the same way as the rest of the grid: as a symbol, letter or number.
+                if uses_marks then
                     runs = marked_run(line, column, #entries + 1)
-                elseif (cell.runs and cell.runs[1].letters or false) == lettered and cell.kind ~= "text" then
+                elseif (cell.runs and cell.runs[1].letters or false) == uses_letters and cell.kind ~= "text" then
                     runs = parsed[text]
                 end
                 if not runs then report.reject(line, column, CELL_HINT, "%s is not a seat", report.quote(text)) end
                 for i, run in ipairs(runs) do
-                    -- An aisle precedes a cell that follows a gap, and a range that follows other seats.
-                    local starts_block = i == 1 and (gap or run.first and #entries > 0)
+                    -- There is an aisle before this cell if it follows a gap, or if it is a range that follows seats.
+                    local starts_block = i == 1 and (follows_gap or run.first and #entries > 0)
                     entries[#entries + 1] = { run = run, column = column,
-                        accessible = marked and cell.wheelchair or nil,
+                        accessible = uses_marks and cell.wheelchair or nil,
                         aisle_before = starts_block or run.aisle_before or nil }
                 end
-                gap = nil
+                follows_gap = nil
             end
         end
-        if not marked then check_sequence(entries, line, notes) end
+        if not uses_marks then check_sequence(entries, line, notes) end
         return entries
     end
 end

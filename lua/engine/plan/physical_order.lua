@@ -5,7 +5,8 @@
 local M = {}
 
 local AISLE = 1.5 -- A gap wider than this multiple of the row's median gap is an aisle.
-local STRAIGHT = 0.35 -- In a straight row, no seat is further from the row's line than this multiple of the median gap.
+-- A row counts as straight if every seat is within this multiple of the median gap from the line through its end seats.
+local STRAIGHT = 0.35
 
 local function distance(a, b) return math.sqrt((a.x - b.x) ^ 2 + (a.y - b.y) ^ 2) end
 
@@ -15,8 +16,8 @@ local function median(list)
     return list[(#list + 1) // 2] or 0
 end
 
---- Returns the seats at the two ends of a row. One end is assumed to be the first or the last seat in `seats`, and the
---- other is the seat furthest from it.
+--- Returns the seats at the two ends of a row, or nil if all seats have the same position. One end is assumed to be the
+--- first or the last seat in `seats`, and the other is the seat furthest from it.
 local function ends_of(seats)
     local from, to, widest = nil, nil, 0
     for _, a in ipairs { seats[1], seats[#seats] } do
@@ -25,7 +26,7 @@ local function ends_of(seats)
             if d > widest then from, to, widest = a, b, d end
         end
     end
-    if from == seats[#seats] then from, to = to, from end
+    if from == seats[#seats] then from, to = to, from end -- Keep the direction in which the seats are listed.
     return from, to
 end
 
@@ -34,23 +35,25 @@ end
 local function along_line(seats, from, to)
     local dx, dy = to.x - from.x, to.y - from.y
     local length = math.sqrt(dx * dx + dy * dy)
-    local sort_key, line, gaps = {}, {}, {}
+    local sort_key, sorted, gaps = {}, {}, {}
     local deviation = 0 -- The largest distance of a seat from the line.
     for i, seat in ipairs(seats) do
         local distance_along = ((seat.x - from.x) * dx + (seat.y - from.y) * dy) / length
         sort_key[seat] = { distance_along, i } -- The original index breaks ties.
-        deviation = math.max(deviation, math.abs((seat.x - from.x) * dy - (seat.y - from.y) * dx) / length)
-        line[i] = seat
+        local distance_across = math.abs((seat.x - from.x) * dy - (seat.y - from.y) * dx) / length
+        deviation = math.max(deviation, distance_across)
+        sorted[i] = seat
     end
-    table.sort(line, function(a, b)
+    table.sort(sorted, function(a, b)
         if sort_key[a][1] ~= sort_key[b][1] then return sort_key[a][1] < sort_key[b][1] end
         return sort_key[a][2] < sort_key[b][2]
     end)
-    for i = 1, #line - 1 do gaps[i] = distance(line[i], line[i + 1]) end
-    return deviation <= STRAIGHT * median(gaps) and line or nil
+    for i = 1, #sorted - 1 do gaps[i] = distance(sorted[i], sorted[i + 1]) end
+    return deviation <= STRAIGHT * median(gaps) and sorted or nil
 end
 
---- Puts the seats into square buckets, so that near seats can be found without comparing all pairs.
+--- Puts the seats into square buckets, so that near seats can be found without comparing all pairs. The result maps a
+--- bucket's "COLUMN:ROW" to the indices of its seats. It also has the buckets' `size` and the origin (`left`, `low`).
 local function make_grid(seats)
     local left, right, low, high = math.huge, -math.huge, math.huge, -math.huge
     for _, seat in ipairs(seats) do
@@ -69,11 +72,11 @@ local function make_grid(seats)
     return grid
 end
 
---- Returns the pairs of nearby seats as { index, index, distance }, shortest distance first. At equal distances, seats
---- that are close together in `seats` come first. The second result is the median distance from a seat to its nearest
---- neighbour.
+--- Returns the pairs of nearby seats as { lower index, higher index, distance }, shortest distance first. If distances
+--- are about equal, the pair whose indices in `seats` differ least comes first. The second result is the median
+--- distance from a seat to its nearest neighbour.
 local function near_links(seats)
-    local grid, links, least = make_grid(seats), {}, {}
+    local grid, links, nearest_by_seat = make_grid(seats), {}, {}
     for i, seat in ipairs(seats) do
         -- Compare the seat with the seats in its own grid cell and in the eight cells around it.
         local cx, cy = (seat.x - grid.left) // grid.size, (seat.y - grid.low) // grid.size
@@ -82,7 +85,7 @@ local function near_links(seats)
                 for _, k in ipairs(grid[("%d:%d"):format(x, y)] or {}) do
                     if k ~= i then
                         local d = distance(seat, seats[k])
-                        least[i] = math.min(least[i] or d, d)
+                        nearest_by_seat[i] = math.min(nearest_by_seat[i] or d, d)
                         if k > i then links[#links + 1] = { i, k, d } end
                     end
                 end
@@ -90,10 +93,12 @@ local function near_links(seats)
         end
     end
     local nearest = {}
-    for _, d in pairs(least) do nearest[#nearest + 1] = d end
-    local step = median(nearest) / 20 -- Distances are rounded to multiples of this, as drawings are imprecise.
+    for _, d in pairs(nearest_by_seat) do nearest[#nearest + 1] = d end
+    -- Drawings are imprecise, so distances are compared in steps of 5% of the median. link[4] is the number of steps.
+    local step = median(nearest) / 20
     for _, link in ipairs(links) do link[4] = step > 0 and link[3] // step or link[3] end
-    table.sort(links, function(a, b) -- By the rounded distance [4], then the difference of the indexes, then the index.
+    -- Sort by the rounded distance, then by the difference between the two seat indices, then by the lower index.
+    table.sort(links, function(a, b)
         if a[4] ~= b[4] then return a[4] < b[4] end
         if a[2] - a[1] ~= b[2] - b[1] then return a[2] - a[1] < b[2] - b[1] end
         return a[1] < b[1]
@@ -105,35 +110,36 @@ end
 --- `seats`, from one end to the other.
 local function chains_of(seats)
     local links, median_gap = near_links(seats)
-    local neighbours, root = {}, {}
-    for i = 1, #seats do neighbours[i], root[i] = {}, i end
-    local function chain_id(i) -- Union-find: returns the seat that represents the chain of seat `i`.
-        while root[i] ~= i do
-            root[i] = root[root[i]]
-            i = root[i]
+    local neighbours, parent = {}, {}
+    for i = 1, #seats do neighbours[i], parent[i] = {}, i end
+    -- Returns an ID that is the same for all seats that are linked to seat `i` so far (union-find with path halving).
+    local function chain_id(i)
+        while parent[i] ~= i do
+            parent[i] = parent[parent[i]]
+            i = parent[i]
         end
         return i
     end
     for _, link in ipairs(links) do
         local a, b, gap = link[1], link[2], link[3]
-        -- Link the seats if no aisle is between them, and they are at the ends of two different chains.
+        -- Link two seats unless an aisle is between them, one already has two links, or the link would close a loop.
         if gap <= AISLE * median_gap and #neighbours[a] < 2 and #neighbours[b] < 2 and chain_id(a) ~= chain_id(b) then
             table.insert(neighbours[a], b)
             table.insert(neighbours[b], a)
-            root[chain_id(a)] = chain_id(b)
+            parent[chain_id(a)] = chain_id(b)
         end
     end
     local chains, seen = {}, {}
     for i = 1, #seats do
-        if not seen[i] and #neighbours[i] < 2 then -- Walk each chain from one of its ends.
-            local chain, at = {}, i
-            while at do
-                seen[at], chain[#chain + 1] = true, at
-                local next_one
-                for _, k in ipairs(neighbours[at]) do
-                    if not seen[k] then next_one = k end
+        if not seen[i] and #neighbours[i] < 2 then -- A seat with fewer than two links is the end of a chain.
+            local chain, current = {}, i
+            while current do
+                seen[current], chain[#chain + 1] = true, current
+                local following
+                for _, k in ipairs(neighbours[current]) do
+                    if not seen[k] then following = k end
                 end
-                at = next_one
+                current = following
             end
             chains[#chains + 1] = chain
         end
@@ -141,23 +147,25 @@ local function chains_of(seats)
     return chains
 end
 
---- Joins chains of neighbouring seats (`pieces`) into one list of seats. It starts with the first chain. The next chain
---- is always the one with an end closest to the last seat so far.
-local function chain(seats, pieces)
+--- Joins `chains`, which are lists of indices of neighbouring seats, into one list of seats. It starts with the first
+--- chain, and then repeatedly appends the chain that has an end closest to the last appended seat. It empties `chains`.
+local function join_chains(seats, chains)
     local out, last = {}, nil
-    while #pieces > 0 do
-        local best, least = 1, math.huge
-        local reversed = pieces[1][1] > pieces[1][#pieces[1]] -- Start the first chain at its lower-indexed end.
-        local candidates = last and math.min(#pieces, 200) or 0 -- The limit avoids quadratic time.
+    while #chains > 0 do
+        local best, best_distance = 1, math.huge
+        -- The very first chain starts at whichever of its two end seats comes first in `seats`.
+        local reversed = chains[1][1] > chains[1][#chains[1]]
+        -- Compare at most 200 chains in each round, so that the total time is not quadratic.
+        local candidates = last and math.min(#chains, 200) or 0
         for i = 1, candidates do
-            local piece = pieces[i]
-            for _, back in ipairs { false, true } do
-                local d = distance(last, seats[back and piece[#piece] or piece[1]])
-                if d < least then best, reversed, least = i, back, d end
+            local chain = chains[i]
+            for _, from_end in ipairs { false, true } do
+                local d = distance(last, seats[from_end and chain[#chain] or chain[1]])
+                if d < best_distance then best, reversed, best_distance = i, from_end, d end
             end
         end
-        local piece = table.remove(pieces, best)
-        for i = 1, #piece do out[#out + 1] = seats[piece[reversed and #piece + 1 - i or i]] end
+        local chain = table.remove(chains, best)
+        for i = 1, #chain do out[#out + 1] = seats[chain[reversed and #chain + 1 - i or i]] end
         last = out[#out]
     end
     return out
@@ -170,13 +178,13 @@ function M.arrange(seats)
     if #seats < 2 then return end
     local from, to = ends_of(seats)
     if not from then return end
-    local order = along_line(seats, from, to) or chain(seats, chains_of(seats))
-    table.move(order, 1, #order, 1, seats)
+    local sorted = along_line(seats, from, to) or join_chains(seats, chains_of(seats))
+    table.move(sorted, 1, #sorted, 1, seats)
     local gaps = {}
     for i = 1, #seats - 1 do gaps[i] = distance(seats[i], seats[i + 1]) end
-    local usual = median(table.move(gaps, 1, #gaps, 1, {})) -- Use a copy, because `median` sorts its list.
+    local median_gap = median(table.move(gaps, 1, #gaps, 1, {})) -- Pass a copy, because `median` sorts in place.
     for i, gap in ipairs(gaps) do
-        if usual > 0 and gap > AISLE * usual then seats[i].aisle_after = true end
+        if median_gap > 0 and gap > AISLE * median_gap then seats[i].aisle_after = true end
     end
 end
 

@@ -42,9 +42,10 @@ local function position_of(object, parent_x, parent_y, where, notes)
     return (x or 0) + parent_x, (y or 0) + parent_y
 end
 
---- Converts a pretix seat. `x` and `y` are the coordinates of its row.
-local function read_seat(seat, x, y, where, notes)
-    x, y = position_of(need_table(seat, where, "a seat"), x, y, where, notes)
+--- Converts a pretix seat to a seat of the plan, with absolute coordinates. `row_x` and `row_y` are the coordinates of
+--- its row.
+local function read_seat(seat, row_x, row_y, where, notes)
+    local x, y = position_of(need_table(seat, where, "a seat"), row_x, row_y, where, notes)
     local category, guid = words.trim(text_of(seat, "category", where)), text_of(seat, "seat_guid", where)
     return { x = x, y = y, alias = guid ~= "" and guid or nil,
         number = words.clean(text_of(seat, "seat_number", where)),
@@ -62,7 +63,7 @@ local function read_row(row, section, x, y, where, notes)
     return out
 end
 
---- Returns the rows of a decoded plan, without labels.
+--- Returns the rows of a decoded pretix plan. The seats have numbers, but no labels yet.
 ---@param source table
 ---@param notes PlanReport
 ---@return LabelRow[]

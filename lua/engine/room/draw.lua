@@ -20,9 +20,11 @@ local ROUNDS = 64
 ---@field slot integer The entry's number within its group, or 0 if the visitor joined after the opening.
 ---@field head string A hash of the commitment and of all entries up to this one.
 
+--- Returns the SHA-256 hash of `text` in hexadecimal.
 local function hash(text) return crypto.hex(crypto.sha256(text)) end
 
---- Returns the commitment: the hash of the draw's seed, which is published while the seed is still secret.
+--- Returns the commitment, which is the hash of the draw's seed. The commitment is published while the seed is still
+--- secret.
 ---@param seed string
 ---@return string
 function M.commitment(seed) return hash(seed) end
@@ -34,32 +36,38 @@ function M.commitment(seed) return hash(seed) end
 ---@return string
 function M.append(head, entry) return hash(head .. ":" .. entry) end
 
---- Maps `x` to its image under the permutation of 0 to n - 1 that `key` selects. This is the swap-or-not shuffle of
---- Hoang, Morris and Rogaway, which finds one position without computing the others.
+--- Returns the position of index `x` after the indices 0 to n - 1 have been shuffled with `key`. This is the
+--- swap-or-not shuffle of Hoang, Morris and Rogaway, which finds one position without computing the others.
 local function shuffle(key, n, x)
     for round = 1, ROUNDS do
         local prefix = key .. ":" .. round
+        -- The first six bytes of the hash form a big-endian number, the pivot. `x` is paired with (pivot - x) mod n.
         local a, b, c, d, e, f = crypto.sha256(prefix):byte(1, 6)
         local other = ((a << 40 | b << 32 | c << 24 | d << 16 | e << 8 | f) - x) % n
         local high = math.max(x, other)
-        if crypto.sha256(prefix .. ":" .. high // 256):byte(high % 256 // 8 + 1) >> high % 8 & 1 == 1 then x = other end
+        -- Pseudo-random bit number `high` decides whether the pair swaps. Each hash supplies 256 of these bits.
+        local byte = crypto.sha256(prefix .. ":" .. high // 256):byte(high % 256 // 8 + 1)
+        if (byte >> (high % 8)) & 1 == 1 then x = other end
     end
     return x
 end
 
---- Returns a visitor's position, starting at 1. The seed must be known, unless the visitor joined after the opening.
+--- Returns a visitor's position in the waiting room's queue, starting at 1. Visitors who joined before the sale opened
+--- are ordered by group and shuffled within their group, which needs `draw.seed`. Later visitors follow in order of
+--- arrival.
 ---@param draw Draw
 ---@param receipt Receipt
 ---@return integer
 function M.position(draw, receipt)
     if receipt.number > draw.size then return receipt.number end
-    local ahead, size = 0, 0
-    for _, one in ipairs(draw.groups) do
-        if one.group < receipt.group then ahead = ahead + one.size end
-        if one.group == receipt.group then size = one.size end
+    local in_earlier_groups, size = 0, 0
+    for _, group_info in ipairs(draw.groups) do
+        if group_info.group < receipt.group then in_earlier_groups = in_earlier_groups + group_info.size end
+        if group_info.group == receipt.group then size = group_info.size end
     end
     local key = hash(("%s:%d:%s"):format(draw.seed, draw.size, draw.list))
-    return ahead + shuffle(key .. ":" .. receipt.group, size, receipt.slot - 1) + 1
+    -- `receipt.slot` is the visitor's number within the group. It counts from 1, but `shuffle` counts from 0.
+    return in_earlier_groups + shuffle(key .. ":" .. receipt.group, size, receipt.slot - 1) + 1
 end
 
 --- Returns the text of a token without its signature.
@@ -78,7 +86,8 @@ local TOKEN = ("^([1-9]%%d*)%%.([1-9]%%d*)%%.(%%d+)%%.(%s)%%.(%s)%%.%%x+$"):form
 ---@return string
 function M.normalize_token(token) return (token:lower():gsub("%s", "")) end
 
---- Parses a token without checking its signature. Returns nil if the token is malformed.
+--- Parses a visitor's token, NUMBER.GROUP.SLOT.HEAD.COMMITMENT.SIGNATURE, without checking the signature. Returns nil
+--- if the token is malformed.
 ---@param token string
 ---@return Receipt|nil receipt
 ---@return string? commitment

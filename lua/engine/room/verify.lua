@@ -1,5 +1,5 @@
---- Checks the published list of a draw against its commitment and a visitor's token. It trusts nothing in the list,
---- which may come from a file.
+--- Verifies the random draw of a waiting room. The published list of entries is checked against the commitment (the
+--- hash of the seed, published in advance) and a visitor's token. The list may come from a file, so it is not trusted.
 local draw = require "engine.room.draw"
 
 local M = {}
@@ -10,6 +10,7 @@ local M = {}
 ---@field commitment? string The commitment that was published before the opening.
 ---@field position? integer The position that the visitor was given.
 
+-- Patterns for a SHA-256 hash, and for a list entry of the form GROUP:ID.
 local HASH = "^" .. ("[0-9a-f]"):rep(64) .. "$"
 local ENTRY = "^([1-9]%d?):" .. ("[0-9a-f]"):rep(32) .. "$"
 
@@ -30,6 +31,8 @@ local function check_field(name, value, is_valid, form)
     fail("BADARG", "this is not the list of a draw: `%s` %s; %s", name, problem, REMEDY)
 end
 
+--- Raises an error unless `list` has the fields of a published draw, with the right types. `list.list` is the hash of
+--- all entries. Also raises an error if there are entries but the seed has not been revealed yet.
 local function check_format(list)
     if not is_table(list) then fail("BADARG", "this is not the list of a draw, which is a JSON object; %s", REMEDY) end
     check_field("commitment", list.commitment, is_hash, HASH_FORM)
@@ -37,23 +40,24 @@ local function check_format(list)
     check_field("size", list.size, is_count, COUNT_FORM)
     check_field("entries", list.entries, is_table, "an array")
     check_field("groups", list.groups, is_table, "an array")
-    for i, one in ipairs(list.groups) do
+    for i, listed in ipairs(list.groups) do
         local name = ("groups[%d]"):format(i - 1) -- JSON tools count from 0.
-        check_field(name, one, is_table, "an object")
-        check_field(name .. ".group", one.group, is_count, COUNT_FORM)
-        check_field(name .. ".size", one.size, is_count, COUNT_FORM)
+        check_field(name, listed, is_table, "an object")
+        check_field(name .. ".group", listed.group, is_count, COUNT_FORM)
+        check_field(name .. ".size", listed.size, is_count, COUNT_FORM)
     end
     if list.size > 0 and list.seed == nil then fail("CONFLICT", "the draw has not been made yet") end
 end
 
---- Returns the entry that the token describes, or nil without a token. Also checks that the list has the commitment
---- that the visitor saw, and that the seed matches it.
+--- Checks that the draw's commitment (the hash of its seed) is the one in the visitor's token and in `claims`, and that
+--- the revealed seed has this hash. Returns the parsed token (a Receipt), or nil if `claims` has no token.
 local function check_commitment(list, claims)
     local receipt, commitment
     if claims.token then
         receipt, commitment = draw.read_token(claims.token)
         if not receipt then fail("BADARG", "the token is incomplete or malformed; copy all of it") end
         if commitment ~= list.commitment then mismatch "the token was issued under another commitment" end
+        -- A slot above 0 means that the visitor joined before the opening, so the draw must include the entry.
         if receipt.slot > 0 and receipt.number > list.size then
             mismatch "the token was issued before the opening, but its entry was left out of the draw"
         end
@@ -68,7 +72,9 @@ local function check_commitment(list, claims)
     return receipt
 end
 
---- Follows the hash chain through all entries. Returns the size of each group.
+--- Recomputes the hash chain over all entries, and compares the result with the published hash, `list.list`. If there
+--- is a `receipt` from a visitor's token, its entry must match too. `next_page` fetches further entries. Returns a map
+--- from each group to its number of entries.
 local function check_entries(list, receipt, next_page)
     local head, number, sizes, entries = list.commitment, 0, {}, list.entries
     while entries do
@@ -97,19 +103,22 @@ end
 --- that were counted for it. Each matched group is removed from `sizes`, so that any group left over was omitted.
 local function check_groups(list, sizes)
     local previous = 0
-    for _, one in ipairs(list.groups) do
-        if one.group <= previous or one.size ~= sizes[one.group] then
+    for _, listed in ipairs(list.groups) do
+        if listed.group <= previous or listed.size ~= sizes[listed.group] then
             mismatch "the sizes of the groups do not match the entries"
         end
-        previous, sizes[one.group] = one.group, nil
+        previous, sizes[listed.group] = listed.group, nil
     end
     if next(sizes) then mismatch("the draw omits group %d", next(sizes)) end
 end
 
+--- Runs all checks on a published draw, and returns the response of `verify-draw`. Raises { code, message } if a check
+--- fails.
 local function verify(list, claims, next_page)
     check_format(list)
     local receipt = check_commitment(list, claims)
     check_groups(list, check_entries(list, receipt, next_page))
+    -- `signed` is present only if the server was asked to check the token's signature.
     if list.signed == false then mismatch "this cluster did not sign the token for this event" end
     local out = { verified = true, entries = list.size, commitment = list.commitment, seed = list.seed }
     if receipt then
@@ -130,9 +139,9 @@ end
 ---@return string? message
 ---@return string? code
 function M.verify(list, claims, next_page)
-    local is_valid, result = pcall(verify, list, claims, next_page)
-    if is_valid then return result end
-    if type(result) ~= "table" then error(result, 0) end
+    local ok, result = pcall(verify, list, claims, next_page)
+    if ok then return result end
+    if type(result) ~= "table" then error(result, 0) end -- A failed check raises a table. Rethrow anything else.
     return nil, result.message, result.code
 end
 
