@@ -14,7 +14,8 @@ local function is_other_date(event, other)
     return title_of(other) ~= "" and title_of(event) == title_of(other)
 end
 
---- Returns whether an event passes the request's filters.
+--- Returns whether an event passes the request's filters. --like selects the other performances of a given event.
+--- --title must be the event's ID, or occur in the event's title in any letter case.
 local function matches(req, event)
     if req.like and not is_other_date(event, req.like) then return false end
     return not req.title or event.id == req.title or title_of(event):lower():find(req.title:lower(), 1, true) ~= nil
@@ -28,15 +29,18 @@ local function agenda(tx, req)
     end
     for _, id in ipairs(req.events) do events[#events + 1] = tx:event(id) end
     if #req.events > 0 then return { events = events } end
-    -- With a filter, read as many events as possible. Otherwise read one extra, to learn whether another page follows.
+    -- If the request has a filter, read LIST_MAX events, because the filter may discard many. Otherwise read one more
+    -- event than the page holds, to find out whether another page follows.
     local candidates = tx:events_by_start { from = req.from, after = req.after, backwards = req.backwards,
         limit = (req.title or req.like) and helpers.LIST_MAX or math.min(limit + 1, helpers.LIST_MAX) }
     for i, event in ipairs(candidates) do
         if matches(req, event) then
+            -- This match does not fit on the page. The cursor `after` makes the next page start with it.
             if #events == limit then return { events = events, after = candidates[i - 1].id } end
             events[#events + 1] = event
         end
     end
+    -- If the read stopped at LIST_MAX events, more may follow. The next page continues after the last one read.
     return { events = events, after = #candidates == helpers.LIST_MAX and candidates[#candidates].id or nil }
 end
 

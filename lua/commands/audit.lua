@@ -17,11 +17,14 @@ end
 --- If an audit entry is about a production or an event, returns a copy of the entry with the current title of that
 --- production or event. For an event, the start time is added too. Other entries are returned unchanged.
 local function with_title(tx, entry)
-    if entry.kind ~= "production" and entry.kind ~= "date" then return entry end
+    if entry.kind ~= "production" and entry.kind ~= "date" then return entry end -- "date" means an event.
     local copy, details = {}, entry.details or {}
     for name, value in pairs(entry) do copy[name] = value end
     local title
-    if entry.kind == "production" or details.count then -- An `add-dates` entry (with `count`) names a production.
+    -- The command `add-dates` writes one entry of the kind "date" for all events that it adds. That entry has
+    -- `details.count`, and its subject is the production.
+    if entry.kind == "production" or details.count then
+        -- If the production has been removed, use any title that the entry itself recorded.
         title = (productions.get(tx, entry.subject) or details).title
     else
         local event = tx:event(entry.subject)

@@ -14,19 +14,22 @@ local function charts(tx, req)
     local ids, list = tx:charts(req.after, helpers.LIST_MAX), {}
     for i, id in ipairs(ids) do list[i] = summary_of(tx, id) end
     local last = ids[#ids]
+    -- If the page is full, read one more ID to find out whether another page follows.
     local more = #ids == helpers.LIST_MAX and #tx:charts(last, 1) > 0
     return helpers.list(list, more, more and "charts --after " .. last)
 end
 
 --- Returns every seat of a chart, so that a client can show a preview before it adds an event.
 local function seats_of(tx, id)
-    return require("engine.plan.write").full(tx:chart_plan(id)) -- Required late, as older versions lack this module.
+    -- Load the module here, so that this file can still be loaded on older Usher versions, which lack the module.
+    return require("engine.plan.write").full(tx:chart_plan(id))
 end
 
 --- Exports a chart in the requested format.
 local function chart(tx, req)
     local stored = tx:chart_plan(req.chart)
-    local write = require "engine.plan.write" -- Required late, as older versions lack this module.
+    -- Load the module here, so that this file can still be loaded on older Usher versions, which lack the module.
+    local write = require "engine.plan.write"
     if req.form == "csv" then return write.csv(stored) end
     if req.form == "ranges" then
         return write.ranges(stored) or deny { code = "CONFLICT", message = "this chart cannot be written as ranges",
@@ -39,8 +42,9 @@ end
 --- too.
 local function arrangement_key(id) return "\1chart-levels:" .. id end
 
---- Returns a chart's section names, whether its seats have coordinates, and its stored `levels`, if any. Each level
---- lists the sections that the seat map draws side by side.
+--- Returns how the seat map arranges a chart's sections. The result has the section names, whether the seats have
+--- coordinates (judging by the first seat), and any stored `levels`. `levels` is a list of lists, each of which names
+--- the sections that are drawn side by side.
 local function describe_arrangement(tx, id)
     local sections, seen, rows = json.list {}, {}, tx:chart_plan(id).rows
     for _, row in ipairs(rows) do
@@ -93,13 +97,15 @@ local function arrange_chart(tx, req)
     return response
 end
 
---- Implements `seat-names`, which returns the section, row and number of some seats.
+--- Implements `seat-names`, which returns the section, row and number for each seat in req.labels. It skips labels that
+--- the event does not have.
 local function seat_names(_, req)
     local list = json.list {}
     for _, label in ipairs(req.labels) do
         local seat = req.event:seat(label)
         if seat then
-            list[#list + 1] = require("usher.tickets").describe(seat) -- Required late: older versions lack it.
+            -- Load the module here, so that this file can still be loaded on older Usher versions, which lack it.
+            list[#list + 1] = require("usher.tickets").describe(seat)
             list[#list].seat = label
         end
     end

@@ -1,5 +1,7 @@
---- The commands for durable jobs: `enqueue`, `jobs`, and `finish-jobs`, with which the leader records outcomes.
---- A queue is written as OWNER/NAME. A scope is a queue, an owner, or "" for all queues.
+--- The commands for durable background jobs: `enqueue`, `jobs` and `finish-jobs`. The leader calls `finish-jobs` to
+--- record whether the jobs that it ran succeeded. A queue's name has the form OWNER/NAME, where OWNER is a plugin's
+--- name or "policy". A `scope` selects queues. It is a queue's name, an OWNER for all of that owner's queues, or "" for
+--- all queues.
 local helpers = require "engine.order_helpers"
 
 --- The maximum number of jobs that one `jobs drop` or `jobs retry` changes. Changing that many takes about 20 ms.
@@ -13,7 +15,8 @@ end
 
 -- ---- enqueue -------------------------------------------------------------------------
 
---- Returns the queue that `enqueue NAME` means for this user. A plugin can add only to its own queues.
+--- Returns the full name (OWNER/NAME) of the queue for `enqueue NAME`. If the caller is a plugin, that plugin is always
+--- the owner. Any other caller must be an admin, and may include an owner in `name`. The default owner is "policy".
 local function queue_for(tx, name)
     local plugin = tx.user.name:match "^plugin:(.+)$"
     if plugin then return plugin .. "/" .. name end
@@ -31,7 +34,8 @@ end
 
 -- ---- jobs ----------------------------------------------------------------------------
 
---- Returns the job queues that `scope` selects, sorted by name. The scope is a queue, an owner, or "" for all queues.
+--- Returns the job queues that `scope` selects, sorted by name. `scope` is a queue's full name (OWNER/NAME), just the
+--- OWNER part, or "" for all queues.
 local function queues_in(tx, scope)
     local list = json.list {}
     for _, queue in ipairs(tx:job_queues()) do
@@ -54,7 +58,8 @@ local function find(tx, id)
         hint = "a job is deleted when it succeeds" }
 end
 
---- Lists the jobs in one state. The cursor `after` is QUEUE/ID.
+--- Returns one page of the jobs in `state`, from the queues that `scope` selects. `after` is nil for the first page.
+--- Otherwise it names the last job of the previous page, as QUEUE/ID.
 local function list_jobs(tx, scope, state, after)
     local after_queue, after_id = "", ""
     if after then after_queue, after_id = after:match "^(.+)/([^/]+)$" end
@@ -63,6 +68,7 @@ local function list_jobs(tx, scope, state, after)
     for _, queue in ipairs(queues_in(tx, scope)) do
         if queue.queue >= after_queue then
             local from = queue.queue == after_queue and after_id or ""
+            -- Collect up to one job more than a page holds, to find out whether another page follows.
             local page = tx:job_list(queue.queue, state, from, helpers.LIST_MAX + 1 - #list)
             table.move(page, 1, #page, #list + 1, list)
         end
@@ -73,13 +79,14 @@ local function list_jobs(tx, scope, state, after)
         scope ~= "" and scope .. " " or "", state, list[#list].queue, list[#list].id))
 end
 
---- Drops or retries the jobs whose state is listed in `states`. `scope` is a queue, an owner, or "" for all queues.
---- Returns the number of changed jobs, and whether more are left because of CHANGED_MAX.
+--- Drops or retries up to CHANGED_MAX jobs whose state is listed in `states`. `scope` is a queue's full name
+--- (OWNER/NAME), just the OWNER part, or "" for all queues. Returns the number of changed jobs, and whether more are
+--- left.
 local function change_scope(tx, action, scope, states)
     local changed, more = 0, false
     for _, queue in ipairs(queues_in(tx, scope)) do
         for _, state in ipairs(states) do
-            local count = math.min(queue[state], CHANGED_MAX - changed)
+            local count = math.min(queue[state], CHANGED_MAX - changed) -- queue[state] is a number of jobs.
             if count > 0 then tx:job_change(queue.queue, action, state, count) end
             changed, more = changed + count, more or count < queue[state]
         end
@@ -100,9 +107,9 @@ local function change(tx, req, states)
         return { action = action, changed = 1 }
     end
     local changed, more = change_scope(tx, action, target, req.state and { req.state } or states)
-    local again = "jobs " .. action .. (req.target and " " .. target or "")
+    local next_command = "jobs " .. action .. (req.target and " " .. target or "")
         .. (req.state and " --state " .. req.state or "")
-    return { action = action, changed = changed, next = more and again or nil }
+    return { action = action, changed = changed, next = more and next_command or nil }
 end
 
 local actions = {}
@@ -151,7 +158,7 @@ end
 
 actions.resume = actions.pause
 
---- Responds to a repeated request without changing anything.
+--- Responds to a retry of a `jobs` request that was already applied. It changes nothing.
 local function jobs_again(tx, req)
     if req.action == "drop" or req.action == "retry" then
         return { action = req.action, changed = 0, already = true }
@@ -177,8 +184,9 @@ local function check_outcome(outcome)
     end
 end
 
---- Replaces a job with one that has the same data and runs after `delay` milliseconds. If a limit prevents that, it
---- records a failed attempt instead of raising an error, so that the request's other outcomes are still recorded.
+--- Replaces a job with one that has the same data and runs after `delay` milliseconds. That can fail, for example if
+--- too many jobs exist. The old job then stays, and gets a failed attempt unless it is already dead. No error is
+--- raised, so that the same request can still record the results of other jobs.
 local function repeat_job(tx, job, delay)
     local ok, problem = tx:attempt(function()
         tx:job_change(job.queue, "drop", job.id)
@@ -189,15 +197,16 @@ local function repeat_job(tx, job, delay)
     end
 end
 
---- Records the outcome of one attempt to run a job. Returns false if the outcome is stale, because the job is gone or
---- that attempt is already recorded.
+--- Records the outcome of one attempt to run a job. A failure is counted against the job. After a success, the job is
+--- deleted, or is scheduled again if `outcome.repeat_ms` is set. Returns false if the outcome is stale, because the job
+--- is gone or that attempt is already recorded.
 local function record(tx, outcome)
     local with_data = outcome.repeat_ms ~= nil -- Repeating a job needs its data.
     local job = tx:job(outcome.queue, outcome.id, with_data)
     if not job then return false end
     if outcome.error then
         if job.state == "dead" or job.failures + 1 ~= outcome.attempt then return false end
-        local is_final = outcome.last or outcome.attempt >= job.attempts
+        local is_final = outcome.last or outcome.attempt >= job.attempts -- `last` means "do not retry".
         tx:job_fail(job.queue, job.id, outcome.error, is_final)
     elseif outcome.repeat_ms then
         repeat_job(tx, job, outcome.repeat_ms)

@@ -1,5 +1,6 @@
---- The command `key`, which manages API keys for HTTP clients. Only the hash of a key is stored. It is kept in the
---- policy's key-value store under a prefix that `set` cannot write, and net/http/guard/http_login.c reads it.
+--- The command `key`, which manages API keys for HTTP clients. Usher stores only the hash of an API key's secret. The
+--- hashes are in the policy's key-value store, under a prefix that the command `set` cannot write to.
+--- src/net/http/guard/http_login.c reads them to authenticate requests.
 local audit = require "engine.audit"
 local erasures = require "engine.erasures"
 local staff = require "engine.staff"
@@ -29,26 +30,28 @@ local function need_name(req)
     if not req.name then deny { code = "BADARG", message = "the key needs a name", hint = "key create shop" } end
 end
 
---- Prepares an API key's record for a response, in place, and returns it. A key with a staff role is stored with the
---- access level "public", so that only the role grants permissions. The response shows the level that `whoami` reports.
-local function shown(record)
+--- Modifies an API key's record for use in a response, and returns the record. An API key with a staff role is stored
+--- with the access level "public". This function replaces that level with the one that `whoami` reports for the role.
+local function for_response(record)
     if record.staff_role then record.access = record.staff_role == "door" and "client" or "operator" end
     return record
 end
 
---- Returns the record of the key that a `key create` request describes.
-local function requested(req)
+--- Builds the record for a new API key from a `key create` request.
+local function new_record(req)
     -- A key with a staff role gets the lowest access level, so that only the role grants permissions.
     return { name = req.name, access = req.staff_role and "public" or req.access or "client",
         staff_role = req.staff_role }
 end
 
---- Returns true if the user may see, create and revoke a key. A manager is limited to keys with a staff role.
+--- Returns true if the current user may see, create and revoke the API key that `record` describes. A user without a
+--- staff role may manage every API key. A user with a staff role may manage only API keys that have the same or a lower
+--- staff role.
 local function may_manage(tx, record)
     return not tx.user.staff_role or record.staff_role ~= nil and staff.has_role(tx.user, record.staff_role)
 end
 
---- Rejects the request unless the user may manage the key.
+--- Rejects the request unless the current user may manage the API key that `record` describes.
 local function check_manageable(tx, record)
     if may_manage(tx, record) then return end
     deny { code = "NOPERM", message = "a manager can only create and revoke keys that have a staff role" }
@@ -56,7 +59,8 @@ end
 
 local actions = {}
 
---- Implements `key create`. It stores only the hash, so the response is the only place where the key appears.
+--- Implements `key create`, which creates an API key. Only the hash of the secret is stored, so this response is the
+--- only chance to see the secret.
 function actions.create(tx, req)
     need_name(req)
     if req.staff_role and req.access then
@@ -68,7 +72,7 @@ function actions.create(tx, req)
         deny { code = "CONFLICT", message = "access `metrics` cannot be used while a node runs an older version",
             hint = "upgrade all nodes" }
     end
-    local record = requested(req)
+    local record = new_record(req)
     check_manageable(tx, record)
     if find(tx, req.name) then
         deny { code = "CONFLICT", message = ("the key '%s' already exists"):format(req.name),
@@ -79,13 +83,15 @@ function actions.create(tx, req)
     tx:set(PREFIX .. sha, record)
     audit.record(tx, "key", "created", req.name,
         req.staff_role and { staff_role = req.staff_role } or { access = record.access })
+    -- Turn the record into the response, which has the secret but not the time or the creator.
     record.created, record.created_by, record.key = nil, nil, secret
-    return shown(record)
+    return for_response(record)
 end
 
---- Returns the response of `key revoke`. It lists the API keys that the revoked key's holder has created, because that
---- person has seen their secrets. Those keys stay valid, so that staff are not locked out during a performance.
-local function revoked(tx, name)
+--- Returns the response of `key revoke` for the API key `name`. The response lists the other API keys that were created
+--- with the revoked one, because its holder has seen their secrets. Those other keys stay valid, so that staff are not
+--- locked out during a performance.
+local function revoke_response(tx, name)
     local created = json.list {}
     each(tx, function(_, record)
         if record.created_by == "key:" .. name and may_manage(tx, record) then created[#created + 1] = record.name end
@@ -101,16 +107,17 @@ function actions.revoke(tx, req)
     if not stored_key then deny { code = "NOTFOUND", message = ("there is no key '%s'"):format(req.name) } end
     check_manageable(tx, tx:get(stored_key))
     tx:set(stored_key, nil)
-    -- Record the revocation, so that it can be repeated after a backup is restored.
+    -- Restoring an older backup would bring the API key back. Record the revocation, so that the operator can then
+    -- repeat it. The part of `stored_key` after PREFIX is the hash of the secret.
     erasures.record(tx, { kind = "key", hash = erasures.hash(stored_key:sub(#PREFIX + 1)) })
     audit.record(tx, "key", "revoked", req.name)
-    return revoked(tx, req.name)
+    return revoke_response(tx, req.name)
 end
 
 --- Implements `key list`, which returns the API keys that the user may manage, sorted by name.
 function actions.list(tx)
     local list = json.list {}
-    each(tx, function(_, record) if may_manage(tx, record) then list[#list + 1] = shown(record) end end)
+    each(tx, function(_, record) if may_manage(tx, record) then list[#list + 1] = for_response(record) end end)
     table.sort(list, function(a, b) return a.name < b.name end)
     return list
 end
@@ -147,8 +154,8 @@ return {
         run = function(tx, req) return actions[req.action](tx, req) end,
         again = function(tx, req) -- A repeated request does not get the secret again.
             if req.action == "list" then return actions.list(tx) end
-            if req.action == "create" then return shown(requested(req)) end
-            return revoked(tx, req.name)
+            if req.action == "create" then return for_response(new_record(req)) end
+            return revoke_response(tx, req.name)
         end,
     },
 }

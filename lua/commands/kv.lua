@@ -35,9 +35,9 @@ local function get(tx, req)
     return { key = req.key, value = value }
 end
 
---- Usher keeps its waiting lists and webhook cursors in the same key space as the users' values. Each entry below has a
---- pattern that matches such internal keys. If a user could plausibly choose the same key, the entry also has a
---- function that tests the stored value.
+--- Describes the keys in which Usher stores its waiting lists and the delivery progress of webhooks. They share the
+--- key-value store with the users' keys. Each entry starts with a pattern that matches such internal keys. If a user
+--- could plausibly choose a matching key, the entry also has a function that tests whether the stored value is Usher's.
 local INTERNAL = {
     { "^wait:.+:" .. ("%d"):rep(12) .. "$" }, { "^wait::." }, { "^waitc:.+:." },
     { "^wait$", function(value, tx) return value == tx:get "\1wait" end },
@@ -46,8 +46,8 @@ local INTERNAL = {
     { "^webhooks/[^/]+/retry$", function(value) return math.type(value) == "integer" end },
 }
 
---- Returns a true value if a key holds Usher's own data for waiting lists or webhooks. A policy may use some of the
---- same key names, so for those the value is checked too.
+--- Returns a true value if `key` holds Usher's own data for waiting lists or webhooks. The key must match a pattern in
+--- INTERNAL. If that pattern comes with a test function, the stored value must pass the test too.
 local function is_internal(tx, key)
     if key:sub(1, 1) ~= "w" then return false end -- All internal keys start with "w".
     for _, entry in ipairs(INTERNAL) do
@@ -60,11 +60,12 @@ end
 --- The share of the transaction's budget, in percent, after which `keys` ends a page early.
 local USED_MAX = 50
 
---- Implements `keys`, which returns one page of keys. The keys of waiting lists and webhooks are listed only if the
---- requested prefix is theirs, such as "wait:".
+--- Implements `keys`, which returns one page of the keys that start with req.prefix. Usher's own keys for waiting lists
+--- and webhooks are hidden, unless req.prefix starts with "wait:", "waitc:" or "webhooks/".
 local function keys(tx, req)
     local prefix, list, after = req.prefix, {}, req.after
-    if prefix:find "^\1" then return helpers.list(list, false) end -- private data, such as the hashes of API keys
+    -- Never list keys that start with the byte \1. They hold private data, such as the hashes of API keys.
+    if prefix:find "^\1" then return helpers.list(list, false) end
     local show_internal = prefix:find "^waitc?:" or prefix:find "^webhooks/"
     repeat
         local page = tx:keys(prefix, after, helpers.LIST_MAX)

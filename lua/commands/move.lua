@@ -2,12 +2,13 @@
 local helpers = require "engine.order_helpers"
 local overrides = require "engine.overrides"
 
--- Returns the module that moves check-ins along with seats. The module is loaded on first use, because a policy's copy
--- of this file must also load on older Usher versions, which lack the module.
+--- Returns the module that moves check-ins along with seats, loading it on first use. A policy may contain a copy of
+--- this file. That copy must also load on older Usher versions, which lack the module.
 local function admissions() return require "engine.admissions" end
 
---- Reads the arguments FROM TO [FROM TO]... A new seat inherits the type and data of the seat that it replaces.
---- Returns three lists: all places of the order after the move, the places that it gives up, and their replacements.
+--- Computes the result of a move from `seats`, a list of pairs in which each old seat is followed by its replacement. A
+--- standing area can take the place of a seat. A replacement inherits the old ticket's type and data, unless it has its
+--- own. Returns three lists: what the order has after the move, what the order gives up, and the replacements.
 local function read_pairs(order, seats)
     if #seats % 2 ~= 0 then
         deny { code = "BADARG", message = "seats must be given in pairs: FROM TO [FROM TO]...",
@@ -25,37 +26,42 @@ local function read_pairs(order, seats)
     local places_after, given_up = helpers.without(order, from)
     local index, replacements = 0, {}
     for _, place in ipairs(to) do
-        -- A standing area in FROM can match several entries of `given_up`, one per ticket type.
-        local left = place.count
-        while left > 0 do
+        -- This replacement takes over the next `place.count` tickets of `given_up`. Standing tickets can span several
+        -- entries of `given_up`, because each ticket type has its own entry.
+        local tickets_left = place.count
+        while tickets_left > 0 do
             index = index + 1
             replacements[index] = { seat = place.seat, area = place.area, event = place.event,
                 count = given_up[index].count, type = place.type or given_up[index].type,
                 data = place.data or given_up[index].data }
             places_after[#places_after + 1] = replacements[index]
-            left = left - given_up[index].count
+            tickets_left = tickets_left - given_up[index].count
         end
     end
     return places_after, given_up, replacements
 end
 
---- Implements `move`, which replaces some of an order's seats. Check-ins and answers move with their tickets.
+--- Implements `move`, which replaces some of an order's seats. Each ticket keeps its check-in and the buyer's answers
+--- to the event's questions.
 local function move(tx, req)
     local order = req.order
     helpers.need_live(order)
-    local places_before, admitted = order.seats, admissions().read(tx, order)
+    local places_before, check_ins = order.seats, admissions().read(tx, order)
     local places_after, from, to = read_pairs(order, req.seats)
-    local answers = helpers.ticket_answers and helpers.ticket_answers.read(order) -- Older nodes store no answers.
+    -- Read the buyer's answers to the event's questions. Older Usher versions lack `helpers.ticket_answers`.
+    local answers = helpers.ticket_answers and helpers.ticket_answers.read(order)
     local account_before = req.method and { balance = order.balance, refund_owed = order.refund_owed }
     order = tx:reseat(order, places_after)
     if answers then helpers.ticket_answers.follow(tx, order, answers, from, to) end
-    admissions().follow(tx, order, admitted, places_before, from, to)
+    admissions().follow(tx, order, check_ins, places_before, from, to)
+    -- --price is the total that was quoted to the customer, and must match the new total. With --method, the price
+    -- difference is recorded as paid or refunded.
     if req.price then require("engine.counter").check_quote(req.price, order.price, order) end
     if req.method then require("engine.counter").settle_difference(tx, order, account_before, req) end
     return order
 end
 
--- Returns those of `seats` that the order does not have yet.
+--- Returns the entries of `seats` whose seat or standing area the order does not have yet.
 local function new_places(order, seats)
     local has, added = {}, {}
     for _, place in ipairs(order.seats) do has[place.seat or place.area] = true end
@@ -65,19 +71,21 @@ local function new_places(order, seats)
     return added
 end
 
--- Returns the nearest block of free seats that the rules would allow in place of `gains`, or nil. `seats` lists all
--- seats that the order should have, and `gains` lists those that the order does not have yet.
-local function nearest(tx, order, seats, gains)
-    local index_of = {} -- Maps a label to its position in `gains`.
-    for i, place in ipairs(gains) do
-        if not place.seat or place.event ~= gains[1].event then return nil end
+--- Returns the nearest block of free seats that the rules would allow instead of `new_seats`, or nil. `seats` lists all
+--- seats that were requested for the order, and `new_seats` lists the ones that the order does not have yet. The result
+--- is always nil if `new_seats` includes a standing area or spans several events.
+local function nearest(tx, order, seats, new_seats)
+    local index_of = {} -- Maps a seat's label, such as "A1", to its index in `new_seats`.
+    for i, place in ipairs(new_seats) do
+        if not place.seat or place.event ~= new_seats[1].event then return nil end
         index_of[place.label] = i
     end
-    for _, block in ipairs(require("engine.alternatives").near(tx, gains, { most = 6 })) do
+    for _, block in ipairs(require("engine.alternatives").near(tx, new_seats, { most = 6 })) do
+        -- Build the order's full list of seats, with each new seat replaced by the block's seat at the same index.
         local candidate = {}
         for i, place in ipairs(seats) do
-            local other = place.event == gains[1].event and block[index_of[place.label]]
-            candidate[i] = other and { seat = other, type = place.type } or place
+            local substitute = place.event == new_seats[1].event and block[index_of[place.label]]
+            candidate[i] = substitute and { seat = substitute, type = place.type } or place
         end
         if tx:judge { verb = "reseat", order = order, customer = order.customer, seats = candidate, price = true } then
             return block
@@ -85,7 +93,8 @@ local function nearest(tx, order, seats, gains)
     end
 end
 
--- Adds available alternatives to a rejection if one of the new seats is taken. Returns the rejection.
+--- Returns `denial`, the error from an attempt to give the order `seats`. If the error says that a seat is taken, and
+--- suggests no other seats yet, this function first adds a suggestion of free seats to the error.
 local function add_alternatives(tx, order, seats, denial)
     local added = new_places(order, seats)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" or denial.alternative or #added == 0 then return denial end
@@ -95,12 +104,13 @@ local function add_alternatives(tx, order, seats, denial)
     local words = json.list {}
     for i, seat in ipairs(suggested) do words[i] = seat.label .. (added[i].type and "=" .. added[i].type or "") end
     denial.alternative, denial.hint = words, "free nearby: " .. table.concat(words, " ")
+    -- src/policy/response/rejection.c builds the response field `free_nearby` from `offered`.
     denial.offered = { free_nearby = words, hint = denial.hint }
     return denial
 end
 
--- Returns the order's current places followed by the places in the list `added`. Standing places with the same area and
--- ticket type are merged into one entry.
+--- Returns the order's current seats and standing tickets, followed by the ones in the list `added`. Standing tickets
+--- with the same area and ticket type are merged into one entry.
 local function with_added(order, added)
     local places, index_of = {}, {}
     for _, list in ipairs { order.seats, added } do
@@ -142,28 +152,30 @@ local function swap(tx, req)
     end
     helpers.need_live(req.order)
     helpers.need_live(req.other)
-    -- These two calls only reject the request if an order does not have its seat.
+    -- Check that each order has the seat that it gives up. helpers.without rejects the request otherwise, and changes
+    -- nothing.
     helpers.without(req.order, { req.seat })
     helpers.without(req.other, { req.other_seat })
-    local seats, admitted = req.order.seats, admissions().read(tx, req.order)
-    local other_seats, other_admitted = req.other.seats, admissions().read(tx, req.other)
+    local seats, check_ins = req.order.seats, admissions().read(tx, req.order)
+    local other_seats, other_check_ins = req.other.seats, admissions().read(tx, req.other)
     local order, other_order = tx:swap(req.order, { req.seat }, req.other, { req.other_seat })
-    admissions().follow(tx, order, admitted, seats, { req.seat }, { req.other_seat })
-    admissions().follow(tx, other_order, other_admitted, other_seats, { req.other_seat }, { req.seat })
+    -- In each order, move any check-in from the old seat to the new seat.
+    admissions().follow(tx, order, check_ins, seats, { req.seat }, { req.other_seat })
+    admissions().follow(tx, other_order, other_check_ins, other_seats, { req.other_seat }, { req.seat })
     return { orders = json.list { order, other_order } }
 end
 
 --- Implements `split`, which moves some of an order's seats and their check-ins to a new order.
 local function split(tx, req)
     helpers.need_live(req.order)
-    local rest, found = helpers.without(req.order, req.seats)
-    if #rest == 0 then
+    local staying, leaving = helpers.without(req.order, req.seats)
+    if #staying == 0 then
         deny { code = "BADARG", message = "cannot split off all seats of an order" }
     end
-    local seats, admitted = req.order.seats, admissions().read(tx, req.order)
-    local new = tx:split(req.order, found)
-    admissions().split(tx, req.order, new, admitted, seats)
-    return { orders = json.list { req.order, new } }
+    local seats, check_ins = req.order.seats, admissions().read(tx, req.order)
+    local new_order = tx:split(req.order, leaving)
+    admissions().split(tx, req.order, new_order, check_ins, seats)
+    return { orders = json.list { req.order, new_order } }
 end
 
 --- Implements `give`, which transfers an order to another customer.

@@ -14,8 +14,8 @@ local function pay(tx, req)
     local order, balance = req.order, req.order.balance
     local _, entry = tx:pay(order, { amount = req.amount, method = req.method, reference = req.reference })
     if entry.already then return helpers.with(tx, order, { already = true }) end
-    -- The amount is checked after tx:pay, which detects retries. A retried payment (same reference) must succeed even
-    -- though nothing is due any more.
+    -- Check for overpayment only now, after tx:pay has ruled out a retry. A retry has the same reference as an earlier
+    -- payment, and must succeed although nothing is due any more. A rejection here undoes the payment.
     if entry.amount > balance and not req.overpay then
         deny { code = "CONFLICT", message = ("the balance is %d, not %d"):format(balance, entry.amount),
             hint = "if this amount was really received, add --overpay; the excess is then owed as a refund" }
@@ -23,8 +23,9 @@ local function pay(tx, req)
     return order
 end
 
---- Builds a `refund` response from a ledger entry alone, for a retry or for an order that is no longer stored.
-local function account_of(entry)
+--- Builds the response of `refund` from a ledger entry, without reading the order. It is used if the request is a
+--- retry, or if the order has been deleted.
+local function refund_response(entry)
     return { order = entry.order, paid = entry.paid, refund_owed = entry.refund_owed, currency = entry.currency,
         already = entry.already }
 end
@@ -35,14 +36,14 @@ local function refund(tx, req)
     reject_guest(tx)
     local order, entry = tx:refund(req.order, { amount = req.amount, method = req.method, reference = req.reference,
         owed = req.owed, payment = req.payment })
-    if not order then return account_of(entry) end
+    if not order then return refund_response(entry) end
     return entry.already and helpers.with(tx, order, { already = true }) or order
 end
 
 --- Returns the response to a retried `refund`, from the order's newest ledger entry.
 local function refund_again(tx, req)
     local entries = tx:ledger(req.order)
-    return account_of(entries[#entries])
+    return refund_response(entries[#entries])
 end
 
 local LEVELS = { public = 1, client = 2, operator = 3, admin = 4 }

@@ -122,7 +122,8 @@ local function change_response(record, extra)
     return extra
 end
 
---- Rejects the request if --expect is not the plugin's active revision. 0 means not installed.
+--- Rejects the request if --expect is given and differs from the number of the plugin's active revision. `--expect 0`
+--- requires that the plugin is not installed, in which case `record` is nil.
 local function check_expected(req, name, record)
     local active = record and record.revision or 0
     if req.expect and req.expect ~= active then
@@ -152,18 +153,23 @@ end
 local function apply_settings(req, manifest, values)
     local kept = {}
     for _, field in ipairs(manifest.settings) do kept[field.name] = values[field.name] end
-    -- Returns a successful result of the `settings` module, or rejects the request with its error.
-    local function check(ok, message, name)
+    -- Takes the results of a call to the `settings` module. Returns the first result if the call succeeded. Otherwise
+    -- rejects the request with `message`. If the error names a setting (`name`), the hint says how to set it.
+    local function or_reject(ok, message, name)
         if ok then return ok end
         reject("BADARG", ("plugin %s: %s"):format(manifest.name, message), name and ("add --set %s=VALUE"):format(name))
     end
-    for _, name in ipairs(req.unset or {}) do kept[check(settings.find(manifest.settings, name)).name] = nil end
-    for _, assignment in ipairs(req.set or {}) do check(settings.assign(manifest.settings, assignment, kept)) end
-    return kept, check(settings.resolve(manifest.settings, kept))
+    for _, name in ipairs(req.unset or {}) do
+        local field = or_reject(settings.find(manifest.settings, name))
+        kept[field.name] = nil
+    end
+    for _, assignment in ipairs(req.set or {}) do or_reject(settings.assign(manifest.settings, assignment, kept)) end
+    return kept, or_reject(settings.resolve(manifest.settings, kept))
 end
 
---- Activates a revision of a plugin, and stores and returns the plugin's new record. `old` is the previous record, or
---- nil. The current setting values are saved with the replaced revision, for a later rollback.
+--- Makes `revision` the plugin's active revision, with the setting values `values`. Stores and returns the plugin's new
+--- record. `old` is the previous record, or nil. The old setting values are copied into the record of the outgoing
+--- revision, so that a rollback to that revision can restore them.
 local function activate(tx, req, old, revision, values)
     local manifest = revision.manifest
     check_command_names(tx, manifest)
@@ -179,14 +185,15 @@ local function activate(tx, req, old, revision, values)
     return record
 end
 
---- Returns the names of the settings that a request changes. The audit trail records these names, but not the values.
+--- Returns the names of the settings that a request sets or unsets, as one comma-separated string. The audit trail
+--- records these names, but not the values.
 local function setting_names(req)
     local names = table.move(req.unset or {}, 1, #(req.unset or {}), 1, {})
     for _, assignment in ipairs(req.set or {}) do names[#names + 1] = assignment:match "^[^=]*" end
     return table.concat(names, ", ")
 end
 
---- Applies the request's setting changes to a plugin's record, and saves it if anything has changed.
+--- Applies --set and --unset to a plugin's record, and saves the record if a value has changed.
 local function change_settings(tx, req, record)
     local before = json.encode(record.values)
     record.values, record.settings = apply_settings(req, record.manifest, record.values)
@@ -208,6 +215,7 @@ end
 --- Returns the files of `source`, which is a JSON bundle or the name of a shipped plugin.
 local function files_of(tx, source)
     if not source:find "^%s*{" then
+        -- A shipped plugin can be named as NAME or as usher:NAME.
         local name = source:gsub("^usher:", "")
         return plugin.is_name(name) and tx:plugin_files(name) or reject("NOTFOUND",
             ("no plugin named '%s' is shipped with Usher"):format(name:sub(1, 64)),
@@ -236,8 +244,8 @@ end
 
 --- Stores and activates a new revision of a plugin, deleting an old one if there are too many. Returns the new record.
 local function add_revision(tx, req, old, manifest, base64, sha256)
-    local name, stored = manifest.name, revisions_of(tx, manifest.name)
-    local newest_number = stored[1] and stored[#stored].revision or 0
+    local name, earlier = manifest.name, revisions_of(tx, manifest.name)
+    local newest_number = earlier[1] and earlier[#earlier].revision or 0
     local author = tx.user.name ~= "" and tx.user.name or req.author or ""
     local revision = { revision = newest_number + 1, previous = old and old.revision, sha256 = sha256, author = author,
         time = tx.now, manifest = manifest }
@@ -245,14 +253,18 @@ local function add_revision(tx, req, old, manifest, base64, sha256)
     tx:set(revision_key(name, revision.revision), revision)
     put_files(tx, name, revision.revision, base64)
     audit.record(tx, "plugin", "installed", name, { revision = revision.revision, version = manifest.version })
-    if #stored >= REVISIONS_STORED then -- Delete the oldest revision, except the one that a rollback needs.
-        local is_oldest_needed = stored[1].revision == revision.previous
-        drop_revision(tx, name, stored[is_oldest_needed and 2 or 1].revision)
+    -- If too many revisions are stored, delete the oldest. If the oldest was active until now, a rollback needs it, so
+    -- delete the second oldest instead.
+    if #earlier >= REVISIONS_STORED then
+        local is_oldest_needed = earlier[1].revision == revision.previous
+        drop_revision(tx, name, earlier[is_oldest_needed and 2 or 1].revision)
     end
     return record
 end
 
---- Implements `install-plugin`, which checks a bundle, and installs or upgrades the plugin if --yes is given.
+--- Implements `install-plugin`, which installs or upgrades a plugin from a bundle of files. That requires --yes. With
+--- --check, it only validates the bundle. If exactly this bundle is already active, it only applies the setting
+--- changes.
 local function install(tx, req)
     local files = files_of(tx, req.source)
     local manifest = tx:plugin_inspect(files)
@@ -272,7 +284,8 @@ local function install(tx, req)
             reject("LIMIT", ("%d plugins are installed, which is the limit"):format(PLUGINS_MAX))
         end
         response = change_response(add_revision(tx, req, old, manifest, base64, sha256))
-        -- Without --yes, this rejection undoes the installation. Any other error has been reported by now.
+        -- Check for --yes last, so that the user sees any other error before being asked to confirm. The rejection
+        -- undoes the installation above.
         if not req.yes and not tx.dry_run then
             local request = "asks for no new permission, but installing it needs confirmation"
             if adds[1] then request = (old and "now also asks to: " or "asks to: ") .. table.concat(adds, "; ") end
@@ -319,8 +332,8 @@ function changes.rollback(tx, req, record)
             or ("the plugin %s has no earlier revision"):format(name),
             ("`plugin show %s` lists its revisions, and `plugin disable %s` turns it off"):format(name, name))
     end
-    -- A setting keeps its current value if the restored revision accepts that value. Otherwise it returns to the value
-    -- that was saved with the restored revision.
+    -- Start with the setting values that `revision`, the target of the rollback, had when it was last active. Then
+    -- carry over the current value of each setting that both revisions declare, if the target accepts that value.
     local values, in_active_revision = revision.values or {}, {}
     for _, field in ipairs(record.manifest.settings) do in_active_revision[field.name] = true end
     for _, field in ipairs(revision.manifest.settings) do
@@ -349,7 +362,7 @@ local function has_data(tx, name) return tx:keys(DATA .. name .. "/", nil, 1)[1]
 --- Uninstalls a plugin. With --purge, it also deletes the plugin's data, which may take several calls.
 local function remove(tx, req)
     local name = req.name
-    -- An earlier call may have uninstalled the plugin and left some of its data.
+    -- A plugin with much data needs several calls with --purge. After the first call, only its data is left.
     local only_data_left = req.purge and plugin.is_name(name) and not tx:get(RECORD .. name) and has_data(tx, name)
     if not only_data_left then
         check_expected(req, name, record_of(tx, name))
@@ -365,14 +378,15 @@ end
 local VERBS_OF = { revision = { rollback = true }, set = { set = true, rollback = true }, unset = { set = true },
     purge = { remove = true } }
 
---- Implements `change-plugin`: checks that the options fit the verb, and applies it to the plugin.
+--- Implements `change-plugin`. It rejects options that the subcommand req.verb does not accept, and then runs that
+--- subcommand on the plugin.
 local function change(tx, req)
-    for key, verbs in pairs(VERBS_OF) do
-        local value = req[key]
+    for option, verbs in pairs(VERBS_OF) do
+        local value = req[option]
         local is_empty_list = type(value) == "table" and not value[1]
         if value and not is_empty_list and not verbs[req.verb] then
             reject("BADARG", ("`plugin %s` does not take %s"):format(req.verb,
-                key == "revision" and "a revision" or "--" .. key))
+                option == "revision" and "a revision" or "--" .. option))
         end
     end
     if req.verb == "remove" then return remove(tx, req) end
@@ -381,7 +395,7 @@ local function change(tx, req)
     return changes[req.verb](tx, req, record)
 end
 
---- Responds to a repeated request with the plugin's current state.
+--- Responds to a retried `change-plugin` request with the plugin's current state, without changing anything.
 local function change_again(tx, req)
     local record = tx:get(RECORD .. req.name)
     if record then return change_response(record) end
@@ -394,6 +408,7 @@ local function install_again(tx, req)
     for _, record in ipairs(installed(tx)) do
         if record.sha256 == sha256 then return change_response(record) end
     end
+    -- The plugin has been removed or replaced by another revision since the first request.
     return { sha256 = sha256, already = true }
 end
 
@@ -413,9 +428,11 @@ local function details(tx, record)
     out.settings, out.revisions, out.files = manifest.settings, json.list {}, json.list {}
     out.data_bytes = tx:get(USAGE .. record.name) or 0
     for _, field in ipairs(out.settings) do field.value = record.values[field.name] end
-    for _, one in ipairs(revisions_of(tx, record.name)) do
-        table.insert(out.revisions, 1, { revision = one.revision, version = one.manifest.version, author = one.author,
-            time = one.time, sha256 = one.sha256, active = one.revision == record.revision })
+    for _, stored in ipairs(revisions_of(tx, record.name)) do
+        -- Insert at the front, so that the newest revision comes first.
+        table.insert(out.revisions, 1, { revision = stored.revision, version = stored.manifest.version,
+            author = stored.author, time = stored.time, sha256 = stored.sha256,
+            active = stored.revision == record.revision })
     end
     for path in pairs(tx:plugin_files(record.name, record.revision)) do out.files[#out.files + 1] = path end
     return out

@@ -2,7 +2,8 @@
 local audit = require "engine.audit"
 local helpers = require "engine.order_helpers"
 
--- These modules are required late, so that a copy of this file still loads on older Usher versions, which lack them.
+-- These functions load their modules on first use. A policy may contain a copy of this file. That copy must also load
+-- on older Usher versions, which lack the modules.
 local function lists() return require "engine.price_lists" end
 local function format() return require "engine.price_list_format" end
 local function code_data() return require "engine.code_data" end
@@ -18,8 +19,9 @@ local function need_list(tx, id)
     return list
 end
 
---- Returns the definitions of a price list's promotion codes, by name. It omits a code that `remove-code` has deleted
---- or `set-code` has replaced.
+--- Returns a map from name to definition for the promotion codes of the price list `id`. `list` is the stored price
+--- list, or nil. A code is omitted if `remove-code` has since deleted it, or `set-code` has replaced it with a separate
+--- code.
 local function codes_of(tx, id, list)
     local out = {}
     for _, name in ipairs(list and list.codes or {}) do
@@ -32,6 +34,7 @@ end
 --- Returns the sorted names of the categories that a price list mentions, except for `default`.
 local function named_categories(list)
     local seen, out = { default = true }, {}
+    -- The list itself has prices by category, and so does each of its ticket types.
     for _, entry in ipairs { list, table.unpack(list.types) } do
         for category in pairs(entry.prices) do
             if not seen[category] then seen[category], out[#out + 1] = true, category end
@@ -44,20 +47,20 @@ end
 --- Returns warnings about a price list. Each chart in `chart_ids` gets a warning if it has categories without a price.
 --- A further warning names the price list's categories that none of these charts has.
 local function warnings_for(tx, list, chart_ids)
-    local out, exists, unknown, seen = json.list {}, {}, {}, {}
+    local out, chart_categories, unknown, seen = json.list {}, {}, {}, {}
     for _, id in ipairs(chart_ids) do
         local chart = not seen[id] and tx:chart(id)
         local unpriced = chart and lists().unpriced_categories(tx, list, id) or {}
         seen[id] = true
-        for _, category in ipairs(chart and chart.categories or {}) do exists[category] = true end
+        for _, category in ipairs(chart and chart.categories or {}) do chart_categories[category] = true end
         if #unpriced > 0 then
             out[#out + 1] = ("these categories of chart '%s' have no price and cannot be sold: %s")
                 :format(id, table.concat(unpriced, ", "))
         end
     end
-    -- If no chart was found, `exists` is empty, and there is nothing to compare the price list's categories with.
-    for _, category in ipairs(next(exists) and named_categories(list) or {}) do
-        if not exists[category] then unknown[#unknown + 1] = category end
+    -- Find the price list's categories that no chart has. Skip this check if no chart was found.
+    for _, category in ipairs(next(chart_categories) and named_categories(list) or {}) do
+        if not chart_categories[category] then unknown[#unknown + 1] = category end
     end
     if #unknown > 0 then out[#out + 1] = "these categories match no seat: " .. table.concat(unknown, ", ") end
     return out
@@ -79,14 +82,16 @@ local function show_list(tx, req)
     local codes, uses, productions = codes_of(tx, req.id, list), {}, json.list {}
     for name in pairs(codes) do uses[name] = code_data().used(tx, name) end
     for i, production in ipairs(productions_using(tx, req.id)) do
-        productions[i], charts[#charts + 1] = { production = production.id, title = production.title }, production.chart
+        productions[i] = { production = production.id, title = production.title }
+        charts[#charts + 1] = production.chart
     end
     return { price_list = req.id, definition = format().describe(list, codes), code_uses = uses,
         productions = productions, warnings = warnings_for(tx, list, charts) }
 end
 
 --- Stores the promotion codes of a price list. `specs` has their definitions by name, and `previous` has the codes that
---- the list had before. Previous codes that are not in `specs` are deleted.
+--- the list had before. Previous codes that are not in `specs` are deleted. Rejects the request if a new code's name is
+--- already in use elsewhere.
 local function replace_codes(tx, id, list, specs, previous)
     for name in pairs(previous) do
         if not specs[name] then code_data().remove(tx, name) end
@@ -98,6 +103,7 @@ local function replace_codes(tx, id, list, specs, previous)
                 message = other.price_list and ("this code belongs to the price list '%s'"):format(other.price_list)
                     or "this code already exists" }, 0)
         end
+        -- `per` says whether a code's uses are counted per order or per ticket.
         if previous[name] and previous[name].per ~= specs[name].per and code_data().used(tx, name) > 0 then
             error({ code = "CONFLICT", field = ("codes[%d].code"):format(i), hint = "create another code",
                 message = "this code is in use, so it cannot change between counting orders and tickets" }, 0)
@@ -107,8 +113,8 @@ local function replace_codes(tx, id, list, specs, previous)
     end
 end
 
---- Summarizes a price list for the audit trail, with one text for each price, fee, tax and promotion code. Codes are
---- secret, so they appear as "code 1", "code 2" and so on.
+--- Summarizes a price list for the audit trail. The result maps the name of each price, fee, tax and promotion code to
+--- its amount or percentage. Promotion codes are secret, so they are named "code 1", "code 2" and so on.
 local function summary_of(list, codes)
     if not list then return {} end
     local definition, out = format().describe(list, codes), { currency = list.currency }
@@ -151,6 +157,7 @@ local function set_list(tx, req)
         deny { code = "CONFLICT", message = "price lists are not available while a node runs an older version",
             hint = "finish the upgrade first" }
     end
+    -- An ID must not contain control characters, whitespace or any of * , / : =, and must not start with "-".
     if #req.id > ID_BYTES_MAX or not req.id:find "^[^%c%s*,/:=-][^%c%s*,/:=]*$" then
         deny { code = "BADARG", message = "the price list's ID must have 1 to 128 bytes, without spaces or * , / : =" }
     end
@@ -167,6 +174,7 @@ local function set_list(tx, req)
     local is_new_or_changed = not old
         or json.encode(format().describe(old, old_codes)) ~= json.encode(format().describe(list, specs))
     if is_new_or_changed then
+        -- Record the differences for an existing list, and the whole summary for a new one.
         audit.record(tx, "prices", old and "changed" or "created", req.id,
             old and changes_between(summary_of(old, old_codes), summary_of(list, specs)) or summary_of(list, specs))
     end
@@ -189,6 +197,7 @@ end
 --- Implements `price-lists`, which returns one page of summaries.
 local function list_lists(tx, req)
     local out, prefix = {}, lists().PREFIX
+    -- Read one key more than a page holds, to find out whether another page follows.
     for i, key in ipairs(tx:keys(prefix, prefix .. (req.after or ""), PAGE_SIZE + 1)) do
         if i > PAGE_SIZE then return helpers.list(out, true, "price-lists --after " .. out[PAGE_SIZE].price_list) end
         local list = tx:get(key)
@@ -209,21 +218,22 @@ local function preview_charges(list, specs, code)
         if not specs[name] then deny { code = "NOTFOUND", message = "the price list has no such code" } end
         uses[1] = code_uses.new_use(uses, name, specs[name])
     end
-    local is_first_event = true -- Only an order's first event gets the fixed discounts per order.
-    local all, fees_and_taxes = code_uses.discounts(uses, is_first_event), lists().charges_of(list)
-    table.move(fees_and_taxes, 1, #fees_and_taxes, #all + 1, all)
-    local read, problem = require("engine.charges").read(all)
-    return read or deny { code = "BADARG", message = "the discount and the charges conflict: " .. problem }
+    -- A discount with a fixed amount per order applies only to the first event of an order. The preview has one event.
+    local is_first_event = true
+    local charges, fees_and_taxes = code_uses.discounts(uses, is_first_event), lists().charges_of(list)
+    table.move(fees_and_taxes, 1, #fees_and_taxes, #charges + 1, charges) -- Append them to the discounts.
+    local validated, problem = require("engine.charges").read(charges)
+    return validated or deny { code = "BADARG", message = "the discount and the charges conflict: " .. problem }
 end
 
 --- Returns the lines and the total of an order. Each of `tickets` has the form CATEGORY[*COUNT][=TYPE].
 local function preview_order(list, charges, tickets)
     local lines, prices = json.list {}, {}
     for i, word in ipairs(tickets) do
-        local rest, kind = word:match "^(.*)=([^=]+)$" -- Split off =TYPE.
-        local category, digits = (rest or word):match "^(.*)%*(%d%d?%d?%d?)$" -- Split off *COUNT.
+        local without_type, kind = word:match "^(.*)=([^=]+)$" -- Split off =TYPE.
+        local category, digits = (without_type or word):match "^(.*)%*(%d%d?%d?%d?)$" -- Split off *COUNT.
         local count = math.tointeger(digits or 1)
-        category = category or rest or word
+        category = category or without_type or word
         local price = lists().ticket_price(list, category, kind)
             or deny { code = "NOTFOUND", message = ("the price list has no ticket '%s'"):format(word) }
         if count == 0 or #prices + count > PREVIEW_TICKETS_MAX then
@@ -252,6 +262,7 @@ local function preview(tx, req)
     for _, category in ipairs(categories) do
         for _, kind in ipairs { {}, table.unpack(list.types) } do -- {} stands for a ticket without a type.
             local price = lists().ticket_price(list, category, kind.type)
+            -- If this category and ticket type have no price, nothing is appended.
             prices[#prices + 1] = price and require("engine.event_prices").describe(tx, category, kind, price, charges)
         end
     end

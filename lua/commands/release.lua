@@ -1,15 +1,17 @@
 --- The commands that free seats: release, cancel and cancel-seat.
 local helpers = require "engine.order_helpers"
 
---- Returns the order's places that `seats` names, or nil if the request applies to the whole order.
+--- Returns the seats and standing tickets of the order that the list `seats` names. Returns nil if `seats` is empty or
+--- names all of them, because the request then applies to the whole order.
 local function selected_places(order, seats)
     if #seats == 0 then return nil end
     local rest, found = helpers.without(order, seats)
     return #rest > 0 and found or nil
 end
 
--- Releases some seats or standing places of a hold. Numbered seats are split off into a separate order, which is then
--- released. The released order records who held each seat and for how long, which rules.rehold needs.
+--- Frees `places`, which are some of the seats or standing tickets of a held order. Numbered seats are first split off
+--- into a new order, and that order is released. This leaves a record of who held each seat and for how long. The rule
+--- `rehold` needs that record to stop a customer from holding a seat again and again.
 local function release_some(tx, order, places)
     local seats, area_places = {}, {}
     for _, place in ipairs(places) do
@@ -17,28 +19,30 @@ local function release_some(tx, order, places)
         list[#list + 1] = place
     end
     if #area_places > 0 then tx:finish(order, "released", area_places) end
+    -- The customer did not request this split, so skip the policy's rules and its `split` hook.
     if #seats > 0 then tx:finish(tx:split(order, seats, { rules = false, hook = false }), "released") end
     return order
 end
 
---- Gives an order the status `how` ("released" or "cancelled") and frees its seats. If `seats` lists only some of the
---- order's seats, only those are freed.
-local function finish(tx, order, how, seats)
-    if order.status == how and #seats == 0 then return helpers.with(tx, order, { already = true }) end
+--- Ends an order with `new_status`, which is "released" or "cancelled", and frees its seats. If `seats` lists some but
+--- not all of the order's seats, those seats are freed, and the order keeps its status and its other seats.
+local function release_or_cancel(tx, order, new_status, seats)
+    if order.status == new_status and #seats == 0 then return helpers.with(tx, order, { already = true }) end
     helpers.need_live(order)
-    if how == "released" and order.status == "booked" then
+    if new_status == "released" and order.status == "booked" then
         deny { code = "CONFLICT", message = "the order is booked, and only holds can be released",
             hint = "use cancel instead" }
     end
-    local part = selected_places(order, seats)
-    if part and how == "released" then return release_some(tx, order, part) end
-    return tx:finish(order, how, part)
+    local selected = selected_places(order, seats)
+    if selected and new_status == "released" then return release_some(tx, order, selected) end
+    return tx:finish(order, new_status, selected)
 end
 
 local LEVELS = { public = 1, client = 2, operator = 3, admin = 4 }
 
---- Implements `cancel-seat`, which frees one seat and returns the order that had the seat. A user with the access level
---- `client` may not see other customers' orders, and must therefore name the seat's customer.
+--- Implements `cancel-seat`, which frees one seat and returns the order that had the seat. Users below the operator
+--- level must name the seat's customer with --customer. Otherwise the response could show them another customer's
+--- order.
 local function cancel_seat(tx, req)
     local seat, customer = req.seat.seat, req.customer
     if not seat then
@@ -57,6 +61,7 @@ local function cancel_seat(tx, req)
         deny { code = "NOPERM", message = "SEAT belongs to another customer", seat = seat }
     end
     if order.status == "held" and #order.seats > 1 then return release_some(tx, order, { seat }) end
+    -- If the order has other seats, remove just this one. Otherwise end the whole order.
     return tx:finish(order, order.status == "held" and "released" or "cancelled",
         #order.seats > 1 and { seat } or nil)
 end
@@ -80,7 +85,7 @@ return {
             EXPIRED = "The hold has expired.",
             CONFLICT = "The order is booked or cancelled.",
         },
-        run = function(tx, req) return finish(tx, req.order, "released", req.seats) end,
+        run = function(tx, req) return release_or_cancel(tx, req.order, "released", req.seats) end,
     },
     command {
         name = "cancel", group = "orders", kind = "transaction", access = "client",
@@ -97,7 +102,7 @@ return {
             EXPIRED = "The hold has expired.",
             CONFLICT = "The order was released.",
         },
-        run = function(tx, req) return finish(tx, req.order, "cancelled", req.seats) end,
+        run = function(tx, req) return release_or_cancel(tx, req.order, "cancelled", req.seats) end,
     },
     command {
         name = "cancel-seat", group = "orders", kind = "transaction", access = "client",

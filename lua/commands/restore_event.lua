@@ -11,8 +11,8 @@ local LISTED_MAX = 50 -- The page size of `removed-events`. It is small because 
 
 local function unless_empty(text) return text ~= "" and text or nil end
 
---- Recreates a removed event from `removal`, the record of its settings. It stays closed until all of its orders are
---- back, so that nobody can buy their seats.
+--- Recreates a removed event from `removal`, the record of its settings. The event is created closed, so that nobody
+--- can buy the seats of orders that have not been restored yet.
 local function add_event(tx, removal)
     if not tx:chart(removal.chart) then
         deny { code = "NOTFOUND", message = ("the event's chart '%s' was removed"):format(removal.chart),
@@ -24,14 +24,16 @@ local function add_event(tx, removal)
     local id = event.attributes.production
     local production = type(id) == "string" and helpers.productions.get(tx, id)
     if production then
-        helpers.productions.link(tx, production, event.id, true) -- Make it a performance of the production again.
+        -- List the event among the production's performances again. `true` adds the link, and nil would remove it.
+        helpers.productions.link(tx, production, event.id, true)
         helpers.productions.save(tx, production)
     end
     audit.record(tx, "date", "created", event.id)
     return event
 end
 
---- Blocks the seats that were blocked when the event was removed. Seats that had a release time get it back.
+--- Blocks the seats that were blocked when the event was removed. An entry with `release_ms` is a seat that was to be
+--- unblocked automatically that long before the event starts. That schedule is restored too.
 local function block_again(tx, event, blocked)
     for _, entry in ipairs(blocked) do
         local seat = event:seat(entry.seat)
@@ -49,6 +51,7 @@ local function take_back_refund(tx, event, order, at)
     local refunds = tx:order_field(order, "refunds") or {}
     for i = #refunds, 1, -1 do -- An order for several events may have later refunds.
         local refund = refunds[i]
+        -- A refund without `seats` covers the whole order.
         if refund.at == at and (not refund.seats or refund.seats[1].event == event.id) then
             table.remove(refunds, i)
             tx:set_order_field(order, "refunds", refunds)
@@ -58,11 +61,11 @@ local function take_back_refund(tx, event, order, at)
     return 0
 end
 
---- Adds back the places that an order lost when `event` was removed, for an order that still has places at other
---- events. The order's total rises by `part.reduction`, the amount that was taken off at the removal. Current prices
---- are ignored.
+--- Gives an order back the seats and standing tickets (`part.places`) that it lost when `event` was removed. This is
+--- for an order that stayed active because it also has tickets for other events. The removal lowered the order's total
+--- by `part.reduction`. That amount is added back, regardless of current prices.
 local function add_places(tx, event, order, part)
-    local price = math.max(order.price + part.reduction, 0)
+    local restored_total = math.max(order.price + part.reduction, 0)
     local places = table.move(order.seats, 1, #order.seats, 1, {})
     for _, place in ipairs(part.places) do
         if place.area then
@@ -72,16 +75,19 @@ local function add_places(tx, event, order, part)
         end
     end
     tx:reseat(order, places, { rules = false })
-    if order.price ~= price then tx:amend(order, { price = price }) end
+    if order.price ~= restored_total then tx:amend(order, { price = restored_total }) end
 end
 
---- Restores one order's tickets for the event, with its payments. `part` records what the event's removal cancelled.
+--- Restores one order's tickets for the event, with its payments. `part` was saved when the event was removed, at the
+--- time `part.at`. It has `places` if the order lost only some of its tickets, and `codes` if the order had used
+--- promotion codes.
 local function restore_order(tx, event, order, part)
     local withheld_fees = take_back_refund(tx, event, order, part.at)
     if part.places then add_places(tx, event, order, part) end
     tx:reinstate(order, event, withheld_fees)
     if part.codes then code_uses.restore(tx, order, part.codes) end
-    -- Complimentary tickets were refunded as soon as they were cancelled, so they need a new "comp" payment.
+    -- Complimentary tickets are paid with the method "comp". The removal refunded such payments at once, which leaves
+    -- the restored order with an unpaid balance. Record a new "comp" payment for each of those refunds.
     for _, entry in ipairs(order.balance > 0 and tx:ledger(order) or {}) do
         if entry.kind == "refund" and entry.method == "comp" and entry.recorded_at == part.at then
             tx:pay(order, { method = "comp", amount = math.min(entry.amount, order.balance) })
@@ -89,8 +95,9 @@ local function restore_order(tx, event, order, part)
     end
 end
 
---- Restores the orders in `part`, one batch of those that were cancelled when the event was removed. It adds the
---- outcomes to `result`.
+--- Restores one batch of the orders that the event's removal cancelled. `part` has either a list of IDs in `orders`, or
+--- a single ID in `order`. Restored orders are counted in `result.orders`, and are listed in `result.unpaid` if money
+--- is due. Orders that cannot be restored are listed in `result.failed`.
 local function restore_orders(tx, event, part, result)
     for _, id in ipairs(part.orders or { part.order }) do
         local order = tx:order(id)
@@ -121,8 +128,10 @@ local function restore_event(tx, req)
     event = event or add_event(tx, removal)
     local result = { event = event.id, restored = false, orders = 0, failed = json.list(), unpaid = json.list() }
     repeat
-        -- The removal was stored in parts. Each part has either some blocked seats or a batch of orders.
+        -- The event's blocked seats and cancelled orders were saved in batches. Take the next batch, which has either
+        -- seats or orders.
         local part = removed_events.take_part(tx, event.id)
+        -- When everything is restored, reopen the event if it was open before its removal.
         if not part then
             removed_events.delete(tx, event.id)
             if removal.open then tx:event_set(event, { open = true }) end
@@ -131,6 +140,8 @@ local function restore_event(tx, req)
         end
         if part.blocked then block_again(tx, event, part.blocked) else restore_orders(tx, event, part, result) end
     until tx:used() >= USED_MAX
+    -- This transaction has used its share of the budget. `restoring` lets the next call continue although the event
+    -- exists.
     removal.restoring = true
     removed_events.put(tx, removal)
     result.next = "restore-event " .. event.id

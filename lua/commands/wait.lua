@@ -22,12 +22,14 @@ end
 
 local function same_types(a, b) return table.concat(a or {}, "\n") == table.concat(b or {}, "\n") end
 
---- Validates the party size and category of a waiting list request. If the request has N=TYPE arguments, it adds those
---- seats to req.count and lists the ticket types in req.types.
-local function check(req)
-    local untyped = req.count
+--- Validates the party size and seat category of a `wait` request. First it merges req.tickets, which has arguments
+--- such as "2=child", into the request: req.count becomes the total number of tickets, and req.types lists their types.
+local function prepare_request(req)
+    local count_without_type = req.count
     if #(req.tickets or {}) > 0 then req.count, req.types = helpers.party(req.count, req.tickets) end
-    if req.count < 1 or untyped < 0 then deny { code = "BADARG", message = "the count must be at least 1" } end
+    if req.count < 1 or count_without_type < 0 then
+        deny { code = "BADARG", message = "the count must be at least 1" }
+    end
     local places = req.event.seats_total
     for _, area in ipairs(req.event:areas()) do places = places + area.capacity end
     if req.count > places then -- Such a party could never be seated.
@@ -41,8 +43,8 @@ local function check(req)
         hint = "its categories are " .. table.concat(req.event:categories(), ", ") }
 end
 
---- Responds to a repeated `wait` with the customer's current position, or with the order that they have received, or
---- with `waiting = false` if they have left the list.
+--- Responds to a retried `wait` request. If the customer is still on the waiting list, the response has their position.
+--- Otherwise it has `waiting = false`, along with any order that the waiting list has created for them.
 local function wait_again(tx, req)
     local entry, position = waiting_list.find(tx, req.event, req.customer)
     if entry then return wait_status(req.event, entry, position) end
@@ -51,13 +53,15 @@ local function wait_again(tx, req)
     return order and helpers.with(tx, order, out) or out
 end
 
--- Rejects a `wait` request if the rules would never allow an offer of seats to this customer. As for a real offer, the
--- rules see the codes that the customer entered, but not the current user's roles.
-local function judge(tx, req)
+--- Rejects a `wait` request if the policy's rules would never allow an offer of seats to this customer. The rules get
+--- the same input as they would for a later offer. They see the customer's presale or discount codes, but not the roles
+--- of the user who sent this request.
+local function check_rules(tx, req)
     tx:with_codes(req.code or {}, tx.now)
+    -- `trace` makes a dry run report the result of each rule.
     local granted, denial = tx:judge { verb = "wait", event = req.event, customer = req.customer,
         count = req.count, trace = true }
-    tx:with_codes(nil)
+    tx:with_codes(nil) -- Restore the request's real codes and user.
     if not granted then error(denial, 0) end
 end
 
@@ -72,19 +76,19 @@ local function contact_of(tx, req)
     return require("engine.counter").contact_of(req)
 end
 
---- Implements `wait`, which adds the customer to the waiting list if the rules allow it. In two cases it returns a hold
---- instead: seats are free that no customer ahead in line can use, or the customer already has an unconfirmed offer
---- from this list.
+--- Implements `wait`, which adds the customer to an event's waiting list if the rules allow it, and returns their
+--- position. If seats are free that no customer ahead in line can use, it holds them and returns the hold instead. If
+--- the waiting list has already given the customer a hold that is still valid, it returns that hold.
 local function wait(tx, req)
-    check(req)
+    prepare_request(req)
     if req.event.status ~= "open" then
         deny { code = "CONFLICT", message = ("event %s is closed"):format(req.event.id) }
     end
-    local existing, place = waiting_list.find(tx, req.event, req.customer)
+    local existing, position = waiting_list.find(tx, req.event, req.customer)
     if existing then
         if existing.count == req.count and existing.category == req.category
             and same_types(existing.types, req.types) then
-            local out = wait_status(req.event, existing, place)
+            local out = wait_status(req.event, existing, position)
             out.already = true
             return out
         end
@@ -95,9 +99,10 @@ local function wait(tx, req)
     if offer and offer.status == "held" and offer.expires_at > tx.now then
         return helpers.with(tx, offer, { already = true })
     end
-    judge(tx, req)
+    check_rules(tx, req)
     local joined = waiting_list.join(tx, req.event, req.customer, req.count, req.category, req.code, req.types,
         contact_of(tx, req))
+    -- Offer any free seats to the waiting customers, who now include this one.
     local offers = waiting_list.serve(tx, req.event)
     if offers[joined.key] then return offers[joined.key] end
     return wait_status(req.event, joined, waiting_list.place(tx, req.event, joined))
@@ -109,9 +114,11 @@ local function waits(tx, req)
         local entry, position = waiting_list.find(tx, req.event, req.customer)
         return entry and json.list { wait_status(req.event, entry, position) } or json.list {}
     end
+    -- --after is the number of entries to skip at the front of the line.
     local skipped = req.after or 0
     if skipped < 0 then deny { code = "BADARG", message = "--after must not be negative" } end
     local list = waiting_list.list(tx, req.event, waiting_list.key_at(tx, req.event, skipped), helpers.LIST_MAX)
+    -- If the page is full, read one more entry to find out whether another page follows.
     local more = #list == helpers.LIST_MAX and #waiting_list.list(tx, req.event, list[#list].key, 1) > 0
     local last = skipped + #list
     for i, entry in ipairs(list) do list[i] = wait_status(req.event, entry, skipped + i) end

@@ -1,5 +1,6 @@
---- The commands `backup` and `snapshot` (docs/guides/backup.md). This `backup` writes a file on the node. The console
---- and `usher backup` do not use it, because they stream the backup to the operator's machine.
+--- The commands `backup` and `snapshot` (docs/guides/backup.md). The `backup` command in this file writes the backup to
+--- the node's own disk. The console and the `usher backup` program do not call this command. They stream the backup to
+--- the operator's machine instead.
 local node = ...
 
 return {

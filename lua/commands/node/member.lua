@@ -65,30 +65,32 @@ local function describe(state, address)
     return nil
 end
 
---- Starts a membership change and polls until it is done. It prints each new stage, and repeats the current stage every
---- few seconds. Returns the final state, or nil, message, code and hint.
-local function run_change(ctx, kind, address, other, timeout_ms, force)
+--- Starts a membership change and polls until it is done. `kind` is "add", "remove", "replace" or "transfer". For
+--- "replace", `new_address` is the node that replaces `address`, and otherwise it is "". Each new stage is printed, and
+--- the current stage is repeated every few seconds. Returns the final state, or nil, message, code and hint.
+local function run_change(ctx, kind, address, new_address, timeout_ms, force)
     local id, began = node.change_id(), now()
     local last_line, quiet_polls = nil, 0
     while true do
-        local state = node.change(id, kind, address, other, timeout_ms, force)
+        local state = node.change(id, kind, address, new_address, timeout_ms, force)
         if state.done then
             if not state.code then return state end
             return nil, state.text, state.code, state.hint ~= "" and state.hint or nil
         end
-        local line = describe(state, other ~= "" and other or address)
+        local line = describe(state, new_address ~= "" and new_address or address)
         quiet_polls = quiet_polls + 1
         local polls_needed = line == last_line and REPEAT_STAGE_POLLS or NEW_STAGE_POLLS
         if line and (last_line == nil or quiet_polls >= polls_needed) then
-            local left = (timeout_ms - (now() - began)) // 1000
-            ctx:progress(left > 0 and ("%s (%d s left, Ctrl-C cancels)"):format(line, left) or line)
+            local seconds_left = (timeout_ms - (now() - began)) // 1000
+            ctx:progress(seconds_left > 0 and ("%s (%d s left, Ctrl-C cancels)"):format(line, seconds_left) or line)
             last_line, quiet_polls = line, 0
         end
         sleep(POLL)
     end
 end
 
---- Waits up to 3 seconds for `check` to return true. This node learns of a change slightly later than the leader.
+--- Calls `check` every POLL seconds until it returns true, and gives up after 3 seconds. Callers use this to wait for a
+--- membership change to reach this node, which learns of it slightly later than the leader.
 local function wait_until(check)
     for _ = 1, 30 do
         if check() then return end
@@ -106,8 +108,9 @@ end
 
 -- ---- --dry-run -----------------------------------------------------------------------------
 
---- Returns a row that shows the quorum and fault tolerance of a cluster in the situation that `when` describes.
-local function case(when, voters, reachable)
+--- Returns a table row with the quorum and fault tolerance of a cluster that has `voters` voters, of which `reachable`
+--- are reachable. `when` is the row's label, such as "before".
+local function quorum_row(when, voters, reachable)
     local quorum = quorum_of(voters)
     return {
         case = when, voters = voters, reachable = reachable, quorum = quorum,
@@ -115,8 +118,10 @@ local function case(when, voters, reachable)
     }
 end
 
---- Returns the table of voters and quorum before a membership change, after it, and after one more failure. The change
---- adds `added` voters and removes `removed` voters, of which `removed_reachable` are reachable now.
+--- Predicts the effect of a membership change on the quorum. The change adds `added` voters and removes `removed`
+--- voters. `removed_reachable` is how many of the removed voters are reachable now. Returns three rows (before the
+--- change, after it, and after one more node fails) and their column names. Returns nil, message, code and hint if no
+--- voter would remain.
 local function forecast(added, removed, removed_reachable)
     local voters, reachable = 0, 0
     for _, member in ipairs(node.members()) do
@@ -131,33 +136,33 @@ local function forecast(added, removed, removed_reachable)
             "add another node first: add-node ADDR"
     end
     return json.list {
-        case("before", voters, reachable),
-        case("after", voters_after, reachable_after),
-        case("after, and one more failure", voters_after, math.max(0, reachable_after - 1)),
+        quorum_row("before", voters, reachable),
+        quorum_row("after", voters_after, reachable_after),
+        quorum_row("after, and one more failure", voters_after, math.max(0, reachable_after - 1)),
     }, { columns = { "case", "voters", "reachable", "quorum", "may_fail", "serves" } }
 end
 
---- Prints how a membership change will affect the quorum. The change adds `added` voters and removes `removed` voters,
---- of which `removed_reachable` are reachable now.
+--- Prints how a membership change will affect the quorum. The change adds `added` voters and removes `removed` voters.
+--- `removed_reachable` is how many of the removed voters are reachable now.
 local function print_forecast(ctx, added, removed, removed_reachable)
     local cases = forecast(added, removed, removed_reachable)
     if not cases then return end
-    local after, after_failure = cases[2], cases[3]
-    ctx:progress(("now %s; then %s; after one more failure it %s\n"):format(describe_quorum(cases[1].voters),
+    local before, after, after_failure = cases[1], cases[2], cases[3]
+    ctx:progress(("now %s; then %s; after one more failure it %s\n"):format(describe_quorum(before.voters),
         describe_quorum(after.voters), after_failure.serves and "still accepts writes" or "stops accepting writes"))
 end
 
---- Returns two values: 1 if the member at `address` is a reachable voter and 0 if it is not, and the member itself.
---- Returns nil if no member has this address.
-local function reachable_of(address)
+--- Returns how much the member at `address` adds to the number of reachable voters, which is 1 or 0. The second result
+--- is the member. Returns nil if no member has this address.
+local function count_if_reachable_voter(address)
     for _, member in ipairs(node.members()) do
         if member.address == address then return member.voter and member.reachable and 1 or 0, member end
     end
     return nil
 end
 
---- Returns nil and the details of the error for an address that is not a cluster member.
-local function no_member(address)
+--- Returns nil, message, code and hint for the error that `address` is not a cluster member.
+local function not_a_member_error(address)
     local names = {}
     for _, member in ipairs(node.members()) do names[#names + 1] = member.address end
     return nil, ("%s is not a member; the members are %s; nothing was changed"):format(address,
@@ -241,9 +246,9 @@ local remove = command {
     run = function(ctx, req)
         local ok, wrong = check_address(req.address)
         if not ok then return nil, wrong, "BADARG" end
-        local reachable, member = reachable_of(req.address)
+        local reachable, member = count_if_reachable_voter(req.address)
         if req.dry_run then
-            if not member then return no_member(req.address) end
+            if not member then return not_a_member_error(req.address) end
             return forecast(0, member.voter and 1 or 0, reachable)
         end
         local before = count_voters()
@@ -290,9 +295,9 @@ local replace = command {
             local ok, wrong = check_address(address)
             if not ok then return nil, wrong, "BADARG" end
         end
-        local reachable, member = reachable_of(req.old)
+        local reachable, member = count_if_reachable_voter(req.old)
         if req.dry_run then
-            if not member then return no_member(req.old) end
+            if not member then return not_a_member_error(req.old) end
             return forecast(1, member.voter and 1 or 0, reachable)
         end
         if member then print_forecast(ctx, 1, member.voter and 1 or 0, reachable) end
@@ -311,7 +316,7 @@ local replace = command {
     end,
 }
 
---- Returns the leader's address, waiting briefly for an election. Returns "" if there is still none.
+--- Returns the leader's address, waiting up to 2 seconds for an election. Returns "" if there is still no leader.
 local function current_leader()
     for _ = 1, 20 do
         local leader = node.status().leader

@@ -1,7 +1,7 @@
---- The command `policy VERB`, which shows, compares, rehearses and deploys policies. lua/commands/policies.lua stores
---- the policy versions in the replicated state. A policy's files (a bundle) arrive here as JSON. The `usher` binary
---- builds that JSON after it has run the policy's specs (src/console/programs). Other clients build the JSON
---- themselves.
+--- The command `policy VERB`, which shows, compares, deploys and tries out policies. lua/commands/policies.lua stores
+--- the policy versions in the replicated state. A policy's files arrive here as one JSON object, called a bundle. The
+--- `usher` binary builds the bundle after it has run the policy's tests (src/console/programs). Other clients build the
+--- bundle themselves.
 local node = ...
 local replay_download = node.require "node.replay_download"
 
@@ -14,10 +14,14 @@ local function lines_of(text)
     return out
 end
 
-local CELLS_MAX = 1000000 -- The largest table that compare() builds. A larger change is shown as one replaced block.
+--- The maximum number of cells (old lines times new lines) in the table that compare() builds. A larger change is shown
+--- as one block of removed lines and one block of added lines.
+local CELLS_MAX = 1000000
 local CONTEXT = 2
 
--- Compares two lists of lines by their longest common subsequence. Returns a list of { "+", "-" or " ", line }.
+--- Computes a diff from the list of lines `a` to the list `b`, using their longest common subsequence. Returns a list
+--- of { marker, line } pairs. The marker is "+" for an added line, "-" for a removed line and " " for an unchanged
+--- line.
 local function compare(a, b)
     -- Skip the common lines at the start and at the end. What differs is a[first..last_a] and b[first..last_b].
     local out, first = {}, 1
@@ -28,8 +32,10 @@ local function compare(a, b)
     local last_a, last_b = #a, #b
     while last_a >= first and last_b >= first and a[last_a] == b[last_b] do last_a, last_b = last_a - 1, last_b - 1 end
     local n, m = last_a - first + 1, last_b - first + 1
-    if n * m > CELLS_MAX then n, m = 0, 0 end -- Too large to compare: report the whole part as replaced.
-    -- length[i][k] is the length of the longest common subsequence of the parts from a[first + i] and b[first + k] on.
+    -- If the differing ranges are too large to compare, report all their lines as removed and added.
+    if n * m > CELLS_MAX then n, m = 0, 0 end
+    -- length[i][k] is the length of the longest common subsequence of a[first + i .. last_a] and b[first + k ..
+    -- last_b].
     local length = {}
     for i = n, 0, -1 do
         length[i] = {}
@@ -43,6 +49,7 @@ local function compare(a, b)
             end
         end
     end
+    -- Walk through both ranges. At each mismatch, skip the line that leaves the longer common subsequence.
     local i, k = 0, 0
     while i < n and k < m do
         if a[first + i] == b[first + k] then
@@ -105,8 +112,9 @@ local function difference(old_files, new_files, from, to)
         local new_lines = new_files[name] and lines_of(new_files[name]) or {}
         local text = format_changes(compare(old_lines, new_lines))
         if text then
-            parts[#parts + 1] = ("--- %s of %s\n+++ %s of %s\n%s"):format(old_files[name] and name or "(no file)", from,
-                new_files[name] and name or "(no file)", to, text)
+            local old_name = old_files[name] and name or "(no file)"
+            local new_name = new_files[name] and name or "(no file)"
+            parts[#parts + 1] = ("--- %s of %s\n+++ %s of %s\n%s"):format(old_name, from, new_name, to, text)
         end
     end
     return table.concat(parts, "\n")
@@ -116,7 +124,7 @@ end
 
 local verbs = {}
 
--- Returns the results of a failed command. The code defaults to BADARG.
+--- Returns nil, message and code, which is how a command reports an error. The code defaults to BADARG.
 local function fail(message, code) return nil, message, code or "BADARG" end
 
 --- Returns true if the subcommand has at most `most` arguments, and otherwise an error that shows `usage`.
@@ -141,15 +149,15 @@ local function stored(version)
     if not version then
         local list, message, code, hint = usher.policies {}
         if not list then return nil, message, code, hint end
-        version = list[1] and list[1].version or 0
+        version = list[1] and list[1].version or 0 -- The list is newest first. Version 0 is the default policy.
     end
     local record, message, code, hint = usher.policies { version }
     if not record then return nil, message, code, hint end
     return record.files, version, record
 end
 
--- Returns the same values as stored(), for `policy diff` and `policy rehearse`. For version 0 (the default policy), the
--- files of the built-in commands are left out.
+--- Returns the files, number and record of a policy version (by default the newest), or nil, message, code and hint.
+--- For version 0, the default policy, the files include only policy.lua and not the built-in commands.
 local function policy_of(version)
     local files, number_or_message, record_or_code, hint = stored(version)
     if files and number_or_message == 0 then files = { ["policy.lua"] = files["policy.lua"] } end
@@ -178,7 +186,8 @@ function verbs.list()
     return list, { columns = { "version", "active", "name", "restored", "author", "time", "sha256", "files", "bytes" } }
 end
 
-local DEFAULT = "-- version 0, the default policy, which is active until one is deployed. Its commands are modules "
+local DEFAULT_HEADER =
+    "-- version 0, the default policy, which is active until one is deployed. Its commands are modules "
     .. "that a bundle\n-- can copy and change (commands = { require \"book\" }): policy show 0 --only book.lua"
 
 --- Implements `policy show`, which returns the source files of a version as one text.
@@ -188,20 +197,25 @@ function verbs.show(req)
     local version = version_of(req.words[1])
     if req.words[1] and not version then return fail("policy show takes a version number") end
     local files, number, record, hint = stored(version)
-    if not files then return nil, number, record, hint end -- These are now the error's message, code and hint.
-    local parts = { number == 0 and DEFAULT or ("-- version %d by %s, SHA-256 %s"):format(number,
+    -- On failure, stored() returns the error's message and code in place of `number` and `record`.
+    if not files then return nil, number, record, hint end
+    local parts = { number == 0 and DEFAULT_HEADER or ("-- version %d by %s, SHA-256 %s"):format(number,
         record.author ~= "" and record.author or "an unnamed user", record.sha256) }
-    local only = req.only or (number == 0 and "policy.lua") or nil -- By default, omit version 0's built-in commands.
+    -- Version 0, the default policy, also has the files of all built-in commands. Show just its policy.lua, unless
+    -- --only names another file.
+    local only = req.only or (number == 0 and "policy.lua") or nil
     for _, name in ipairs(names_of(files, {})) do
         if not only or only == name then
             parts[#parts + 1] = ("-- %s\n%s"):format(name, (files[name]:gsub("\n$", "")))
         end
     end
+    -- If `parts` has just the header line, no file matched --only.
     if #parts == 1 then return fail(("version %d has no file %s"):format(number, req.only), "NOTFOUND") end
     return table.concat(parts, "\n")
 end
 
---- Implements `policy check`, which validates a bundle with a dry run of its deployment.
+--- Implements `policy check`, which validates a bundle of policy files with a dry run of its deployment. In the
+--- response, `right = true` means that the bundle is valid.
 function verbs.check(req)
     if not req.words[1] or #req.words > 1 then return fail("policy check takes one bundle") end
     local answer, message, code, hint = usher.deploy_policy { req.words[1], dry_run = true }
@@ -209,17 +223,16 @@ function verbs.check(req)
     return { right = true, already = answer.already or nil, warnings = answer.warnings }
 end
 
---- Implements `policy diff`, which compares two policy versions. With one argument, it compares the current policy with
---- that version or bundle of files.
+--- Implements `policy diff`. Given two version numbers, it compares those versions. Given one version number, it
+--- compares that version with the newest. Given a bundle of files, it compares the newest version with the bundle.
 function verbs.diff(req)
     local ok, message, count_code = check_count(req, 2, "a bundle or one or two versions")
     if not ok then return nil, message, count_code end
     if not req.words[1] then return fail("policy diff takes a bundle or one or two versions") end
     local first, second = req.words[1], req.words[2]
-    -- `from` and `to` are version numbers, or the error message if the files are nil. If `first` is a bundle,
-    -- version_of returns nil, which selects the newest version.
+    -- If `first` is a bundle, version_of returns nil, and policy_of then returns the newest version.
     local old_files, from, code, hint = policy_of(version_of(first))
-    if not old_files then return nil, from, code, hint end
+    if not old_files then return nil, from, code, hint end -- On failure, `from` is the error message.
     local new_files, to
     if second then
         if not (version_of(first) and version_of(second)) then return fail("policy diff takes version numbers") end
@@ -230,14 +243,14 @@ function verbs.diff(req)
         new_files, to, code = files_of(first)
         if new_files then to = "yours" end
     end
-    if not new_files then return nil, to, code, hint end
+    if not new_files then return nil, to, code, hint end -- On failure, `to` is the error message.
     from, to = "version " .. from, type(to) == "number" and "version " .. to or to
     local text = difference(old_files, new_files, from, to)
     return text ~= "" and text or ("no difference between %s and %s"):format(from, to)
 end
 
 --- Passes on the result of a deployment or rollback, without its `dry_run` and `rules` fields.
-local function done(answer, message, code, hint)
+local function deploy_response(answer, message, code, hint)
     if not answer then return nil, message, code, hint end
     answer.dry_run, answer.rules = nil, nil
     return answer
@@ -249,12 +262,15 @@ function verbs.deploy(req)
         return fail("policy deploy takes one bundle; `usher policy deploy PATH` reads it from files")
     end
     local expect = req.expect
-    if not expect then -- Expect the newest version, so that this request fails if another policy is deployed first.
+    -- The deployment succeeds only if `expect` is still the newest version. Without --expect, use the version that is
+    -- newest now, so that this request fails if another deployment happens in between.
+    if not expect then
         local files, version_or_message, code, hint = stored()
         if not files then return nil, version_or_message, code, hint end
         expect = version_or_message
     end
-    return done(usher.deploy_policy { req.words[1], expect = expect, author = req.author, request = req.request })
+    return deploy_response(
+        usher.deploy_policy { req.words[1], expect = expect, author = req.author, request = req.request })
 end
 
 --- Implements `policy rollback`, which deploys an earlier version again.
@@ -263,11 +279,12 @@ function verbs.rollback(req)
     if not ok then return nil, message, code end
     local version = version_of(req.words[1])
     if req.words[1] and not version then return fail("policy rollback takes a version number") end
-    return done(usher.rollback_policy { version, expect = req.expect, author = req.author, request = req.request })
+    return deploy_response(
+        usher.rollback_policy { version, expect = req.expect, author = req.author, request = req.request })
 end
 
--- Returns the permissions of each user in this node's profile. A replay needs them, because the log stores only user
--- names.
+--- Returns the permissions of each user in this node's configuration. They are needed to replay recorded requests,
+--- because the log stores only the name of each request's user.
 local function users()
     local out = {}
     for name, user in pairs(node.config().users or {}) do
@@ -315,6 +332,7 @@ local function replay(req, ctx)
     local last = req.last
     if not last and not since then last = LAST_DEFAULT end
     local report, message
+    -- For `policy profile`, the replay also counts the instructions of each source line.
     report, message, code, hint = node.rehearse { bundle = bundle, users = users(),
         last = last, since = since, profile = req.verb == "profile" and 1 or nil }
     if not report then return nil, message, code, hint end
@@ -324,7 +342,8 @@ end
 
 local PROFILE_LINES = 30
 
---- Returns line number `line` of the policy file `file`, without its indentation, or nil if there is no such file.
+--- Returns the text of line number `line` in the policy file `file`, without its indentation. Returns nil if the file
+--- or the line does not exist.
 local function source_line(files, file, line)
     local text = files[file] and lines_of(files[file])[line]
     return text and text:gsub("^%s+", "")
@@ -341,8 +360,9 @@ function verbs.profile(req, ctx)
     table.sort(report.lines, function(a, b) return a.instructions > b.instructions end)
     for i = 1, math.min(#report.lines, PROFILE_LINES) do
         local cost = report.lines[i]
+        local permille = cost.instructions * 1000 // total
         lines[i] = { line = cost.file and ("%s:%d"):format(cost.file, cost.line) or "(engine)",
-            percent = cost.instructions * 1000 // total / 10, instructions = cost.instructions,
+            percent = permille / 10, instructions = cost.instructions,
             source = source_line(files_or_message, cost.file, cost.line) }
     end
     return { requests = report.requests, policy_failed = report.policy_failed, instructions = total, profile = lines },

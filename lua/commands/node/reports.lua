@@ -1,5 +1,5 @@
---- The commands `takings` and `sales`. They choose the period, the groups and the columns, and `node.totals` adds up
---- the ledger.
+--- The report commands `takings` and `sales`. This file determines a report's period, the fields to group by, and the
+--- columns. `node.totals` computes the sums from the ledger.
 local node = ...
 
 local DAY_MS = 86400000
@@ -35,10 +35,10 @@ local function start_of_day(day, zone)
     error(("%s has no day %s"):format(zone, date(day * DAY_MS).date))
 end
 
---- Parses the value of --from or --to into a time range. A date alone covers that whole local day. For a date with a
---- time of day, the range starts and ends at that moment.
----@return integer first_ms The first moment that the text includes.
----@return integer end_ms The first moment after it.
+--- Parses the value of --from or --to, and returns a start and an end timestamp. For a date, "today" or "yesterday",
+--- they span that whole day in `zone`. For a date with a time of day, both timestamps are that moment.
+---@return integer first_ms The start, which is included.
+---@return integer end_ms The end, which is excluded.
 local function parse_bound(option, text, zone)
     local days_from_today, day = ({ today = 0, yesterday = -1 })[text], nil
     if days_from_today then
@@ -57,15 +57,15 @@ local function parse_bound(option, text, zone)
     return ms, ms
 end
 
---- Returns the timestamps that delimit a report's intervals, and the first local day of each interval, such as
---- "2026-05-01". `by` is the set of groups. If it contains `day` or `month`, each day or month is one interval.
---- Otherwise the whole period is one interval.
+--- Splits a report's period into intervals that are summed separately. `by` is the set of field names to group by. If
+--- it contains `day` or `month`, each day or month is one interval. Otherwise the whole period is one interval. Returns
+--- the timestamps that delimit the intervals, and the first local day of each interval, such as "2026-05-01".
 local function intervals_of(req, zone, by)
     local from = parse_bound("from", req.from or "today", zone)
     local _, to = parse_bound("to", req.to or "today", zone)
     if to <= from then reject("the period must end after it starts", "give both --from and --to") end
     local first_day, last_day = day_at(from, zone), day_at(to - 1, zone)
-    if not by.day and not by.month then last_day = first_day end
+    if not by.day and not by.month then last_day = first_day end -- Skip the loop below, to get a single interval.
     if last_day - first_day >= DAYS_MAX then
         reject(("a report by day or month can cover at most %d days"):format(DAYS_MAX),
             "leave out `day` and `month` in --by")
@@ -73,7 +73,7 @@ local function intervals_of(req, zone, by)
     local bounds, days = { from }, { date(first_day * DAY_MS).date }
     for day = first_day + 1, last_day do
         local text = date(day * DAY_MS).date
-        -- Each day starts an interval. In a report by month, only the first of the month does.
+        -- A report by day starts a new interval every day. A report by month starts one on the first of each month.
         if by.day or text:find "%-01$" then bounds[#bounds + 1], days[#days + 1] = start_of_day(day, zone), text end
     end
     bounds[#bounds + 1] = to
@@ -143,17 +143,20 @@ local function merge_sort(list, first, last)
     return merged
 end
 
---- Converts the result of node.totals to rows that are sorted by their groups. It leaves out groups whose sums are all
---- zero, such as a ticket that was sold and cancelled in the same period.
+--- Converts the result of node.totals to report rows, sorted by the fields named in `groups`. `days` has the first day
+--- of each of the report's time intervals. Rows whose sums are all zero are omitted, as when a ticket was sold and
+--- cancelled in the same period.
 local function sorted_rows(kind, totals, groups, zone, days)
     local by_key, keys, rows = {}, {}, json.list()
     for _, total in ipairs(totals) do
         local row, key = kind.sums(total), {}
         total.day, total.month = days[total.interval], days[total.interval]:sub(1, 7)
+        -- The third amount is computed from the first two, so it needs no test.
         if row[kind.count] ~= 0 or row[kind.amounts[1]] ~= 0 or row[kind.amounts[2]] ~= 0 then
             for i, name in ipairs(groups) do row[name], key[i] = total[name], total[name] or "" end
             row.zone = zone
-            -- The separator sorts before all printable characters, so the rows are sorted group by group.
+            -- Join the fields into one sort key. "\1" sorts before every printable character, so the rows are ordered
+            -- by the first field, then by the second, and so on.
             keys[#keys + 1] = table.concat(key, "\1")
             by_key[keys[#keys]] = row
         end
@@ -167,10 +170,11 @@ end
 local function add_titles(rows)
     local cache = {}
     for _, row in ipairs(rows) do
-        -- The row's field and the command that looks up its ID have the same name.
+        -- Look up `row.event` with the command `event`, or else `row.production` with the command `production`.
         local command = row.event and "event" or row.production and "production"
         if command then
             local key = command .. " " .. row[command]
+            -- `local` reads this node's state without asking the leader. A failed lookup is cached as {}.
             cache[key] = cache[key] or usher.call("usher:" .. command, { row[command], ["local"] = true }) or {}
             local found = cache[key]
             local attributes = found.attributes or {}
@@ -192,22 +196,25 @@ end
 local function next_command(name, req, position)
     local words = { name, req.titles and "--titles" or nil }
     for _, option in ipairs { "from", "to", "zone", "by", "production", "event", "user", "method", "limit" } do
+        -- json.encode puts quotes around strings, which may contain spaces.
         if req[option] then words[#words + 1] = ("--%s %s"):format(option, json.encode(req[option])) end
     end
     return table.concat(words, " ") .. " --after " .. position
 end
 
---- Returns a report's column names: the groups, then the count and amounts of this kind of report, then the time zone.
-local function columns_of(kind, groups, titles)
+--- Returns a report's column names. They are the fields that the report is grouped by, optionally the title and start
+--- time, the count and the amounts for this kind of report, and the time zone.
+local function columns_of(kind, groups, with_titles)
     local columns = table.move(groups, 1, #groups, 1, {})
-    if titles then table.move({ "title", "starts_at" }, 1, 2, #columns + 1, columns) end
+    if with_titles then table.move({ "title", "starts_at" }, 1, 2, #columns + 1, columns) end
     columns[#columns + 1] = kind.count
     table.move(kind.amounts, 1, #kind.amounts, #columns + 1, columns)
     columns[#columns + 1] = "zone"
     return columns
 end
 
---- Formats a report for a spreadsheet. It replaces the amounts in `rows` with decimal ones.
+--- Returns a report as CSV text. It modifies `rows`: amounts in minor units, such as cents, become decimal amounts, and
+--- start times become local dates and times.
 local function as_csv(kind, rows, columns)
     local csv, money = require "usher.csv", require "usher.money"
     for _, row in ipairs(rows) do
@@ -223,15 +230,16 @@ end
 local function report(kind)
     return function(_, req)
         local zone = zone_of(req)
-        local groups, by = parse_groups(kind, req.by)
+        local groups, by = parse_groups(kind, req.by) -- The fields to group by, as a list and as a set.
         local bounds, days = intervals_of(req, zone, by)
-        local limit, after = req.limit or 1, req.after or 0
+        local limit, after = req.limit or 1, req.after or 0 -- These defaults are only for the range check.
         if limit < 1 or after < 0 or math.max(limit, after) > ROWS_MAX then
             reject(("--limit must be from 1 to %d, and --after from 0 to %d"):format(ROWS_MAX, ROWS_MAX))
         elseif req.csv and (req.limit or req.after) then
             reject "--csv returns the whole report, so it cannot be combined with --limit or --after"
         end
-        -- The only purpose of this empty lookup is to wait until the node has applied the caller's earlier writes.
+        -- Look up an empty list of orders. The call returns only after this node has applied the caller's earlier
+        -- writes, so the report includes those writes.
         local ready, message, code, hint = usher.call("usher:lookup-orders", {})
         if not ready then return nil, message, code, hint end
         if node.status().feature_level < 3 then

@@ -53,9 +53,11 @@ local function search(ctx, req)
     if limit < 1 or limit > LIMIT_MAX then
         return nil, ("--limit must be between 1 and %d"):format(LIMIT_MAX), "BADARG"
     end
-    -- The only purpose of this empty lookup is to wait until the node has applied the caller's earlier writes.
+    -- Look up an empty list of orders. The call returns only after this node has applied the caller's earlier writes,
+    -- so the search includes those writes.
     local orders, message, code, hint = usher.call("usher:lookup-orders", {})
     if not orders then return nil, message, code, hint end
+    -- If the text is not a ticket code, `ids` is empty, and the text is searched for instead.
     local ids, more = { order_of_ticket(text) }, false
     if #ids == 0 then
         local more_or_message

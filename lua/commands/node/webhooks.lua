@@ -1,13 +1,13 @@
---- The command `webhooks`, which shows the delivery status of the profile's webhooks, and retries or tests one.
+--- The command `webhooks`, which shows the delivery status of the configured webhooks, and retries or tests one.
 local node = ...
 
---- Returns a webhook's row in the status list. The node that sends the messages has the current status (`here`). Other
---- nodes use the status that was last stored in the replicated state (`noted`).
+--- Returns a webhook's row in the status list. `webhook.here` is the live status, which exists only on the node that
+--- sends the messages. Other nodes use `webhook.noted`, the status that was last saved in the replicated state.
 local function row_of(webhook)
-    local known = webhook.here or webhook.noted
-    if not known then return { webhook = webhook.webhook, url = webhook.url, state = "new", waiting = 0 } end
-    return { webhook = webhook.webhook, url = webhook.url, state = known.state, waiting = known.waiting,
-        since = known.since, last = known.last, last_at = known.last_at, next = known.next }
+    local status = webhook.here or webhook.noted
+    if not status then return { webhook = webhook.webhook, url = webhook.url, state = "new", waiting = 0 } end
+    return { webhook = webhook.webhook, url = webhook.url, state = status.state, waiting = status.waiting,
+        since = status.since, last = status.last, last_at = status.last_at, next = status.next }
 end
 
 --- Returns the webhook with this name from `list`, or nil, message, code and hint.
@@ -22,8 +22,8 @@ local function find(list, name)
         #names > 0 and "the profile has " .. table.concat(names, ", ") or "the profile has no `webhooks`"
 end
 
---- Requests a retry of a webhook's waiting messages by writing a key to the key-value store. This works from any node,
---- because the sending node checks that key every second.
+--- Requests a retry of a webhook's undelivered messages, by writing a key to the replicated key-value store. This works
+--- from any node, because the node that delivers the messages checks that key every second.
 local function retry(webhook)
     local done, message, code, hint = usher.set("webhooks/" .. webhook.webhook .. "/retry", now())
     if not done then return nil, message, code, hint end
