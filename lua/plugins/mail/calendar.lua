@@ -3,7 +3,8 @@ local time = require "usher.time"
 
 local LINE_BYTES_MAX = 75
 
---- Escapes a TEXT value. Control characters other than line breaks are not allowed in it.
+--- Escapes text for an iCalendar TEXT value. Backslashes, semicolons and commas get a backslash, and each line break
+--- becomes `\n`. Other control characters become spaces, because iCalendar does not allow them.
 local function escape(text)
     return (text:gsub("[\\;,]", "\\%0"):gsub("\r\n?", "\n"):gsub("\n", "\\n"):gsub("%c", " "))
 end

@@ -40,7 +40,7 @@ local function word_at(list, position) return list:match(("[^ ]+ "):rep(position
 ---@return Label
 function M.amount(amount, currency)
     local sign, whole, fraction = money.decimal(amount, currency):match "^(%-?)(%d+)%.?(%d*)$"
-    -- Insert a space after every three digits, counting from the right. Each language replaces it with its separator.
+    -- Separate the thousands with spaces. The spaces are then replaced with each language's thousands separator.
     local grouped = whole:reverse():gsub("%d%d%d", "%0 "):reverse():gsub("^ ", "")
     return in_each_language(function(language)
         local number = grouped:gsub(" ", language.group) .. (fraction ~= "" and language.point .. fraction or "")
@@ -51,7 +51,8 @@ function M.amount(amount, currency)
     end)
 end
 
---- Formats a time in the event's local time zone, such as "19 January 2026, 19:30".
+--- Formats a time in the event's local time zone, such as "19 January 2026, 19:30". If the event's offset from UTC is
+--- unknown, the text ends with " UTC".
 ---@param ms integer
 ---@param event Event
 ---@param with_weekday? boolean
@@ -66,8 +67,9 @@ function M.time(ms, event, with_weekday)
     end)
 end
 
---- Groups consecutive seats of the same row or table. A group of seats has the fields of tickets.describe and a list
---- `numbers`. Standing places form a group that has only a `text`.
+--- Returns a list of groups for `places`, which lists seats and standing tickets. Seats that follow each other in the
+--- list form one group if they are in the same row or at the same table. Such a group has the fields that
+--- tickets.describe returns, plus the seats' `numbers`. Each item of standing tickets becomes a group with only `text`.
 local function group_places(places)
     local groups = {}
     for _, place in ipairs(places) do
@@ -90,11 +92,12 @@ end
 local function format_seats(group, language)
     local section = group.section and group.section .. ", " or ""
     local row = group.table or (language.row .. " " .. group.row)
-    local noun = group.numbers[2] and language.seats or language.seat
+    local has_several_seats = group.numbers[2] ~= nil
+    local noun = has_several_seats and language.seats or language.seat
     return ("%s%s, %s %s"):format(section, row, noun, table.concat(group.numbers, ", "))
 end
 
---- Formats places, such as "Stalls, Row A, seats 1, 2; 2 × FLOOR".
+--- Formats a list of seats and standing tickets, such as "Stalls, Row A, seats 1, 2; 2 × FLOOR".
 ---@param places SeatLike[] Each has a `seat`, or an `area` and a `count`.
 ---@return Label
 function M.places(places)
