@@ -1,5 +1,5 @@
---- Every amount in Usher is a whole number of the currency's minor unit, as ISO 4217 defines it. The module
---- `usher.money` converts amounts to and from text, and divides them without losing a cent.
+--- The module `usher.money` converts amounts to and from text, and divides them without losing a cent. Every amount in
+--- Usher is an integer in the currency's minor unit (such as cents), as ISO 4217 defines it.
 ---
 ---     local money = require "usher.money"
 ---     local text = money.decimal(450000, "HUF") -- "4500.00"
@@ -16,7 +16,7 @@ function M.exponent(currency)
     return exponents[currency] or 2
 end
 
---- Formats an amount in major units, with a decimal point and no grouping: "35.00" for 3500 EUR.
+--- Formats an amount as a decimal number without thousands separators. For example, 3500 euro cents become "35.00".
 ---@param amount integer The amount in minor units.
 ---@param currency? string An ISO 4217 code, in capital letters.
 ---@return string text The formatted amount, without a currency symbol.
@@ -34,7 +34,8 @@ end
 ---@param currency? string An ISO 4217 code, in capital letters.
 ---@return string text The formatted amount.
 function M.format(amount, currency)
-    return M.decimal(amount, currency) .. ((currency or "") ~= "" and " " .. currency or "")
+    local has_currency = (currency or "") ~= ""
+    return M.decimal(amount, currency) .. (has_currency and " " .. currency or "")
 end
 
 --- Parses an amount in major units, such as "35", "35.5" or "35,50". It rejects thousands separators, because "1,200"
@@ -46,10 +47,13 @@ end
 ---@return string? code `BADARG`.
 function M.parse(text, currency)
     local places = M.exponent(currency)
+    -- Trim the text. Text of more than 64 bytes, or with a space inside, becomes "" and is rejected below.
     local number = #text <= 64 and text:match "^%s*(%S+)%s*$" or ""
     local sign, whole, fraction = number:match "^(%-?)(%d+)[.,](%d+)$"
-    if not sign then sign, whole, fraction = number:match "^(%-?)(%d+)(%d*)$" end -- No separator: `fraction` is "".
-    -- Allow at most 15 digits. A comma before exactly three digits may be a thousands separator.
+    -- Otherwise try a whole number. The last capture of this pattern is always empty, so `fraction` becomes "".
+    if not sign then sign, whole, fraction = number:match "^(%-?)(%d+)(%d*)$" end
+    -- Reject text that is not a number, has too many decimal places, or needs more than 15 digits in minor units. Also
+    -- reject a comma followed by exactly three digits, because that comma could be a thousands separator.
     if not sign or #fraction > places or #whole + places > 15 or number:find ",%d%d%d$" then
         return nil, ("`%s` is not an amount; write it like %s, without a symbol or thousands separators")
             :format(text:sub(1, 64), M.decimal(123456, currency)), "BADARG"
@@ -63,25 +67,26 @@ end
 ---@param weights integer[] The weights, which must not be negative or all 0.
 ---@return integer[] parts One part for each weight.
 function M.divide(amount, weights)
-    local total, size = 0, math.abs(amount)
+    local total, magnitude = 0, math.abs(amount)
     for _, weight in ipairs(weights) do
         if math.type(weight) ~= "integer" or weight < 0 then
             error("money.divide: each weight must be an integer that is not negative", 2)
         end
         total = total + weight
     end
-    if math.type(amount) ~= "integer" or total <= 0 or size > math.maxinteger // total then
+    if math.type(amount) ~= "integer" or total <= 0 or magnitude > math.maxinteger // total then
         error("money.divide needs an integer amount and a positive total weight whose product fits in 64 bits", 2)
     end
     -- Round each part down. `left` is then the number of minor units that remain to be handed out.
-    local parts, by_remainder, left = {}, {}, size
+    local parts, by_remainder, left = {}, {}, magnitude
     for i, weight in ipairs(weights) do
-        parts[i], by_remainder[i] = size * weight // total, i
+        parts[i], by_remainder[i] = magnitude * weight // total, i
         left = left - parts[i]
     end
+    -- Sort the indexes of the parts by remainder, largest first. On a tie, the earlier part comes first.
     table.sort(by_remainder, function(a, b)
-        local first, second = size * weights[a] % total, size * weights[b] % total
-        return first > second or first == second and a < b
+        local remainder_a, remainder_b = magnitude * weights[a] % total, magnitude * weights[b] % total
+        return remainder_a > remainder_b or remainder_a == remainder_b and a < b
     end)
     for rank, i in ipairs(by_remainder) do
         if rank <= left then parts[i] = parts[i] + 1 end

@@ -16,7 +16,8 @@ function M.front() return { by = "front" } end
 ---@return Score score The ranking.
 function M.back() return { by = "back" } end
 
---- Prefers the block that is closest to a focal point, measured as the sum of its seats' squared distances.
+--- Prefers the block of adjacent seats that is closest to a focal point. The block with the smallest sum of squared
+--- distances from its seats to the point wins.
 ---@param point { x?: number, y: number } The point in the chart's coordinates. If the chart has none, `x` is the
 --- position in the row and `y` is the row number, both starting at 1. Without `x`, the middle of each row is used.
 ---@return Score score The ranking.
@@ -40,10 +41,11 @@ function M.tight() return { by = "tight" } end
 ---@param after Event|nil The leg after the journey, or nil at the end of the route.
 ---@return Score score The ranking.
 function M.stretch(before, after)
+    -- Returns 1 if the seat is taken on the leg `event`, and 0 otherwise.
     local function taken(event, seat)
-        if not event then return 1 end -- At either end of the route, the missing leg counts as occupied.
-        local there = event:seat(seat.label)
-        return there and there.status ~= "free" and 1 or 0
+        if not event then return 1 end -- Beyond either end of the route, every seat counts as taken.
+        local seat_on_leg = event:seat(seat.label)
+        return seat_on_leg and seat_on_leg.status ~= "free" and 1 or 0
     end
     return function(seats)
         local sum = 0

@@ -1,4 +1,5 @@
---- Compares the ledger with a provider's records. A payment belongs to the period in which its attempt started.
+--- Compares the ledger with a payment provider's records for a given period. A payment counts as part of that period if
+--- its payment attempt started during the period.
 local refunds = require "usher.payments.refunds"
 local sync = require "usher.payments.sync"
 
@@ -16,7 +17,9 @@ local function ledger_totals(ctx, from)
             if id and id == reference then
                 totals[id] = totals[id] or { received = 0, returned = 0, currency = entry.currency, at = entry.at }
                 totals[id].received = totals[id].received + entry.amount
-            elseif totals[id] then -- More words follow the ID only if the payment reverses a chargeback or a refund.
+            elseif totals[id] then
+                -- The reference has more words after the payment ID. Such an entry reverses a chargeback or a refund,
+                -- so it reduces the amount that was paid back.
                 totals[id].returned = totals[id].returned - entry.amount
             end
         elseif entry.method == ctx.name and entry.kind == "refund" then
@@ -55,11 +58,12 @@ local function find_attempt(ctx, arguments)
     return attempt
 end
 
---- Returns the differences between the provider and the ledger, for the payment attempts that started between the times
---- `from` and `to`.
+--- Compares the provider with the ledger, for the payment attempts that started between the times `from` and `to`.
+--- Returns a list of the differences, and the number of the provider's payments that were compared.
 local function differences(provider, ctx, from, to)
     local rows, totals, compared = json.list(), ledger_totals(ctx, from), 0
-    -- Adds a difference to the result, unless its payment attempt started outside the period.
+    -- Adds the difference `row` to the result, unless its payment attempt did not start between `from` and `to`.
+    -- `attempt` is nil if Usher has no attempt for the payment.
     local function add(attempt, row)
         if attempt and (attempt.started_at < from or attempt.started_at >= to) then return end
         row.provider, row.payment, row.order = ctx.name, attempt and attempt.payment, attempt and attempt.parts[1].order
@@ -73,9 +77,10 @@ local function differences(provider, ctx, from, to)
         add(find_attempt(ctx, { payment.attempt }), { reference = payment.reference, difference = kind,
             at_provider = theirs, in_ledger = ours, currency = payment.currency })
     end)
-    -- The payments that remain in `totals` are in the ledger, but the provider did not list them.
+    -- Each payment that the provider listed has been removed from `totals`. The rest are only in the ledger.
     for reference, recorded in pairs(totals) do
         local attempt = find_attempt(ctx, { reference, provider = ctx.name })
+        -- Without an attempt, the time of the ledger entry decides whether the payment is in the period.
         if attempt or recorded.at < to then
             add(attempt, { reference = reference, difference = "not at the provider", at_provider = 0,
                 in_ledger = recorded.received, currency = recorded.currency })
@@ -96,7 +101,8 @@ function M.command(provider)
         options = { { "record", "bool", help = "first record what the ledger lacks" } },
         run = function(ctx, req)
             -- With --record, first try to resolve each difference by fetching that payment's state from the provider.
-            for _, row in ipairs(req.record and differences(provider, ctx, req.from, req.to) or {}) do
+            local to_resolve = req.record and differences(provider, ctx, req.from, req.to) or {}
+            for _, row in ipairs(to_resolve) do
                 local attempt = row.payment and sync.attempt(provider, ctx, assert(ctx.usher.payment { row.payment }))
                 if attempt and attempt.received then refunds.record_external(provider, ctx, attempt) end
             end

@@ -4,23 +4,28 @@ local deny = require("engine.policy").deny
 
 local M = {}
 
-local REFUND_ATTEMPTS = 1000 -- A refund is retried for about a week before its job is dead.
---- The number of attempts of a refund job that use the same idempotency key. The key must change eventually, because
---- some providers keep replaying a failed response for it. Changing it is safe by then: minutes have passed since the
---- last request, so the provider's list of refunds shows whether that request took effect.
+local REFUND_ATTEMPTS = 1000 -- A failing refund job is retried for about a week, and then gives up.
+--- A refund job switches to a new idempotency key after this many attempts, because some providers keep returning the
+--- same error for a key whose request has failed. The new key cannot cause a double refund: the job first checks the
+--- provider's list of refunds, and by then the previous request is minutes old, so the list shows its result.
 local ATTEMPTS_PER_KEY = 20
 
 --- Returns the provider's ID of a payment, which is the first word of the payment's reference in the ledger. The
---- reference has further words only if the entry records a reversed chargeback or a bounced refund.
+--- reference has further words only if the money came back because a chargeback was reversed or a refund failed.
 ---@param ledger_reference? string
 ---@return string?
 function M.provider_reference(ledger_reference) return ledger_reference and ledger_reference:match "^[^ ]+" end
 
 -- ---- Recording money that went back ----
 
---- Finds the orders that hold money from one payment: those in `orders`, and any that were split off from them. Returns
---- a list of records. Each has the `order`, the payment's ledger `entry`, the amount `left` to refund, and the amounts
---- already `returned`, by the provider's refund ID.
+--- Finds the orders that hold money from one payment: those in `orders`, and any that were split off from them.
+--- `method` is the provider's name, and `payment_reference` is the provider's ID of the payment.
+---
+--- Returns one record for each ledger entry that brought this money into an order. A record has these fields:
+--- - `order`: the order's ID.
+--- - `entry` and `reference`: the number of that ledger entry, and the payment's reference in the ledger.
+--- - `left`: the amount that can still be refunded.
+--- - `returned`: a map from the provider's ID of each recorded refund to the refund's amount.
 local function holders_of(tx, method, payment_reference, orders)
     local holders, seen = {}, {}
     for _, order in ipairs(orders) do -- The loop appends split-off orders to `orders`, and visits them too.
@@ -35,6 +40,7 @@ local function holders_of(tx, method, payment_reference, orders)
                     holders[#holders + 1] = by_entry[number]
                 end
                 local holder = by_entry[number]
+                -- Only these four kinds of entry move money into or out of the order.
                 local sign = ({ payment = 1, transfer_in = 1, refund = -1, transfer_out = -1 })[entry.kind] or 0
                 holder.left = holder.left + sign * entry.amount
                 if entry.kind == "refund" and entry.reference then holder.returned[entry.reference] = entry.amount end
@@ -46,25 +52,28 @@ local function holders_of(tx, method, payment_reference, orders)
     return holders
 end
 
---- Records a refund or chargeback in the ledger, except for any part that is already recorded. The amount is spread
---- over `holders`, the orders that hold money from the payment. Returns the amount that could not be recorded.
+--- Records the refund or chargeback `req` in the ledger, except for any part that is already recorded. `holders` lists
+--- the orders that hold money from the original payment. The amount is taken from one order after another. Returns the
+--- amount that remains unrecorded because the orders hold too little.
 local function record_return(tx, holders, req)
-    local missing = req.amount
-    for _, holder in ipairs(holders) do missing = missing - (holder.returned[req.reference] or 0) end
+    local unrecorded = req.amount
+    for _, holder in ipairs(holders) do unrecorded = unrecorded - (holder.returned[req.reference] or 0) end
     for _, holder in ipairs(holders) do
-        -- An order records each reference only once, and no more than it has left of the payment.
-        local amount = holder.returned[req.reference] and 0 or math.min(missing, holder.left)
+        -- Skip an order whose ledger already has this refund. Otherwise take at most the amount that the order holds.
+        local amount = holder.returned[req.reference] and 0 or math.min(unrecorded, holder.left)
         if amount > 0 then
             local _, entry = tx:refund(holder.order, { amount = amount, payment = holder.entry,
                 reference = req.reference })
-            missing = missing - (entry.already and 0 or amount)
+            -- `already` means that tx:refund found an earlier entry with this reference, and recorded nothing.
+            unrecorded = unrecorded - (entry.already and 0 or amount)
         end
     end
-    return missing
+    return unrecorded
 end
 
---- Records a reversed chargeback or a bounced refund as a new payment. Each order in `holders` gets back the amount
---- that was recorded for it as refunded. Returns 0, because no amount is left unrecorded.
+--- Records that money has come back to the venue, because a chargeback was reversed or a refund failed. Each order in
+--- `holders` whose ledger has that chargeback or refund gets a new payment of the same amount. Like record_return, this
+--- function returns the amount that could not be recorded, which is always 0 here.
 local function record_reversal(tx, holders, method, req)
     for _, holder in ipairs(holders) do
         if holder.returned[req.reference] then
@@ -93,8 +102,9 @@ function M.command(provider)
                 deny { code = "BADARG", message = "--payment, --reference and --amount are required" }
             end
             local holders = holders_of(tx, provider.name, req.payment, { table.unpack(req.orders) })
-            return { unrecorded = req.reversed and record_reversal(tx, holders, provider.name, req)
-                or record_return(tx, holders, req) }
+            local unrecorded = req.reversed and record_reversal(tx, holders, provider.name, req)
+                or record_return(tx, holders, req)
+            return { unrecorded = unrecorded }
         end,
     }
 end
@@ -111,14 +121,15 @@ function M.returns_of(provider, ctx, reference)
     return returns
 end
 
---- Records a refund or chargeback in the ledger. If its status is "failed", its reversal is recorded instead.
---- `payment` is the provider's ID of the original payment, and `orders` lists the orders that it paid for.
+--- Records a refund or chargeback in the ledger, by running the plugin's command NAME-return. If refund.status is
+--- "failed", the command instead records that the money has come back to the venue. `payment` is the provider's ID of
+--- the original payment, and `orders` lists the orders that this payment was for.
 ---@param refund ProviderReturn
 local function record(ctx, orders, payment, refund)
     local arguments = { payment = payment, reference = refund.reference, amount = refund.amount,
         reversed = refund.status == "failed", table.unpack(orders) }
     local unrecorded = assert(ctx.usher.call(ctx.name .. "-return", arguments)).unrecorded
-    -- `unrecorded` is the part of the amount that exceeds what the orders have left of this payment.
+    -- If the refund is larger than the unrefunded part of the payment, the excess cannot be recorded.
     if unrecorded > 0 then
         ctx.log.warn(("%s returns %d more than %s paid"):format(refund.reference, unrecorded, payment))
     end
@@ -134,26 +145,29 @@ end
 ---@param attempt table A response of `payment`.
 ---@param returns? ProviderReturn[] The payment's refunds and chargebacks, if the caller has fetched them.
 function M.record_external(provider, ctx, attempt, returns)
-    local payment, orders, returned = attempt.received.reference, {}, 0
+    local payment_reference, orders, unmatched_refunded = attempt.received.reference, {}, 0
     for i, part in ipairs(attempt.parts) do orders[i] = part.order end
-    for _, refund in ipairs(returns or M.returns_of(provider, ctx, payment)) do
+    for _, refund in ipairs(returns or M.returns_of(provider, ctx, payment_reference)) do
         if attempt.status == "unmatched" then
-            returned = returned + (refund.status == "made" and refund.amount or 0)
-        -- A successful refund with a `key` is skipped, because Usher's refund job started it and records it.
+            unmatched_refunded = unmatched_refunded + (refund.status == "made" and refund.amount or 0)
+        -- Skip a successful refund that has a `key`. Usher's own refund job started that refund and will record it.
         elseif refund.status == "failed" or refund.status == "made" and not refund.key then
-            record(ctx, orders, payment, refund)
+            record(ctx, orders, payment_reference, refund)
         end
     end
-    if returned >= attempt.received.amount then assert(ctx.usher.set_payment { attempt.payment, resolved = true }) end
+    if unmatched_refunded >= attempt.received.amount then
+        assert(ctx.usher.set_payment { attempt.payment, resolved = true })
+    end
 end
 
 -- ---- Refunds that Usher owes ----
 
 --- If the order was cancelled because its event is being removed, returns the time until which the event can be
---- restored. Otherwise returns nil. The refund waits until that time, because it cannot be taken back.
+--- restored. Otherwise returns nil. The order's refund is delayed until that time, because a refund cannot be undone.
 local function removed_until(order)
     for _, place in ipairs(order.status == "cancelled" and order.seats or {}) do
-        -- Reading a place raises an error once its event is gone. A refund that becomes due after that does not wait.
+        -- Reading place.event raises an error if the event has been deleted for good. There is then no reason to delay
+        -- the refund.
         local exists, time = pcall(function() return place.event.attributes.removed_until end)
         if exists and math.type(time) == "integer" then return time end
     end
@@ -173,51 +187,59 @@ function M.hook(provider)
     end
 end
 
---- Returns how much is left of each refund that became due from one payment, by the number of the refund's ledger
---- entry. `entries` are the order's ledger entries, and `payment` is the number of that payment's entry.
+--- Computes the unpaid amount of each refund that became due from one payment. Returns a map from the number of the
+--- refund's ledger entry to that amount. `entries` is the order's ledger, and `payment` is the payment's entry number.
 ---
---- A withdrawal reduces the newest refunds first. After each entry, every refund is also capped at what the payment
---- still owes. A refund that was withdrawn or paid in another way thus stays at 0, even if a new refund becomes due.
+--- A "refund_withdrawn" entry means that an amount is no longer owed. It reduces the newest refunds first. After each
+--- entry, every refund is also capped at the total that is still owed from the payment. A refund that was withdrawn or
+--- paid in another way therefore stays at 0, even if a new refund becomes due.
 local function refunds_left(entries, payment)
-    -- `due` lists the entry numbers of the refunds, oldest first. `owed` is what this payment currently owes.
-    local left, due, owed, owed_before = {}, {}, 0, 0
+    local left = {}
+    local due = {} -- The ledger entry numbers of the refunds that became due, oldest first.
+    local owed = 0 -- The total that must still be refunded from this payment.
+    local previous_order_total = 0 -- The `refund_owed` field of the previous ledger entry.
     for _, entry in ipairs(entries) do
         if entry.payment == payment then
-            -- `refund_owed` is the order's total after an entry, so its change is what this entry added or removed.
-            owed = owed + entry.refund_owed - owed_before
+            -- entry.refund_owed is the total that is owed for the whole order after this entry. The difference from the
+            -- previous total is therefore the amount that this entry added or removed.
+            owed = owed + entry.refund_owed - previous_order_total
             if entry.kind == "refund_owed" then due[#due + 1], left[entry.entry] = entry.entry, entry.amount end
             local withdrawn = entry.kind == "refund_withdrawn" and entry.amount or 0
             for i = #due, 1, -1 do
-                local share = math.min(withdrawn, left[due[i]])
-                withdrawn, left[due[i]] = withdrawn - share, math.min(left[due[i]] - share, owed)
+                local reduction = math.min(withdrawn, left[due[i]])
+                withdrawn, left[due[i]] = withdrawn - reduction, math.min(left[due[i]] - reduction, owed)
             end
         end
-        owed_before = entry.refund_owed
+        previous_order_total = entry.refund_owed
     end
     return left
 end
 
---- Returns the amount that a refund job must still pay back. `owed` is the job's data. `returns` lists the payment's
---- refunds and chargebacks at the provider. They are recorded in the ledger first, because they may reduce the amount.
-local function still_owed(provider, ctx, owed, returns)
+--- Returns the amount that a refund job must still pay back. `returns` lists the payment's refunds and chargebacks at
+--- the provider. The function first records them in the ledger, because they may reduce the amount.
+local function still_owed(provider, ctx, job_data, returns)
     if #returns > 0 then
-        local attempt, message, code = ctx.usher.payment { owed.reference, provider = ctx.name }
+        local attempt, message, code = ctx.usher.payment { job_data.reference, provider = ctx.name }
         assert(attempt or code == "NOTFOUND", message) -- NOTFOUND is normal for a payment that staff recorded manually.
         if attempt and attempt.received then M.record_external(provider, ctx, attempt, returns) end
     end
-    local entry = tonumber(owed.key:match "%d+$") -- The key ends with the number of the refund's ledger entry.
-    return refunds_left(assert(ctx.usher.ledger { owed.order }), owed.payment)[entry] or 0
+    local entry = tonumber(job_data.key:match "%d+$") -- The key ends with the number of the refund's ledger entry.
+    return refunds_left(assert(ctx.usher.ledger { job_data.order }), job_data.payment)[entry] or 0
 end
 
---- Returns the provider's refund for a refund job, and starts that refund if it does not exist yet. Returns nil if
---- nothing is owed any more. If a refund that staff started at the provider is pending, or an earlier refund that Usher
---- started has failed, it returns that refund instead of starting a new one.
+--- Finds or starts the refund at the provider for a refund job. The first case that applies decides the result:
+--- - If the provider already has this job's refund, returns that refund.
+--- - If nothing is owed any more, returns nil.
+--- - If another refund of the same payment is an obstacle, returns that refund. An obstacle is a pending refund that
+---   staff started at the provider, or a failed refund that Usher started.
+--- - Otherwise, starts a new refund and returns it.
 local function find_or_start_refund(provider, ctx, job)
     local owed, obstacle = job.data, nil
     local returns = provider.refunds(ctx, owed.reference)
     for _, refund in ipairs(returns) do
         if refund.key == owed.key then return refund end
-        -- Only refunds that Usher started have a `key`.
+        -- A refund with a `key` was started by Usher, and blocks a new refund if it has failed. A refund without a
+        -- `key` was started by staff, and blocks a new refund while it is pending.
         if refund.status == (refund.key and "failed" or "pending") then obstacle = refund end
     end
     for _, chargeback in ipairs(provider.chargebacks and provider.chargebacks(ctx, owed.reference) or {}) do

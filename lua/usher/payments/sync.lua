@@ -1,14 +1,14 @@
 --- Updates a payment attempt from its provider. The webhook, the buyer's return from the checkout and the polling job
---- all fetch the status in the same way. It therefore does not matter which of them runs first, and the status is never
---- taken from an incoming request.
+--- all fetch the status from the provider in the same way, so it does not matter which of them runs first. The status
+--- is never taken from an incoming request.
 local refunds = require "usher.payments.refunds"
 
 local M = {}
 
--- A payment attempt is extended only if the provider's checkout ends more than this many ms after the attempt. A
--- smaller difference is treated as clock skew.
+-- A payment attempt is extended only if the provider's checkout expires more than this many ms later than the attempt
+-- expires. A smaller difference is treated as clock skew.
 local EXTENSION_MS_MIN = 60000
--- The longest duration of an attempt, which is below the 30 days that `set-payment` allows.
+-- The longest time that a payment attempt may stay open. It is below the limit of 30 days that `set-payment` enforces.
 local ATTEMPT_MS_MAX = 29 * 86400000
 
 --- Extends an open payment attempt to `expires_at`, the time at which the provider's checkout ends. An attempt never
@@ -23,7 +23,7 @@ function M.follow_expiry(ctx, attempt, expires_at)
 end
 
 --- Settles a payment attempt with the payment that the provider reports, and returns the updated attempt. It logs a
---- warning if the resulting status is not "paid".
+--- warning if the resulting status is not "paid", unless the attempt had already been settled.
 local function settle(ctx, attempt, payment)
     -- If the payment already has refunds, add a job that records them. The webhooks about those refunds may have been
     -- ignored, because Usher did not know the payment's ID yet.
@@ -36,17 +36,19 @@ local function settle(ctx, attempt, payment)
     return settled
 end
 
---- Fetches an attempt from the provider and records what has happened. Raises an error if either step fails.
+--- Fetches the status of a payment attempt from the provider, and settles, extends or expires the attempt accordingly.
+--- Raises an error if the fetch or the update fails. An attempt whose money was already received is returned unchanged.
 ---@param provider PaymentProvider
 ---@param attempt table A response of `payment`.
 ---@return table attempt The attempt afterward.
 ---@return boolean is_final False while money can still arrive.
 function M.attempt(provider, ctx, attempt)
     if attempt.received then return attempt, true end
-    -- An attempt has no `reference` if no checkout was stored for it. It cannot be paid, because the buyer never
-    -- received a URL, so the provider is not asked.
-    local unstarted = { status = attempt.expires_at > ctx.now() and attempt.status == "open" and "open" or "expired" }
-    local state = attempt.reference and provider.fetch(ctx, attempt) or unstarted
+    -- An attempt without a `reference` has no stored checkout, so the buyer never received a URL at which to pay. For
+    -- such an attempt, use Usher's own status instead of asking the provider.
+    local is_open = attempt.expires_at > ctx.now() and attempt.status == "open"
+    local local_state = { status = is_open and "open" or "expired" }
+    local state = attempt.reference and provider.fetch(ctx, attempt) or local_state
     if state.status == "paid" then return settle(ctx, attempt, state), true end
     if state.status == "open" then
         M.follow_expiry(ctx, attempt, state.expires_at)
@@ -56,8 +58,8 @@ function M.attempt(provider, ctx, attempt)
     return assert(ctx.usher.expire_payment { attempt.payment, failed = state.status == "failed" }), true
 end
 
---- Updates a payment attempt from the provider. If the attempt was already paid, it records the payment's refunds and
---- chargebacks.
+--- Brings a payment attempt up to date with the provider. For an unpaid attempt, this function fetches and records the
+--- status. For an attempt that was paid before this call, it records the payment's refunds and chargebacks.
 ---@param provider PaymentProvider
 ---@param attempt table A response of `payment`.
 function M.attempt_and_returns(provider, ctx, attempt)

@@ -17,12 +17,13 @@ local M = {}
 --- accessible seats are sold to everyone, such as `"-2h"`.
 ---@field exempt? string[] Roles that the rule does not apply to.
 
---- Allows accessible seats to be sold only with one ticket type, which a request names as in `A1=wheelchair`. Companion
---- seats can be bought only together with a ticket of that type, in one order. The rule is checked again when a hold is
---- confirmed, because the customer may have released the wheelchair seat.
+--- Reserves accessible seats for wheelchair users. A request for such a seat must specify the wheelchair ticket type,
+--- as in `A1=wheelchair`. Companion seats can be bought only in the same order as a ticket of that type. The rule is
+--- checked again when a hold is confirmed, because the customer may have released the wheelchair seat.
 ---@param spec? AccessibleSpec The rule's parameters.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.accessible(spec)
+    -- `companions` is validated here. The other parameters go to common.read, in a copy of `spec` without that key.
     local copy, companions = {}, 1
     for key, value in pairs(spec or {}) do copy[key] = value end
     if copy.companions ~= nil then
@@ -34,10 +35,10 @@ function M.accessible(spec)
     local given = common.read("accessible", copy, { type = "text", release = "table" })
     local release = common.read("accessible: release", given.release,
         { companion = "moment", accessible = "moment" })
-    local kind = given.type or "wheelchair"
+    local wheelchair_type = given.type or "wheelchair"
     -- Returns whether the "accessible" or the "companion" seats are on sale to everyone by now.
-    local function is_released(tx, ask, stage)
-        return release[stage] ~= nil and tx.now >= release[stage](ask.event)
+    local function is_released(tx, ask, seat_kind)
+        return release[seat_kind] ~= nil and tx.now >= release[seat_kind](ask.event)
     end
     return rule {
         name = "accessible", exempt = given.exempt, on = common.PARTY,
@@ -46,11 +47,11 @@ function M.accessible(spec)
             for _, place in ipairs(ask.seats) do
                 local seat = place.seat
                 if seat and seat.accessible then
-                    if place.type == kind then
+                    if place.type == wheelchair_type then
                         wheelchair_users = wheelchair_users + 1
                     elseif not is_released(tx, ask, "accessible") then
                         return nil, { seat = seat, message = "SEAT is reserved for wheelchair users",
-                            hint = ("for a wheelchair user, request %s=%s"):format(seat.label, kind) }
+                            hint = ("for a wheelchair user, request %s=%s"):format(seat.label, wheelchair_type) }
                     end
                 elseif seat and seat.companion then
                     companion_seats, last_companion = companion_seats + 1, seat
@@ -60,7 +61,7 @@ function M.accessible(spec)
             if companion_seats <= companion_seats_max or is_released(tx, ask, "companion") then return true end
             return nil, { seat = last_companion, message = "SEAT is reserved for companions of wheelchair users",
                 hint = companions == 0 and "choose another seat"
-                    or ("each %s ticket in the order allows up to %d"):format(kind, companions) }
+                    or ("each %s ticket in the order allows up to %d"):format(wheelchair_type, companions) }
         end,
     }
 end
@@ -80,7 +81,9 @@ end
 --- Validates and returns one sales channel of the rule `channels`. `number` is its position, for error messages.
 local function parse_channel(number, spec)
     local what = ("channels: channel %d"):format(number)
-    local error_level = 4 -- The policy's call of rules.channels, as seen from common.read.
+    -- Report errors at the policy's line that calls rules.channels. That line is at stack level 3 for this function,
+    -- and at level 4 for common.read.
+    local error_level = 4
     local out = common.read(what, spec, { keys = "texts", seats = "texts", sections = "texts",
         categories = "texts", roles = "texts", release = "moment" }, error_level)
     if not (out.keys or out.roles) then common.misuse(3, "%s: keys or roles are required", what) end
@@ -91,17 +94,18 @@ local function parse_channel(number, spec)
     return out
 end
 
--- Raises an error unless `list` is a non-empty list. Its only other key may be `exempt`.
+-- Raises an error unless `list` is a non-empty list. Besides its integer keys, the table may have the key `exempt`.
+-- Errors use stack level 3, which is the policy's line that calls rules.channels.
 local function check_channels(list)
-    local copy = {}
+    local without_exempt = {}
     for key, value in pairs(type(list) == "table" and list or {}) do
-        if key ~= "exempt" then copy[key] = value end
+        if key ~= "exempt" then without_exempt[key] = value end
         if key ~= "exempt" and math.type(key) ~= "integer" then
             common.misuse(3, "channels: unexpected key '%s' in the list of channels", tostring(key))
         end
     end
-    if next(copy) == nil then common.misuse(3, "channels: a list of channels is expected") end
-    local fault = policy.list_fault(copy)
+    if next(without_exempt) == nil then common.misuse(3, "channels: a list of channels is expected") end
+    local fault = policy.list_fault(without_exempt)
     if fault then common.misuse(3, "channels%s", fault) end
 end
 
@@ -151,7 +155,9 @@ end
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.channels(list)
     check_channels(list)
-    local channels, exempt = {}, common.read("channels", { exempt = rawget(list, "exempt") }, {}).exempt
+    local channels = {}
+    -- Validate `exempt` on its own, because common.read would reject the list's integer keys.
+    local exempt = common.read("channels", { exempt = rawget(list, "exempt") }, {}).exempt
     for i, spec in ipairs(list) do channels[i] = parse_channel(i, spec) end
     -- Returns whether the request may take the seat or area `place`. `has(channel, place)` tests whether a channel
     -- contains that place.
@@ -159,7 +165,7 @@ function M.channels(list)
         local is_in_channel = false
         for _, channel in ipairs(channels) do
             if has(channel, place) then
-                -- From its `release` time on, a channel's places are open to everyone.
+                -- Once the time channel.release has been reached, anyone may buy the channel's seats and areas.
                 if has_access(channel, ask) or (channel.release and tx.now >= channel.release(place.event)) then
                     return true
                 end
@@ -196,22 +202,22 @@ function M.whole_tables(spec)
     return rule {
         name = "whole_tables", exempt = given.exempt, on = common.PARTY,
         check = function(_, ask)
-            local seat_counts, tables = {}, {}
+            local seat_counts, table_names = {}, {}
             for _, place in ipairs(ask.seats) do
                 local seat = place.seat
                 local name = seat and seat.table
                 if name and not shared[name] then
-                    if not seat_counts[name] then seat_counts[name], tables[#tables + 1] = 0, name end
+                    if not seat_counts[name] then seat_counts[name], table_names[#table_names + 1] = 0, name end
                     seat_counts[name] = seat_counts[name] + 1
                 end
             end
-            for _, name in ipairs(tables) do
+            for _, name in ipairs(table_names) do
                 local table_seats = ask.event:table(name)
                 if seat_counts[name] < #table_seats then
                     return nil, {
                         message = ("table %s can only be booked whole, with all %d seats"):format(name, #table_seats),
                         otherwise = common.party_hint(ask, "take all of them, or choose another table"),
-                        alternative = #tables == 1 and table_seats or nil }
+                        alternative = #table_names == 1 and table_seats or nil }
                 end
             end
             return true
@@ -227,8 +233,8 @@ end
 --- The rule is not checked when seats are released. A customer can therefore get into a later section by holding more
 --- seats than fit together in the earlier sections, and then releasing the extra seats.
 ---@param spec { at: number, sections?: string[], exempt?: string[] } `at` is the percentage of a section's seats that
---- must be held or booked, ignoring blocked seats. `sections` gives the order, and defaults to chart order. Sections
---- that are not listed are always open.
+--- must be held or booked before the next section opens. Blocked seats are not counted. `sections` lists the sections
+--- in the order in which they open, and defaults to the order in the chart. Unlisted sections are always open.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.section_order(spec)
     local given = common.read("section_order", spec, { at = "percent", sections = "texts" })
@@ -242,33 +248,34 @@ function M.section_order(spec)
             by_name[section.name] = section
             if not given.sections then names[#names + 1] = section.name end
         end
-        local size = ask.count or math.max(#common.seats(ask.gains), 1)
+        local party_size = ask.count or math.max(#common.seats(ask.gains), 1)
         local open, earlier_are_full = {}, true
         for _, name in ipairs(names) do
             local section = by_name[name]
             open[name] = earlier_are_full
             if section and earlier_are_full then
                 local taken = section.held + section.booked
-                -- A section counts as full if it has reached the percentage, or has no block for this party.
+                -- A section counts as full if at least given.at percent of its seats are taken, or if it has too few
+                -- adjacent free seats for this request. tx:near searches the whole section, in any seat category.
                 earlier_are_full = taken * 100 >= given.at * (taken + section.free)
-                    or #tx:near(section.first, size, { most = 1, section = true, far = true, any = true }) == 0
+                    or #tx:near(section.first, party_size, { most = 1, section = true, far = true, any = true }) == 0
             end
         end
         return open
     end
-    -- A unique key for caching the open sections in the request table `ask`, so that they are computed once per
-    -- request.
-    local key = {}
+    -- The open sections are computed once per request and event, and cached in the request table `ask`. This empty
+    -- table is the key of the cached value, so it cannot collide with any other key.
+    local cache_key = {}
     return rule {
         name = "section_order", exempt = given.exempt,
         message = "SEAT is in a section that is not open yet", hint = "choose seats in an open section",
         seat = function(tx, ask, seat)
-            local known = rawget(ask, key)
-            if not known or known.event ~= ask.event then
-                known = { event = ask.event, open = open_sections(tx, ask) }
-                rawset(ask, key, known)
+            local cached = rawget(ask, cache_key)
+            if not cached or cached.event ~= ask.event then
+                cached = { event = ask.event, open = open_sections(tx, ask) }
+                rawset(ask, cache_key, cached)
             end
-            return known.open[seat.section] ~= false
+            return cached.open[seat.section] ~= false
         end,
     }
 end

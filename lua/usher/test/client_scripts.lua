@@ -21,7 +21,7 @@ end
 --- script's `arg`, and `require` loads modules from `folder`.
 ---@return ScriptRun
 local function run_text(owner, text, arguments, folder)
-    -- exit() raises the table `exited`, which distinguishes it from a real error.
+    -- exit() stops the script by raising the table `exited` as an error. Any other error value is a real error.
     local host, vm, lines, exited = owner.host, owner.vm, {}, {}
     function host.emit(kind, line) lines[#lines + 1] = kind ~= "progress" and line or nil end
     function host.exit(status)
@@ -32,7 +32,7 @@ local function run_text(owner, text, arguments, folder)
     local globals = setmetatable({ arg = arguments }, { __index = vm.globals })
     local context = { host = host, chunks = vm.chunks, globals = globals, dry_run = false,
         modules = setmetatable({}, { __index = function(_, file) return read_file(folder .. file) end }),
-        -- No command counts as a write, so script.batch sends its commands one by one.
+        -- Returning nil means that a command is not a write. As a result, script.batch sends its commands one by one.
         command_kind = function() return nil end }
     local ok, result, message, code = pcall(vm.require "node.client_script", context,
         function() return vm.chunks.compile(text, arguments[0], globals)() end)
@@ -40,7 +40,7 @@ local function run_text(owner, text, arguments, folder)
     -- The script fails if it raises an error, or if it returns nil and a message.
     if not ok and result ~= exited then
         message, code = script_side.message(result), type(result) == "table" and result.code or nil
-    elseif result ~= nil then
+    elseif result ~= nil then -- The script returned a value or called exit(), so there is no error message.
         message = nil
     end
     if message then run.status, run.message, run.code = 1, message, code or "BADARG" end
@@ -49,7 +49,7 @@ end
 
 --- Runs a script as `usher run` does, as the fixture's user. A value that the script returns is not printed.
 ---@param script string The path of a file, which is looked up next to the spec first.
----@param ... string The script's arguments. In place of `@FILE`, pass the file's text.
+---@param ... string The script's arguments. Where the command line would have `@FILE`, pass the file's text.
 ---@return ScriptRun run The outcome.
 function House:run_script(script, ...)
     local _, spec = words.caller()

@@ -66,6 +66,7 @@ local function bundle_of(policy)
         if not exists(folder .. "/policy.lua") then return nil end
         policy = "policy.lua"
     end
+    -- Text that has a line break or contains "return" is taken as Lua source. Any other text is a path.
     local is_source = policy:find("\n") or policy:find("return", 1, true)
     if is_source then return core.bundle_of(policy) end
     local path = policy
@@ -103,8 +104,15 @@ local function add_charts(self, options)
         local chart = options.charts[id]
         -- A chart is given as a list of row strings, as the text for `add-chart`, or as a table to encode as JSON.
         local is_rows = type(chart) == "table" and type(chart[1]) == "string"
-        run_setup(self, self.vm, "add-chart", id, is_rows and plan.chart(chart, nil, json) or
-            type(chart) == "string" and chart or json.encode(chart))
+        local chart_text
+        if is_rows then
+            chart_text = plan.chart(chart, nil, json)
+        elseif type(chart) == "string" then
+            chart_text = chart
+        else
+            chart_text = json.encode(chart)
+        end
+        run_setup(self, self.vm, "add-chart", id, chart_text)
     end
     return taken, blocked
 end
@@ -113,6 +121,7 @@ end
 local function add_event(self, id, event, options)
     local has_inline_chart = options.rows or options.areas
     local chart = event.chart
+    -- The default is the chart "house", which is built from options.rows and options.areas, or else the first chart ID.
     if not chart then chart = has_inline_chart and "house" or sorted(options.charts)[1] end
     local line = { "add-event", id, chart }
     local function add(name, value)
@@ -129,7 +138,8 @@ local function add_event(self, id, event, options)
     return chart
 end
 
---- Adds the fixture's events with their booked and blocked seats, and then its initial orders.
+--- Adds the fixture's events, and then its initial orders. `taken` lists groups of adjacent seats. Each group is booked
+--- as one order of the customer "taken". `blocked` lists the seats to block.
 local function add_events(self, options, taken, blocked)
     local list = {}
     for key, value in pairs(options.events or { "1" }) do
@@ -175,9 +185,8 @@ local function user_error(user)
         return ("there is no staff role '%s'; there are door, cashier, manager"):format(tostring(user.staff_role))
     end
     local roles = user.roles or {}
-    if type(roles) ~= "table" or next(roles) ~= nil and #roles == 0 then
-        return "a user's roles must be a list of names"
-    end
+    local is_list = type(roles) == "table" and (next(roles) == nil or #roles > 0)
+    if not is_list then return "a user's roles must be a list of names" end
 end
 
 -- Returns the option `user`, or nil if it is absent. Fails the test at the spec's line if it is invalid.
@@ -191,16 +200,16 @@ end
 local OPTIONS = { policy = true, plugins = true, kv = true, rows = true, areas = true, charts = true, events = true,
     orders = true, now = true, seed = true, user = true, feature_level = true }
 
---- Resets the test fixture to a new store that is filled from the fixture's options. The property runner calls this
---- before each run.
+--- Resets the test fixture: creates an empty store, and adds the charts, events, orders, key-value data and plugins
+--- from self.options. A property test calls this function before each of its runs.
 function M.fill(self)
     local options = self.options
     self.store = core.store(options.feature_level)
     self.vm:seed(options.seed or 1)
     self.now = self.start
-    -- `named` maps the order names in a House:play script to order IDs. If the command for a name was rejected, `lost`
-    -- has the reason instead. `newest` maps each customer to the ID of their last order.
-    self.named, self.newest, self.lost = {}, {}, {}
+    self.named = {} -- Maps each order name from a House:play script to the order's ID.
+    self.lost = {} -- Maps an order name to the error message, if the command that creates the order was rejected.
+    self.newest = {} -- Maps each customer to the ID of their newest order.
     self.layouts, self.order_of_events, self.script_side = {}, {}, nil
     if self.bundle then
         local author, placeholder_sha = "test", ("0"):rep(64)
@@ -219,7 +228,7 @@ function M.fill(self)
     return self
 end
 
---- Returns a time, given as text or as a number, in milliseconds since 1970.
+--- Converts text such as "2026-05-01 10:00" to milliseconds since 1970. A number is returned unchanged.
 local function parse_time(value)
     if type(value) == "number" then return value end
     local time = core.tzdata.parse(value)
@@ -231,8 +240,8 @@ end
 ---@class HouseOptions: Closed
 ---@field policy? string Lua source, or the path of a file or folder, which is looked up next to the spec first. The
 --- default is the `policy.lua` next to the spec, or else the default policy.
----@field plugins? table The plugins to install after the initial orders. Each is the first argument of `house:install`,
---- or a list of its arguments.
+---@field plugins? table The plugins to install after the initial orders. Each entry is either a plugin, as you would
+--- pass it to `house:install`, or a list of that method's arguments: the plugin, its settings and its secrets.
 ---@field rows? string[] The rows of the default chart, such as `"A stalls: ....|.."`: the row's name, its category,
 --- and one character per seat. `.` is a free seat, `w` accessible, `c` companion, `r` restricted view, `x` booked and
 --- `#` blocked. A vertical bar is an aisle.
@@ -277,16 +286,19 @@ end
 
 -- ---- Commands -------------------------------------------------------------------------------
 
---- Replaces the argument `$name` with the ID of the order that has this name in a House:play script, or else with the
---- ID of the newest order that belongs to the customer of that name. Other arguments are returned unchanged.
+--- Converts a command argument of the form `$NAME` to an order ID. NAME is an order name from a House:play script, or
+--- else a customer, which selects that customer's newest order. Any other argument is returned unchanged.
 local function expand_order_name(self, word)
     local name = word:match("^%$(.+)$")
     if not name then return word end
     return self.named[name] or self.newest[name] or word
 end
 
---- Runs one command and returns its undecoded results. On success it returns `true, JSON response` and up to two order
---- IDs. On failure it returns `false, code, message, hint` and the error's extra JSON members.
+--- Runs one command without decoding its response. `user` and `vm` default to the fixture's user and policy VM.
+--- - On success, returns true, the response as JSON, and the IDs of two orders that the command affected. An ID is ""
+---   if there is no such order.
+--- - On failure, returns false, the code, the message, the hint, the error's extra JSON members, and whether the
+---   command is unknown.
 function House:raw(line, user, vm)
     local list = type(line) == "table" and line or words.split(line)
     for i, word in ipairs(list) do list[i] = expand_order_name(self, word) end
@@ -303,14 +315,14 @@ function House:raw(line, user, vm)
     return ok, json_or_code, order_or_message, order_or_hint, members, unknown
 end
 
---- Returns the ID of the order that the command `verb` created, or nil. `one` and `two` are the order IDs in the
---- command's result. For `split`, the new order is the second one.
+--- Returns the ID of the order that the command `verb` created, or nil. `first_id` and `second_id` are the order IDs in
+--- the command's result, where "" means no order. For `split`, the new order is the second one.
 ---@param verb string
----@param one string|nil
----@param two string|nil
+---@param first_id string|nil
+---@param second_id string|nil
 ---@return string|nil id
-function M.made_by(verb, one, two)
-    local id = verb == "split" and two or one
+function M.made_by(verb, first_id, second_id)
+    local id = verb == "split" and second_id or first_id
     return id ~= "" and id or nil
 end
 
@@ -339,7 +351,8 @@ function House:run(line, options)
     return nil, rejection
 end
 
---- Runs a command with --dry-run. Returns the response, or nil and the rejection. Both have the field `rules`.
+--- Runs a command with --dry-run. Returns the response, or nil and the rejection. In either table, the field
+--- `rules` lists the result of each rule.
 local function run_dry(self, line, options)
     local list = type(line) == "table" and { table.unpack(line) } or words.split(line)
     list[#list + 1] = "--dry-run"
@@ -351,16 +364,17 @@ end
 --- Runs a command as a dry run and reports the result of each rule.
 ---@param line string The command line.
 ---@param options? { user: table } The user who sends it.
----@return table[] results For each rule: `rule`, `event`, `ok`, `code`, `message`, and `exempt`, which is the role
---- that exempted the user.
+---@return table[] results One table per rule, with the fields `rule`, `event`, `ok`, `code`, `message` and `exempt`.
+--- If one of the user's roles is exempt from the rule, `exempt` is that role.
 function House:says(line, options)
     local response, rejection = run_dry(self, line, options)
     return (response or rejection).rules or {}
 end
 
---- Returns the set of seat labels that a command mentions, and their event, so that the seat map can mark them.
+--- Returns the set of seat labels in a command line, so that a seat map can mark those seats. Also returns the event
+--- that the command's first argument names, or else the fixture's first event.
 local function requested_labels(self, line)
-    local asked, list = {}, type(line) == "table" and line or words.split(line)
+    local labels, list = {}, type(line) == "table" and line or words.split(line)
     local event = self:event(list[2]) or self:event()
     for _, word in ipairs(list) do
         local from, to = word:match("^([^%.=]+)%.%.([^%.=]+)$") -- A range such as "A1..A4".
@@ -368,14 +382,14 @@ local function requested_labels(self, line)
             local a, b = event.by_label[from], event.by_label[to]
             if a.row == b.row then
                 for i = math.min(a.position, b.position), math.max(a.position, b.position) do
-                    asked[a.row[i].label] = true
+                    labels[a.row[i].label] = true
                 end
             end
         else
-            asked[(word:gsub("^[^:]*:", ""):gsub("=.*$", ""))] = true -- Remove "EVENT:" and "=TYPE".
+            labels[(word:gsub("^[^:]*:", ""):gsub("=.*$", ""))] = true -- Remove "EVENT:" and "=TYPE".
         end
     end
-    return asked, event
+    return labels, event
 end
 
 --- Formats the outcome of each rule for a failure message, or returns "" if there are no outcomes.
@@ -393,21 +407,22 @@ local function rules_text(rule_results)
     return #lines > 0 and "\nrules:\n" .. table.concat(lines, "\n") or ""
 end
 
---- Formats a rejection's code, message, hint, traceback and seat as one line for a failure message.
+--- Formats a rejection's code, message, hint, traceback and seat as text for a test's failure message.
 local function rejection_text(rejection)
     local out = rejection.code .. " " .. rejection.message
     if rejection.hint then out = out .. "; " .. rejection.hint end
-    if rejection.traceback and not rejection.dry_run then -- For a dry run, the hint already has the traceback.
+    if rejection.traceback and not rejection.dry_run then -- After a dry run, rejection.hint includes the traceback.
         out = out .. "; traceback: " .. table.concat(rejection.traceback, " | ")
     end
     return out .. (rejection.seat and "; seat " .. tostring(rejection.seat) or "")
 end
 
---- Returns the message for a failed assertion: the command, its outcome, each rule's result and the seat map.
+--- Returns the message for a failed assertion: the command, the text `verdict` that describes its outcome, each rule's
+--- result and the seat map.
 local function failure_report(self, line, verdict, rule_results)
-    local asked, event = requested_labels(self, line)
+    local labels, event = requested_labels(self, line)
     local text = type(line) == "table" and table.concat(line, " ") or line
-    local picture = event and ("\nhouse %s:\n%s"):format(event.id, plan.picture(event, asked)) or ""
+    local picture = event and ("\nhouse %s:\n%s"):format(event.id, plan.picture(event, labels)) or ""
     return ("%s\n%s%s%s"):format(text, verdict, rules_text(rule_results), picture)
 end
 
@@ -415,7 +430,8 @@ end
 
 local show
 
---- Returns a list of seat labels, from a space-separated string or a list of places.
+--- Converts `seats` to a list of labels. `seats` is a string of space-separated labels, or a list. Each item of the
+--- list is a label, or a table from a response that has the field `seat` or `area`.
 local function labels_of(seats)
     if type(seats) == "string" then return words.split(seats) end
     local out = {}
@@ -444,7 +460,8 @@ end
 
 function show(value) return type(value) == "string" and ("%q"):format(value) or json.encode(value) end
 
-local TEXTS = { message = true, hint = true }
+-- For these fields, the expected value only has to be a substring of the actual value.
+local SUBSTRING_FIELDS = { message = true, hint = true }
 
 --- Describes the first field of `want` that `got` does not match. Returns nil if all of them match.
 local function first_mismatch(want, got)
@@ -455,7 +472,7 @@ local function first_mismatch(want, got)
             ok = true
         elseif key == "seats" or key == "alternative" then
             ok = actual ~= nil and same_labels(value, actual)
-        elseif TEXTS[key] then
+        elseif SUBSTRING_FIELDS[key] then
             ok = type(actual) == "string" and actual:find(value, 1, true) ~= nil
         else
             ok = matches(value, actual)
@@ -481,7 +498,7 @@ end
 ---@return table response The decoded response.
 function House:grants(line, want)
     want = expectation_of(want)
-    local response, rejection = self:run(line, want)
+    local response, rejection = self:run(line, want) -- Passing `want` as the options applies want.user.
     if not response then
         words.fail(failure_report(self, line, "was rejected: " .. rejection_text(rejection), self:says(line, want)))
     end
@@ -494,7 +511,8 @@ end
 --- indicates a bug in the policy, so it fails the test unless the argument `want` expects that error code.
 ---@param line string The command line.
 ---@param want? table|string The name of the rejecting rule, or a table with the expected `code`, `rule`, `seat`,
---- `alternative`, and substrings of `message` and `hint`. The field `user` selects the user who sends the command.
+--- `alternative`, `message` and `hint`. For `message` and `hint`, a substring is enough. The field `user` selects the
+--- user who sends the command.
 ---@return table rejection The rejection.
 function House:refuses(line, want)
     want = expectation_of(want)
@@ -555,17 +573,18 @@ function House:play(script)
     for line in script:gmatch("[^\n]+") do
         line = line:match("^%s*(.-)%s*$")
         local name, command = line:match("^([%w_]+) = (.+)$")
-        local duration, access, roles = line:match("^pass (%S+)$"), line:match("^as (%S+)(.*)$")
+        local duration = line:match("^pass (%S+)$")
+        local access, roles = line:match("^as (%S+)(.*)$")
         if duration then
             self:pass(duration)
         elseif access then
             user = { name = "test", access = access, roles = words.split(roles) }
         elseif line ~= "" and line:sub(1, 2) ~= "--" then
-            local asked = words.split(command or line)
-            local ok, code, order_or_message, other_order, _, is_unknown = self:raw({ table.unpack(asked) }, user)
+            local arguments = words.split(command or line)
+            local ok, code, order_or_message, other_order, _, is_unknown = self:raw({ table.unpack(arguments) }, user)
             if is_unknown then words.fail(line .. ": " .. order_or_message) end
             if name then -- Remember the order's ID under this name, or else why there is no order.
-                self.named[name] = ok and M.made_by(asked[1], order_or_message, other_order) or nil
+                self.named[name] = ok and M.made_by(arguments[1], order_or_message, other_order) or nil
                 self.lost[name] = not ok and ("%s was rejected: %s %s"):format(line, code, order_or_message) or nil
             end
         end
@@ -588,7 +607,8 @@ function Seat.__index(seat, key)
 end
 Seat.__tostring = function(seat) return seat.label end
 
---- Returns the seat `step` positions away. Returns nil at the end of the row, and at an aisle unless `across` is true.
+--- Returns the next seat in the row if `step` is 1, or the previous seat if `step` is -1. Returns nil at the end of the
+--- row. Unless `across` is true, also returns nil if there is an aisle between the two seats.
 function Seat.next(seat, step, across)
     local other = seat.row[seat.position + step]
     if not other or across then return other end
@@ -693,14 +713,15 @@ function House:parties(event)
 end
 
 --- Looks up an order.
----@param who string An order ID, a name from `house:play`, or a customer ID, which selects that customer's newest
---- order.
+---@param who string An order ID, a name from `house:play`, or a customer ID. A customer ID selects that customer's
+--- newest order.
 ---@return table|nil order The response of the `order` command, or nil if there is no such order.
 function House:order(who)
     local id = self.named[who]
     if not id then
-        local list = self:run { "orders", "--customer", who } or {}
-        id = list[1] and list[#list].order or who
+        -- If `who` is a customer with orders, use the newest order. Otherwise treat `who` as an order ID.
+        local orders = self:run { "orders", "--customer", who } or {}
+        id = orders[1] and orders[#orders].order or who
     end
     return (self:run { "order", id })
 end
@@ -744,13 +765,15 @@ function House:picture(event) return plan.picture(event_of(self, event)) end
 
 --- Returns a view of the fixture that sends commands as another user: `house:as { roles = { "box-office" } }`.
 ---@param user {name?: string, access?: string, staff_role?: string, roles?: string[], guest?: string, address?: string}
---- The user. `access` defaults to `"client"`, and `staff_role` replaces it. `guest` is the customer ID of a guest of
---- the shop. With `address`, which is any word, `web.guests = { share = 0.25 }` applies to the guests at that address.
+--- The user. `access` defaults to `"client"`, and is ignored if `staff_role` is given. `guest` is the customer ID of a
+--- guest of the shop. `address` is any word that stands for the guest's IP address. Guests with the same `address`
+--- share a limit on unpaid seats, as with the setting `web.guests = { share = 0.25 }`.
 ---@return House house A view that shares its state with the original.
 function House:as(user)
     local wrong = user_error(user)
     if wrong then words.fail(wrong) end
-    -- `guest_share` is "ADDRESS MILLIONTHS SEATS", with the values of `web.guests` (see src/command/request.h).
+    -- `guest_share` has three words: the address, `web.guests.share` in millionths (250000 for 0.25), and
+    -- `web.guests.seats` (12). See src/command/request.h.
     local who = { name = user.name or user.guest and "guest" or "test", roles = user.roles, guest = user.guest,
         access = STAFF_ACCESS[user.staff_role] or user.access or "client", staff_role = user.staff_role,
         guest_share = user.address and user.address .. " 250000 12" }

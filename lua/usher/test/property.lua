@@ -14,7 +14,8 @@ local Random = require "usher.test.random"
 --- property test. With --customers, each property test also prints a summary.
 local M = { run_with = {} }
 
-local KEYS = { holds = true, steps = true, customers = true, length = true, party = true, types = true,
+-- The options that belong to test.property itself. All other options are passed on to test.house.
+local PROPERTY_KEYS = { holds = true, steps = true, customers = true, length = true, party = true, types = true,
     actions = true, name = true, codes = true, roles = true }
 
 -- Calls the test's property function `holds`. Returns the reason if the property is violated, and nil otherwise.
@@ -33,40 +34,43 @@ end
 -- These commands change an order without making the rules check all of its seats again.
 local UNJUDGED = { release = true, cancel = true, ["cancel-seat"] = true, split = true, extend = true }
 
--- Runs one step of a property test, and names the resulting order after the step's number. On success, it returns the
--- description of the step that the test's `holds` function receives. After a rejection, it returns nil, plus a message
--- if the cause is an unknown command or a bug in the policy.
+-- Runs one step of a property test. Later steps can refer to the resulting order as `$N`, where N is step.number.
+--
+-- On success, returns a table that describes the step for the test's property function. Its field `judged` lists the
+-- IDs of the orders that the rules have just allowed. After an ordinary rejection, returns nil. If the command is
+-- unknown or the policy has a bug, returns nil and a message.
 local function play_step(house, step)
-    local done = { line = step.line, user = step.user, judged = {} }
+    local outcome = { line = step.line, user = step.user, judged = {} }
     if step.line[1] == "pass" then
         house:pass(step.line[2])
-        return done
+        return outcome
     end
     local ok, json_or_code, order_or_message, other_order, _, is_unknown =
         house:raw({ table.unpack(step.line) }, step.user)
     if is_unknown then return nil, order_or_message end
     if not ok then return nil, json_or_code == "INTERNAL" and "the policy failed: " .. order_or_message or nil end
-    done.order = house_of.made_by(step.line[1], order_or_message, other_order)
-    house.named[tostring(step.number)] = done.order
+    outcome.order = house_of.made_by(step.line[1], order_or_message, other_order)
+    house.named[tostring(step.number)] = outcome.order
     local result = house_of.json.decode(json_or_code)
-    if UNJUDGED[step.line[1]] or type(result) == "table" and result.already == true then return done end
+    -- `already` means that the command changed nothing, so no order counts as newly allowed.
+    if UNJUDGED[step.line[1]] or type(result) == "table" and result.already == true then return outcome end
     for _, id in ipairs { order_or_message, other_order } do
-        if id ~= "" then table.insert(done.judged, id) end
+        if id ~= "" then table.insert(outcome.judged, id) end
     end
-    return done
+    return outcome
 end
 
--- Resets the test fixture and runs the steps. Returns the reason if the test's function `holds` reports a violation, or
--- if a step shows a bug in the policy. The optional callback `seen` receives each step that has an order, and the
--- order's ID.
-local function replay(house, steps, holds, seen)
+-- Resets the test fixture and runs the steps. Returns a failure message if the property function `holds` reports a
+-- violation, if a command is unknown, or if the policy has a bug. Otherwise returns nil. If given, the callback
+-- on_order(step, order_id) is called after each step whose result includes an order.
+local function replay(house, steps, holds, on_order)
     house_of.fill(house)
     for _, step in ipairs(steps) do
-        local done, mistake = play_step(house, step)
+        local outcome, mistake = play_step(house, step)
         if mistake then return mistake end
-        if done then
-            if done.order and seen then seen(step, done.order) end
-            local why = check_property(holds, house, done)
+        if outcome then
+            if outcome.order and on_order then on_order(step, outcome.order) end
+            local why = check_property(holds, house, outcome)
             if why then return why end
         end
     end
@@ -77,22 +81,22 @@ end
 -- Shrinks a failing test by removing ever smaller chunks of steps. `breaks(steps)` returns whether the steps still
 -- violate the property, and a removal is kept only if they do.
 local function drop_steps(steps, breaks)
-    local size = #steps // 2
-    while size >= 1 do
-        local at, has_removed = 1, false
-        while at <= #steps do
-            local rest = {}
+    local chunk_size = #steps // 2
+    while chunk_size >= 1 do
+        local chunk_start, has_removed = 1, false
+        while chunk_start <= #steps do
+            local without_chunk = {}
             for i, step in ipairs(steps) do
-                if i < at or i >= at + size then rest[#rest + 1] = step end
+                if i < chunk_start or i >= chunk_start + chunk_size then without_chunk[#without_chunk + 1] = step end
             end
-            if #rest < #steps and breaks(rest) then
-                steps, has_removed = rest, true
+            if #without_chunk < #steps and breaks(without_chunk) then
+                steps, has_removed = without_chunk, true
             else
-                at = at + size
+                chunk_start = chunk_start + chunk_size
             end
         end
-        -- Halve the chunk size. With single steps, repeat until nothing more can be removed.
-        if not has_removed or size > 1 then size = size // 2 end
+        -- Halve the chunk size after each pass. At size 1, keep making passes until one of them removes nothing.
+        if not has_removed or chunk_size > 1 then chunk_size = chunk_size // 2 end
     end
     return steps
 end
@@ -103,29 +107,30 @@ local function with_line(step, line) return { number = step.number, line = line,
 -- reports that the steps still violate the property.
 local function drop_arguments(steps, breaks)
     for i, step in ipairs(steps) do
-        local k = #step.line
-        while k > 3 do -- Keep the first three words, such as "hold 1 ann".
+        local position = #step.line
+        while position > 3 do -- Keep the first three words, such as "hold 1 ann".
             local line = { table.unpack(step.line) }
-            local width = line[k - 1]:find("^%-%-") and 2 or 1 -- An option is removed with its value.
-            for _ = 1, width do table.remove(line, k + 1 - width) end
+            local word_count = line[position - 1]:find("^%-%-") and 2 or 1 -- An option is removed with its value.
+            for _ = 1, word_count do table.remove(line, position + 1 - word_count) end
             local changed = { table.unpack(steps) }
             changed[i] = with_line(step, line)
             if breaks(changed) then
                 steps, step = changed, changed[i]
             end
-            k = k - width
+            position = position - word_count
         end
     end
     return steps
 end
 
--- Helps to shrink a failing test by replacing `best` commands with explicit seats: `best 1 ann 2` becomes `hold 1 ann
--- A4 A5`. Otherwise `best` would choose different seats whenever an earlier step is removed, and the failure would
--- disappear. A replacement is kept only if `breaks(steps)` reports that the test still fails.
+-- Helps to shrink a failing test by replacing `best` commands with explicit seats. For example, `best 1 ann 2` becomes
+-- `hold 1 ann A4 A5`. Otherwise `best` would choose different seats whenever an earlier step is removed, and the
+-- failure would disappear. A replacement is kept only if `breaks(steps)` reports that the test still fails.
 local function replace_best(house, steps, holds, breaks)
     local lines = {}
     replay(house, steps, holds, function(step, order)
         local verb, event, customer, _, option = table.unpack(step.line)
+        -- Replace only a `best` command that is for a single event and has no option other than --book.
         if verb ~= "best" or event:find(",", 1, true) or (option and option ~= "--book") then return end
         local line = { option and "book" or "hold", event, customer }
         for _, place in ipairs((house:order(order) or { seats = {} }).seats) do
@@ -152,13 +157,13 @@ local function shrink(house, steps, holds, budget)
         budget = budget - 1
         return replay(house, candidate, holds) ~= nil
     end
-    local before
+    local previous_length
     steps = replace_best(house, drop_steps(steps, breaks), holds, breaks)
     repeat
-        before = #steps
+        previous_length = #steps
         steps = drop_steps(steps, breaks)
         steps = drop_arguments(steps, breaks)
-    until #steps == before or budget == 0
+    until #steps == previous_length or budget == 0
     return steps
 end
 
@@ -173,20 +178,20 @@ end
 
 -- Formats the steps as a script for House:play. Orders are named a, b, c, and an `as` line marks each change of user.
 local function script_of(steps)
-    local used, names, lines, previous_user = {}, {}, {}, nil
+    local all_words, names, lines, previous_user = {}, {}, {}, nil
     for _, step in ipairs(steps) do
-        for _, word in ipairs(step.line) do used[word] = true end
+        for _, word in ipairs(step.line) do all_words[word] = true end
     end
-    local n = 0
+    local name_count = 0
     for _, step in ipairs(steps) do
-        local ref = "$" .. step.number
+        local order_reference = "$" .. step.number
         local line = {}
         for i, word in ipairs(step.line) do line[i] = names[word] and "$" .. names[word] or word end
         local text = table.concat(line, " ")
-        if used[ref] then -- A later step refers to this step's order, so the order needs a name.
-            n = n + 1
-            names[ref] = name_of(n)
-            text = names[ref] .. " = " .. text
+        if all_words[order_reference] then -- A later step refers to this step's order, so the order needs a name.
+            name_count = name_count + 1
+            names[order_reference] = name_of(name_count)
+            text = names[order_reference] .. " = " .. text
         end
         local who = user_text(step.user)
         if who ~= previous_user then lines[#lines + 1] = who end
@@ -197,10 +202,10 @@ local function script_of(steps)
 end
 
 --- Returns the failure message of a property test, with the shrunk steps and the seat maps. `played` is the original
---- number of steps, `why` is the violation, and `what` is inserted after "the property" to name it.
-local function report(house, what, steps, why, played)
+--- number of steps, and `why` describes the violation. `quoted_name` is " 'NAME'", or "" if the property has no name.
+local function report(house, quoted_name, steps, why, played)
     local text = { ("the property%s does not hold after %d random steps (seed %d); shrunk to %d:"):format(
-        what, played, house.options.seed or 1, #steps),
+        quoted_name, played, house.options.seed or 1, #steps),
         "  house:play [[", script_of(steps), "  ]]", why, "house:" }
     for _, id in ipairs(house.order_of_events) do
         text[#text + 1] = house:picture(id)
@@ -231,14 +236,14 @@ local function almost_full(house)
     return all > 0 and free * 20 <= all
 end
 
--- Resets the test fixture, and runs random steps until almost all seats are taken or the step limit is reached. It
--- updates the counters in `total`, and stops when total.steps reaches `most`. If the property is violated, it returns
--- the reason and the steps.
-local function run_once(house, options, random, total, most)
+-- Resets the test fixture, runs random steps, and adds them to the counters in `total`. The run ends when almost all
+-- seats are taken, after options.length steps, or when total.steps reaches `total_steps_max`. If the property or an
+-- invariant of the store is violated, or the policy has a bug, returns a message and the steps of this run.
+local function run_once(house, options, random, total, total_steps_max)
     house_of.fill(house)
     local crowd = customers.new(house, random, options)
-    local steps, full = {}, 0
-    for number = 1, math.min(options.length, most - total.steps) do
+    local steps, full_checks = {}, 0
+    for number = 1, math.min(options.length, total_steps_max - total.steps) do
         local line, user = crowd:step()
         local step = { number = number, line = line, user = user }
         steps[number] = step
@@ -252,9 +257,9 @@ local function run_once(house, options, random, total, most)
         end
         crowd:done(number, line, done ~= nil, done and done.order)
         if why then return why, steps end
-        if number % 16 == 0 then
-            full = almost_full(house) and full + 1 or 0
-            if full == 2 then break end -- Stop once two consecutive checks have found almost all seats taken.
+        if number % 16 == 0 then -- Counting the free seats is slow, so do it only on every 16th step.
+            full_checks = almost_full(house) and full_checks + 1 or 0
+            if full_checks == 2 then break end -- Stop once two consecutive checks have found almost all seats taken.
         end
     end
     total.customers = total.customers + crowd.count
@@ -265,12 +270,13 @@ end
 local LISTS = { "roles", "types", "codes", "actions" }
 local NUMBERS = { "steps", "customers", "length", "party", "seed" }
 
--- Returns an error message if one of the named options is not of the Lua type `kind`, and nil otherwise.
-local function type_error(options, names, kind, what)
+-- Returns an error message if one of the named options is set but is not of the Lua type `kind`, and nil otherwise.
+-- `kind_in_message` is the word for that type in the message, such as "list".
+local function type_error(options, names, kind, kind_in_message)
     for _, name in ipairs(names) do
         local actual = type(options[name])
         if actual ~= kind and actual ~= "nil" then
-            return ("test.property: %s is a %s, not a %s"):format(name, actual, what)
+            return ("test.property: %s is a %s, not a %s"):format(name, actual, kind_in_message)
         end
     end
 end
@@ -300,14 +306,14 @@ local function with_overrides(options)
     return out
 end
 
---- Prints the totals of a property test. Each run uses a new test fixture (`test.house`), and `houses` counts them.
+--- Prints the totals of a property test. total.houses is the number of runs, each of which used a fresh test fixture.
 local function print_summary(total, options)
     print(("\n%s: %d customers in %d houses, seed %d: %d commands succeeded, %d rejected; the property holds"):format(
         options.name or "property", total.customers, total.houses, options.seed or 1, total.granted, total.refused))
 end
 
---- The argument of `test.property`. It also accepts all fields of [HouseOptions](#houseoptions). If `user` is given,
---- that user sends every command.
+--- The options table of `test.property`. The table may also have any field of [HouseOptions](#houseoptions). If `user`
+--- is given, that user sends every command.
 ---@class PropertyOptions
 ---@field holds fun(house: House, step: table): boolean?, string? Checks the property after each successful step. To
 --- report a violation, it returns false and a reason, or raises an error. `step` has `line` (the command's arguments),
@@ -333,20 +339,20 @@ end
 --- `lua/policy/tour` has an example.
 ---@param options PropertyOptions The property and the fixture.
 ---@return { steps: integer, customers: integer, granted: integer, refused: integer, houses: integer } totals The
---- numbers of steps, customers, successful and rejected commands, and fixtures used.
+--- test's counters. `granted` counts successful commands, `refused` rejected commands, and `houses` the fixtures used.
 function M.run(options)
     local mistake = options_error(options)
     if mistake then words.fail(mistake) end
     options = with_overrides(options)
-    local house = house_of.new(copy_without(options, KEYS))
-    local run = setmetatable({ length = options.length or 150 }, { __index = options })
+    local house = house_of.new(copy_without(options, PROPERTY_KEYS))
+    local run_options = setmetatable({ length = options.length or 150 }, { __index = options })
     local random = Random.new(options.seed or 1)
     local total = { steps = 0, customers = 0, granted = 0, refused = 0, houses = 0 }
     -- The limit on steps. If the test gives only a number of customers, that number ends the test instead.
-    local most = options.steps or (options.customers and math.huge or 20000)
-    while total.steps < most and total.customers < (options.customers or math.huge) do
+    local steps_max = options.steps or (options.customers and math.huge or 20000)
+    while total.steps < steps_max and total.customers < (options.customers or math.huge) do
         total.houses = total.houses + 1
-        local why, steps = run_once(house, run, random, total, most)
+        local why, steps = run_once(house, run_options, random, total, steps_max)
         if why then
             local replays_max = 2000
             local shrunk = shrink(house, steps, options.holds, replays_max)

@@ -16,7 +16,7 @@ local PLUGIN_ROLE = "plugin" -- The role of a plugin's requests, as in src/polic
 local SCRIPT_GLOBALS = "usher print show sleep exit now time date log on every check append on_job http mail require"
 local DAY_MS = 86400000
 
---- The script VM and the registered handlers of one plugin, or of all node scripts together.
+--- A script VM and the handlers that were registered in it. Each plugin has its own, and all node scripts share one.
 ---@class ScriptOwner
 ---@field vm TestVm
 ---@field jobs table<string, function>
@@ -63,17 +63,18 @@ function M.message(problem) return tostring(type(problem) == "table" and problem
 --- Runs a transaction command on the test fixture's store. Returns the response as JSON, or nil followed by the error's
 --- message, code and hint. As on a node, a repeated `--request` ID gets the first response again.
 function Side:run(user, words)
-    local house, request = self.house, nil
+    local house, request_key = self.house, nil
     for i, word in ipairs(words) do
-        if word == "--request" then request = user.name .. " " .. tostring(words[i + 1]) end
+        if word == "--request" then request_key = user.name .. " " .. tostring(words[i + 1]) end
     end
-    local earlier, line = self.responses[request], table.concat(words, "\0")
+    -- A repeated request ID must come with the same arguments. They are joined into one string for the comparison.
+    local earlier, line = self.responses[request_key], table.concat(words, "\0")
     if earlier and earlier.line == line then return earlier.text end
     if earlier then return nil, "the request ID was already used for another request", "CONFLICT" end
     local ok, json_or_code, message, hint, _, unknown = house.store:run(house.vm, words, house.now, user)
     if unknown then hint = "if it is a node command, supply it with house:fake_command" end
     if not ok then return nil, message, json_or_code, hint ~= "" and hint or nil end
-    if request then self.responses[request] = { line = line, text = json_or_code } end
+    if request_key then self.responses[request_key] = { line = line, text = json_or_code } end
     return json_or_code
 end
 
@@ -83,10 +84,11 @@ local function decoded(text, ...)
     return (json.decode(text))
 end
 
---- Wraps the script global `usher`, so that a command that the test has replaced with House:fake_command calls the
---- replacement. All other commands run normally. `side` is the fixture's simulated script host.
+--- Returns a wrapper for the script global `usher`. If the test has faked a command with House:fake_command, the
+--- wrapper calls the fake. Other commands run normally. This applies to usher.call(NAME), usher.each(NAME) and
+--- usher.NAME(). `side` is the fixture's simulated script host.
 local function with_fakes(side, usher)
-    -- Returns the replacement for a command name, which may be written as "usher:set-event" or as `set_event`.
+    -- Returns the function that fakes a command, or nil. "usher:set-event" and "set_event" both mean "set-event".
     local function fake(name) return side.fake_commands[tostring(name):gsub("^usher:", ""):gsub("_", "-")] end
     return setmetatable({
         call = function(name, ...)
@@ -116,10 +118,10 @@ local function host_for(side, address)
 end
 
 --- Returns an HTTP request as the fake remote host receives it, with secrets replaced by their values.
-local function received_request(method, address, body, lines)
+local function received_request(method, address, body, header_lines)
     local request = { method = method, url = address, path = address:match "^%a+://[^/]*([^?]*)", headers = {},
         query = url.parse_query(address:match "%?(.*)" or ""), body = body and core.reveal(body) or "" }
-    for _, line in ipairs(lines) do
+    for _, line in ipairs(header_lines) do
         local name, value = core.reveal(line):match "^([^:]*): (.*)$"
         request.headers[name:lower()] = value
     end
@@ -131,7 +133,8 @@ local function received_request(method, address, body, lines)
     return request
 end
 
---- Implements host.http for tests: records the request and returns the response of the matching fake host.
+--- Implements host.http for tests: records the request and returns the response of the matching fake host. The
+--- ignored parameter is the timeout, and `...` are the request's header lines.
 function Side:http(method, address, _, body, ...)
     local fake = host_for(self, address)
     if not fake then
@@ -156,6 +159,7 @@ end
 --- Implements host.mail for tests: records the mail unless the fake relay rejects it. `fields` is the table that the
 --- script passed to `mail`. The two ignored parameters are the relay's user and password, and `...` are the recipients.
 function Side:deliver(fields, message, _, _, sender, ...)
+    -- `to = ...` keeps only the first recipient.
     local mail = { from = sender, recipients = { ... }, to = ..., subject = fields.subject, text = fields.text,
         html = fields.html, attachments = fields.attachments or {}, id = fields.id, message = message }
     if self.relay then
@@ -168,16 +172,16 @@ end
 
 -- ---- Loading plugins and node scripts ----
 
---- Returns a function that computes when a timer runs next after a given time. The timer runs every `period` ms, or
---- daily if `at` gives a time of day in ms in the time zone `zone`.
-local function schedule(period, at, zone)
-    if not at then return function(ms) return ms + period end end
+--- Returns a function that takes a time and returns the time of a timer's next run. If `time_of_day_ms` is given, the
+--- timer runs daily at that local time in the time zone `zone`. Otherwise it runs every `period` ms.
+local function schedule(period, time_of_day_ms, zone)
+    if not time_of_day_ms then return function(ms) return ms + period end end
     return function(ms)
         local day = ms // DAY_MS - 1 -- Start a day early, because the local date may be behind UTC.
         while true do
-            local seconds = (day * DAY_MS + at) // 1000
+            local local_seconds = (day * DAY_MS + time_of_day_ms) // 1000
             -- If daylight saving time skips this local time, use the time one hour later.
-            local due = time_zone.utc(zone, seconds) or time_zone.utc(zone, seconds + 3600)
+            local due = time_zone.utc(zone, local_seconds) or time_zone.utc(zone, local_seconds + 3600)
             if due * 1000 > ms then return due * 1000 end
             day = day + 1
         end
@@ -194,15 +198,16 @@ local function new_registrar(side, owner)
         owner.hooks[name] = owner.hooks[name] or {}
         table.insert(owner.hooks[name], f)
     end
-    function host.every(period, f, options, at, zone)
-        local next_time_after = schedule(period, at, zone)
+    function host.every(period, f, options, time_of_day_ms, zone)
+        local next_time_after = schedule(period, time_of_day_ms, zone)
         owner.timers[#owner.timers + 1] = { label = options and options.label or "every", run = f,
             after = next_time_after, due = next_time_after(side.house.now) }
     end
     return host
 end
 
---- Creates the script VM and the handler tables for one plugin, or for all node scripts. Its commands run as `user`.
+--- Creates the script VM and the handler tables for one plugin, or for all node scripts. The `host` table gives the VM
+--- test versions of the functions that C code provides on a real node. Commands that the VM sends run as `user`.
 ---@return ScriptOwner
 function Side:new_owner(user)
     local owner = { jobs = {}, timers = {}, commands = {}, hooks = {}, checks = {} }
@@ -226,7 +231,8 @@ function Side:new_owner(user)
     local runtime = owner.vm.runtime
     local send = runtime.mail
     runtime.usher = with_fakes(self, runtime.usher)
-    -- host.mail receives only the formatted message, so keep the script's original table for it.
+    -- Save the table that the script passes to mail(). The test records its fields, but the runtime passes only the
+    -- encoded message to host.mail.
     function runtime.mail(fields)
         mail_fields = fields
         return send(fields)
@@ -248,11 +254,13 @@ function Side:load_plugin(record)
     for name, value in pairs(self.secrets[record.name] or {}) do
         secrets[name] = core.codecs.crypto.secret(name, value)
     end
-    owner.vm.runtime.plugin_loader(record, { chunks = owner.vm.chunks, secrets = secrets, site = M.SITE,
+    local load_plugin = owner.vm.runtime.plugin_loader(record, { chunks = owner.vm.chunks, secrets = secrets,
+        site = M.SITE,
         set_global = function(name, value) owner.vm.globals[name] = value end,
-        redact = function(text) return text end,
+        redact = function(text) return text end, -- Tests do not mask secrets in log lines.
         loaded = function(instance) owner.instance = instance end,
-    })()
+    })
+    load_plugin()
     add_commands(owner, owner.instance.commands)
     return owner
 end
@@ -263,6 +271,7 @@ function Side:refresh()
     local store, current = self.house.store, {}
     for i, record in ipairs(store:plugins()) do
         if record.enabled then
+            -- The store keeps each plugin's record under the internal key "\1plugin/NAME".
             local owner, stored = self.plugins[record.name], store:value("\1plugin/" .. record.name)
             if not owner or owner.stored ~= stored then -- The plugin is new, or its stored record has changed.
                 local with_files = true
@@ -274,7 +283,8 @@ function Side:refresh()
     self.plugins = current
 end
 
---- Runs a node script in the VM that all of the fixture's scripts share.
+--- Runs a node script in the VM that all of the fixture's scripts share. If the script returns command definitions,
+--- they are registered as node commands.
 function Side:load_script(text, name)
     if not self.scripts then
         self.scripts = self:new_owner(SCRIPT_USER)
@@ -298,12 +308,14 @@ end
 ---@return ScriptOwner[]
 function Side:owners()
     self:refresh()
+    -- self.scripts is nil if no node script is loaded, and a disabled plugin has no VM. A nil adds nothing to the list.
     local owners = { self.scripts }
     for _, record in ipairs(self.house.store:plugins()) do owners[#owners + 1] = self.plugins[record.name] end
     return owners
 end
 
---- Returns the job handler for a queue such as "crm/notify", or nil.
+--- Returns the job handler for a queue such as "crm/notify", or nil. The part before the slash is a plugin's name, or
+--- "policy" for the policy's jobs, which node scripts handle.
 function Side:job_handler(queue)
     self:refresh()
     local name, job = queue:match "^([^/]*)/(.*)$"

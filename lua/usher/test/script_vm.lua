@@ -31,11 +31,12 @@ local function new_chunks(globals)
             local chunk, problem = load(text, "@" .. name, "t", env)
             return chunk or error(problem, 0)
         end,
-        -- Wraps `f`, which returns `true, result` or `false, error`, so that it raises the error instead.
+        -- Wraps `f`, which returns `true, result` or `false, error, add_location`. The wrapper returns the result, or
+        -- raises the error. If `add_location` is true, the error message starts with the caller's file and line.
         raising = function(f)
             return function(...)
-                local ok, result, located = f(...)
-                if not ok then error(result, located and 2 or 0) end
+                local ok, result, add_location = f(...)
+                if not ok then error(result, add_location and 2 or 0) end
                 return result
             end
         end,
@@ -48,8 +49,8 @@ end
 ---@field require function Loads a built-in module in this VM.
 ---@field runtime table The script runtime.
 
---- Creates a simulated script VM. `host` has test versions of the functions that C provides on a real node, which
---- script_runtime.lua lists.
+--- Creates a simulated script VM. `host` has test versions of the functions that C code provides on a real node.
+--- These functions are listed in script_runtime.lua.
 ---@param host table
 ---@return TestVm
 function M.new(host)
@@ -57,6 +58,7 @@ function M.new(host)
     for name in STANDARD:gmatch "%S+" do globals[name] = _G[name] end
     local chunks, env = new_chunks(globals), setmetatable({}, { __index = globals })
     local loaded = { ["engine.codecs"] = core.codecs, ["engine.tzdata"] = core.tzdata }
+    -- Compiles the built-in module with this name, such as "usher.time", without running it.
     local function compile(module)
         local path = module:gsub("%.", "/")
         return chunks.compile(core.source(path) or error(path .. ".lua: missing", 0), path .. ".lua", env)

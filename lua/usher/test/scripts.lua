@@ -56,18 +56,21 @@ local function rejection_status(route, user, body)
     return #body > route.max_body and 413 or nil
 end
 
---- Calls the plugin's HTTP route with the number `position`, and returns its status, headers and body as one table.
-local function serve(instance, position, req)
-    local response, parts = { headers = {} }, {}
-    local ok, problem = pcall(instance.serve, position, req, {
-        write = function(text) parts[#parts + 1] = text end,
-        respond = function(status, content_type, lines, body)
-            response.status, response.headers["content-type"], parts[1] = status, content_type, body
-            for name, value in lines:gmatch "([^:]+): ([^\r]*)\r\n" do response.headers[name:lower()] = value end
+--- Calls one of a plugin's HTTP routes, and returns the response's status, headers and body as one table. The route
+--- calls `respond` to send the status, headers and body, and `write` to append to a streamed body.
+local function serve(instance, route_index, req)
+    local response, body_parts = { headers = {} }, {}
+    local ok, problem = pcall(instance.serve, route_index, req, {
+        write = function(text) body_parts[#body_parts + 1] = text end,
+        respond = function(status, content_type, header_lines, body)
+            response.status, response.headers["content-type"], body_parts[1] = status, content_type, body
+            for name, value in header_lines:gmatch "([^:]+): ([^\r]*)\r\n" do
+                response.headers[name:lower()] = value
+            end
             return true
         end,
     })
-    response.body = req.method == "HEAD" and "" or table.concat(parts)
+    response.body = req.method == "HEAD" and "" or table.concat(body_parts)
     if not ok then response.status, response.error = response.status or 500, script_side.message(problem) end
     if (response.headers["content-type"] or ""):find "json" then response.json = json.decode(response.body) end
     return response
@@ -87,7 +90,8 @@ function House:request(line, options)
     if not method then words.fail(('house:request expects a line such as "GET /x/NAME/PATH", not %q'):format(line)) end
     local side = script_side.of(self)
     side:refresh()
-    local instance, route_index, allowed_methods = side.plugins[name] and side.plugins[name].instance, nil, ""
+    local instance = side.plugins[name] and side.plugins[name].instance
+    local route_index, allowed_methods = nil, ""
     if instance then route_index, allowed_methods = instance.match(method, path) end
     if not route_index then
         if allowed_methods == "" then return { status = 404, body = "", headers = {} } end
@@ -96,7 +100,8 @@ function House:request(line, options)
     local user -- The request is anonymous by default.
     if options.user then
         user = self:as(options.user).user
-    elseif not rawget(self, "store") then -- An object from house:as has no `store` field of its own.
+    elseif not rawget(self, "store") then
+        -- `self` is a view from house:as, because only a view lacks its own `store` field. Use the view's user.
         user = self.user
     end
     local route, body, headers = instance.routes[route_index], encode_request(options)
@@ -115,7 +120,8 @@ end
 
 -- ---- Timers ----
 
---- Runs the timers that are due. Each runs only once. The method fails the test if a timer raises an error.
+--- Runs each timer that is due once, even if several of its periods have passed. Fails the test if a timer raises an
+--- error.
 ---@return integer count The number of timers that ran.
 function House:run_timers()
     local count = 0
@@ -131,7 +137,7 @@ function House:run_timers()
     return count
 end
 
---- Returns the next time at which a timer or a job is due, or `limit` if that is earlier.
+--- Returns the next time at which a timer or a job is due, but no later than `limit` and no earlier than now.
 local function next_due(self, limit)
     for _, owner in ipairs(script_side.of(self):owners()) do
         for _, timer in ipairs(owner.timers) do limit = math.min(limit, timer.due) end
@@ -190,7 +196,7 @@ function House:fire(hook, payload)
     for _, handler in ipairs(handlers) do handler(payload or {}) end
 end
 
---- Runs a check that a node script has added to `doctor`.
+--- Runs a health check that a node script has registered for the `doctor` command.
 ---@param name string The check's name.
 ---@return "ok"|"warn"|"error" status The check's result.
 ---@return string? text Its text.
@@ -211,7 +217,7 @@ function House:node_command(name, req)
         if command then
             local user = { name = self.user.name or "", access = self.user.access or "admin",
                 staff_role = self.user.staff_role, roles = json.list(self.user.roles or {}) }
-            -- An operator's command is closed to all staff roles, unless it names one.
+            -- If a command needs operator access and sets no `staff_role`, no user with a staff role may run it.
             local staff_role = command.staff_role or command.access == "operator" and "none" or nil
             if not staff.may_use(user, { access = command.access or "client", staff_role = staff_role }) then
                 return nil, { code = "NOPERM", message = ("`%s` needs a higher access level"):format(name) }
@@ -250,8 +256,8 @@ end
 ---@field id? string The `id` that was passed to `mail`.
 ---@field message string The encoded message that the relay would receive.
 
---- Fakes a remote host. Requests to any other URL fail with `NOPERM`, as if the profile's `outgoing` did not allow that
---- URL.
+--- Fakes a remote host for all URLs that start with `prefix`. A request that matches no fake host fails with `NOPERM`,
+--- as if the profile's `outgoing` setting did not allow its URL.
 ---@param prefix string The start of the URLs, such as `"https://crm.example"`. The longest prefix wins.
 ---@param response? table|function A table with `status`, `headers` and `body`, or a function that receives a
 --- [SentRequest](#sentrequest) and returns such a table. The function returns `nil, message` to simulate an unreachable

@@ -1,4 +1,5 @@
---- Splits the command lines of tests into arguments, and reports failures at the spec's own line.
+--- Splits the command lines of tests into arguments. Also fails tests, with the calling line of the spec file as the
+--- error's location.
 local M = {}
 
 --- Splits a line at whitespace. Quoted text is one argument, and so is JSON that starts with { or [.
@@ -11,8 +12,8 @@ function M.split(line)
         at = line:find("%S", at)
         if not at then return out end
         local first = line:sub(at, at)
-        local word, stop
-        if first == "{" or first == "[" then
+        local word, stop -- In each pattern below, the final "()" captures `stop`, the position after the argument.
+        if first == "{" or first == "[" then -- Take the text up to the matching closing bracket.
             word, stop = line:match(first == "{" and "^(%b{})()" or "^(%b[])()", at)
         elseif first == "'" or first == '"' then -- Take the text up to the next quote of the same kind.
             word, stop = line:match("^" .. first .. "([^" .. first .. "]*)" .. first .. "()", at)
@@ -33,9 +34,9 @@ function M.caller()
     while true do
         local info = debug.getinfo(level, "S")
         if not info then return 1, nil end
-        local ours = info.what == "C" or info.source:find("usher/test", 1, true)
-        -- The caller uses the level after this function has returned, when the stack is one frame shorter.
-        if not ours then return level - 1, info.source:match("^@(.+)$") end
+        local is_helper = info.what == "C" or info.source:find("usher/test", 1, true)
+        -- Subtract 1 from the stack level, because this function's frame is gone by the time the caller uses the level.
+        if not is_helper then return level - 1, info.source:match("^@(.+)$") end
         level = level + 1
     end
 end
@@ -45,6 +46,7 @@ end
 function M.fail(message)
     local level = M.caller()
     local luassert = package.loaded["luassert"]
+    -- If luassert is loaded, raise the error through it, so that the test runner reports a failed assertion.
     if luassert then
         luassert(false, message, luassert:level(level))
     end

@@ -10,8 +10,8 @@
 ---@field hold_max? string|integer How long a hold may last with extensions. The default is `"30m"`.
 ---@field wait_ttl? string|integer How long a hold offered by the waiting list lasts. The default is `"15m"`. A value
 --- above `hold_max` is reduced to `hold_max`.
----@field late_confirm? boolean Whether an expired hold can still be confirmed while its seats are free. It must be set
---- for all of the order's events.
+---@field late_confirm? boolean Whether an expired hold can still be confirmed while its seats are free. If an order has
+--- several events, this setting must be on for each of them.
 ---@field rules? (Rule|function)[] The rules, in the order in which they run. A plain function is a rule's `check`.
 ---@field price? fun(tx: Tx, ask: Ask, seat: Place): integer Returns the price of one place. By default, places cost 0.
 ---@field charges? Charge[]|fun(tx: Tx, ask: Ask, event: Event): Charge[] Up to 8 fees, discounts and taxes for each
@@ -20,15 +20,16 @@
 ---@field types? string[] The ticket types that the `prices` command lists. The default is those of `rules.price_zones`.
 ---@field hooks? Hooks Functions that run when orders change.
 ---@field waiting_room? WaitingRoomSpec|false A [waiting room](../guides/waiting-room.md) that buyers must go through.
---- In a ruleset, `false` removes the policy's.
----@field codes? table<string, CodeSpec> Vouchers, passes, gift cards and access codes. With this key, even if its table
---- is empty, the codes that `set-code` has stored are accepted too. A ruleset cannot have its own.
+--- In a ruleset, `false` turns off the waiting room that the ruleset would inherit from the policy.
+---@field codes? table<string, CodeSpec> Vouchers, passes, gift cards and access codes. If `codes` is present, even as
+--- an empty table, the policy also accepts the codes that `set-code` has stored. A ruleset cannot define `codes`.
 ---@field best? { score?: Score, orphans?: boolean } How the `best` command and the waiting list choose seats. The
 --- fields are those of `BestOptions`.
 ---@field rulesets? table<string, PolicySpec> Named variants that an event selects with `--rules`. A ruleset inherits
 --- every field that it omits.
----@field productions? PolicySpec The ruleset for the events of productions. It inherits every field that it omits,
---- except that `price`, `charges` and `types` come from the production's [price list](../guides/price-lists.md).
+---@field productions? PolicySpec The ruleset for events that belong to a production (a show with one or more dates).
+--- It inherits every field that it omits, except that `price`, `charges` and `types` come from the production's
+--- [price list](../guides/price-lists.md).
 ---@field commands? table[] Additional commands, made with `command`. One with a built-in command's name replaces it.
 ---@field settings? any Custom settings for the policy's own commands to read.
 
@@ -61,7 +62,8 @@
 ---@field mail? boolean Whether it sends mail.
 
 --- A function that runs after an order has changed, in the same transaction. `order` is the order after the change,
---- and `gone` lists the places that the change removed from the order. If the function fails, the command is rejected.
+--- and `gone` lists the seats and standing places that the change removed from the order. If the function fails, the
+--- command is rejected.
 ---@alias OrderHook fun(tx: Tx, order: Order, gone: Place[], other: Order|string|nil)
 
 --- The hooks of a policy or a ruleset. A ruleset cannot have `tick` or `forget`.
@@ -75,13 +77,13 @@
 ---@field cancel? OrderHook Runs when all or part of an order is cancelled. `other` is the order if it still has places.
 ---@field expire? OrderHook Runs when a hold expires. If it fails, it is undone and logged, and the hold still expires.
 ---@field split? fun(tx: Tx, order: Order, gone: Place[], other: Order) Runs when an order is split. `other` is the new
---- order.
+--- order, and `gone` lists the seats and standing places that moved to the new order.
 ---@field give? OrderHook Runs when an order is transferred. `other` is the previous customer's ID.
 ---@field pay? fun(tx: Tx, order: Order, entry: LedgerEntry) Runs when a payment is recorded.
 ---@field refund? fun(tx: Tx, order: Order, entry: LedgerEntry) Runs when a refund is recorded as owed or as made.
 ---@field tick? fun(tx: Tx) Runs once a minute and when the leader changes. If it fails, it is undone and logged.
 ---@field forget? fun(tx: Tx, customer: string, replacement: string): boolean|nil Anonymizes a customer in the policy's
---- own data, and returns true if there was any.
+--- own data, and returns true if the policy had data about that customer.
 ---@field reschedule? fun(tx: Tx, event: Event, previous: integer|nil) Only in a plugin. Runs when `set-event` changes
 --- an event's start. `previous` is the former `event.starts_at`.
 
@@ -92,10 +94,10 @@
 ---@field percent? number A percentage of the tickets and the preceding charges. A negative percentage is a discount.
 ---@field per? "ticket"|"order" Whether `price` is charged per ticket or per order. The default is `"order"`.
 ---@field included? boolean Whether the amount is already part of the price, such as VAT, and adds nothing to it.
----@field same_base? boolean Whether `percent` applies to the same amount as the preceding percentage, so that two
---- added taxes do not compound.
----@field skip_free? boolean Whether `price` ignores tickets that cost nothing. A charge per order then applies only if
---- the order has a ticket that is not free.
+---@field same_base? boolean Whether `percent` is computed from the same base amount as the preceding percentage
+--- charge. Use it for a second tax that must not be charged on the first tax.
+---@field skip_free? boolean Whether tickets that cost nothing are exempt from the fixed amount `price`. A charge per
+--- order then applies only if at least one ticket costs money.
 ---@field refundable? boolean False if the venue keeps the amount when the booking is cancelled.
 
 --- The argument of `rule`. A rule needs a `seat` function, a `check` function or both.
@@ -105,20 +107,20 @@
 ---@field message? string The message of a rejection. The word `SEAT` is replaced by the seat's label.
 ---@field hint? string Advice that is added to a rejection.
 ---@field exempt? string[] Roles that the rule does not apply to.
----@field on? string[] The verbs that the rule evaluates: `take`, `reseat`, `confirm`, `extend`, `wait`, `split`,
---- `give` and `join`. The default is `take` and `reseat`.
+---@field on? string[] The kinds of request that the rule evaluates: `take`, `reseat`, `confirm`, `extend`, `wait`,
+--- `split`, `give` and `join`. The default is `take` and `reseat`.
 ---@field seat? fun(tx: Tx, ask: Ask, seat: Seat, place: Place|nil): boolean Returns whether one numbered seat is
 --- allowed. `tx:best` and the waiting list also use it to skip seats. It is never called for areas.
----@field check? fun(tx: Tx, ask: Ask): true|nil, Denial? Evaluates the whole request. It returns true to allow it. To
---- reject it, it calls `deny` or returns nil and a rejection.
+---@field check? fun(tx: Tx, ask: Ask): true|nil, Denial? Evaluates the whole request. Return true to allow the
+--- request. To reject the request, call `deny`, or return nil and a rejection.
 
 --- An argument or option of a command, such as `{ "seats", "seat", many = true }`.
 ---@class ArgumentSpec: Closed
 ---@field [1] string The name.
 ---@field [2] string|string[] The type: `string`, `int`, `bool`, `json`, `duration`, `time`, `money`, `event`, `seat`,
 --- `order`, `chart`, `customer`, `category`, `node`, `file` or `one_of`. A list of strings means one of those strings.
----@field many? boolean Whether it has several values. The last argument then takes all remaining values, and an option
---- may be repeated.
+---@field many? boolean Whether the argument or option accepts several values. If set on the last argument, that
+--- argument takes all remaining values. If set on an option, the option may be repeated.
 ---@field secret? boolean Whether `log`, `monitor` and the console's history mask the value. Arguments with
 --- [certain names](../guides/privacy.md#masking) are always masked.
 ---@field runs? string For an option, the name of another command that runs instead if the option is given.
@@ -140,8 +142,8 @@
 --- only transaction commands.
 ---@field group? string The heading under which `help` lists the command. The default is `"other"`.
 ---@field access? "public"|"client"|"operator"|"admin" The access level that it requires. The default is `"client"`.
----@field staff_role? "door"|"cashier"|"manager"|"none" The lowest staff role that may run it. The default follows from
---- `access`.
+---@field staff_role? "door"|"cashier"|"manager"|"none" The lowest staff role that may run the command. The default
+--- depends on `access`.
 ---@field read? "local"|"linearizable" Marks the command as read-only and selects its consistency.
 ---@field summary? string A one-line description for `help`.
 ---@field example? string An example command line for `help`.
@@ -156,8 +158,8 @@
 ---@field options? ArgumentSpec[]|table<string, table> The `--name` options, as an ordered list or a table by name.
 ---@field run fun(tx: Tx, req: Request): any, ... Runs the command and returns its response. To reject the request, it
 --- calls `deny` or returns `nil, message, code`.
----@field again? fun(tx: Tx, req: Request): any, ... Builds the response to a repeated request ID whose first request
---- created no order.
+---@field again? fun(tx: Tx, req: Request): any, ... Builds the response when a client retries a request with the same
+--- request ID. It is used only if the original request created no order.
 
 --- A command's arguments and options, by name. The values are already resolved: for example, an `event` argument is
 --- an `Event`, and a `seat` argument is a `Place`.
@@ -176,14 +178,14 @@
 
 --- The settings of a waiting room.
 ---@class WaitingRoomSpec: Closed
----@field opens string|integer|fun(event: Event): string|integer|nil When the draw is made and the first visitors are
---- called: a time, or an offset from the event's start such as `"-30d"`. If a function returns nil, the event has no
---- waiting room.
+---@field opens string|integer|fun(event: Event): string|integer|nil When the room opens: a time, or an offset from
+--- the event's start such as `"-30d"`. At that time, a random draw orders the waiting visitors, and the first ones are
+--- called. If `opens` is a function that returns nil, the event has no waiting room.
 ---@field rate integer The maximum number of visitors to call per minute.
 ---@field active? integer The maximum number of buyers at once. By default, only the stock limits them.
 ---@field claim? string|integer How long a called visitor has to claim the turn. The default is `"2m"`.
 ---@field window? string|integer How long a pass lasts. The default is `"15m"`.
 ---@field party? number The expected number of tickets per buyer. The default is 2.
 ---@field group? fun(tx: Tx, event: Event, customer: string): integer|nil Returns the group of a visitor who joins, from
---- 1 (the default) to 16. The draw puts lower groups first.
+--- 1 (the default) to 16. When the room opens and the queue positions are drawn, groups with lower numbers come first.
 ---@field exempt? string[] The roles that need no pass.

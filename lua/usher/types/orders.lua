@@ -68,7 +68,7 @@
 ---@field contact Contact|nil The buyer's contact details.
 ---@field answers table|nil The buyer's answers to questions about the whole order.
 ---@field ticket_answers (table|false)[]|nil The answers for each ticket, in the order of `seats`, or false for a ticket
---- without any. Three standing places are three tickets.
+--- without answers. An item of `seats` with three standing places has three entries in this list.
 ---@field policy integer The version of the policy that last evaluated the order.
 ---@field index integer The log index of the order's last change.
 ---@field unjudged boolean Whether the order bypassed the rules with `rules = false`.
