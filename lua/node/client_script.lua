@@ -1,4 +1,5 @@
---- Prepares a script that a client has sent (docs/guides/scripts.md): its `require`, and its dry run.
+--- Sets up the environment for a script that a client has sent (docs/guides/scripts.md). It installs the script's own
+--- `require` function, and enables dry-run mode if the client asked for it.
 
 --- The functions and data that C provides for running a script from a client. src/script/library/client_script.h
 --- describes them.
@@ -36,13 +37,14 @@ local function script_require(context)
         end
         if loading[name] then error(("module '%s' requires itself, or failed to load earlier"):format(name), 2) end
         loading[name] = true
-        local module = context.chunks.compile(context.modules[file], folder .. file, context.globals)(name)
+        local chunk = context.chunks.compile(context.modules[file], folder .. file, context.globals)
+        local module = chunk(name)
         loaded[name] = module == nil or module -- As in standard Lua, a module that returns nothing gives true.
         return loaded[name]
     end
 end
 
---- Prepares the script and then calls run(...), which runs it.
+--- Sets up the script's `require` function and its dry-run mode, and then runs the script by calling run(...).
 ---@param context ClientScriptContext
 return function(context, run, ...)
     context.globals.require = script_require(context)

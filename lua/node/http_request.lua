@@ -4,9 +4,9 @@ local is_secret = require("engine.codecs").crypto.is_secret
 --- Converts a value to a string. A Secret object is returned unchanged, because only C code can read its text.
 local function text_or_secret(value) return is_secret(value) and value or tostring(value) end
 
---- Returns the request's headers as a sorted list of "Name: value". If the body is JSON and no header gives its content
---- type, that header is appended.
-local function headers_of(request, json_body)
+--- Returns the request's headers as a list of "Name: value", sorted by name. If `is_json` is true and the request has
+--- no Content-Type header, "Content-Type: application/json" is appended.
+local function headers_of(request, is_json)
     local list, has_content_type = {}, false
     for name in pairs(request.headers or {}) do
         if type(name) ~= "string" then error('http: headers need names: headers = { ["X-Shop"] = "7" }', 4) end
@@ -14,8 +14,9 @@ local function headers_of(request, json_body)
         list[#list + 1] = name
     end
     table.sort(list)
+    -- Replace each name with its complete header line.
     for i, name in ipairs(list) do list[i] = name .. ": " .. text_or_secret(request.headers[name]) end
-    if json_body and not has_content_type then list[#list + 1] = "Content-Type: application/json" end
+    if is_json and not has_content_type then list[#list + 1] = "Content-Type: application/json" end
     return list
 end
 
@@ -38,6 +39,7 @@ end
 local FIELDS = { url = "string", method = "string", headers = "table", body = true, timeout = true }
 
 --- Raises an error if the table given to http{...} lacks a URL, or has an unknown field or one of the wrong type.
+--- The error level, 3, makes the message point to the caller of http{...}.
 local function check(request)
     if type(request) ~= "table" or type(request.url) ~= "string" then
         error('http expects a table: http{ url = "https://hooks.example/new", body = { ... } }', 3)

@@ -7,8 +7,11 @@ local M = {}
 
 -- ---- Headers ----
 
-local PLAIN_TEXT_BYTES_MAX = 68 -- Longer text is encoded, which also folds it into short lines.
-local ENCODED_WORD_BYTES = 39 -- This keeps each line within the 76 characters of RFC 2047.
+-- The longest header text that is sent unencoded. Longer text is MIME-encoded, which also splits it into short lines.
+local PLAIN_TEXT_BYTES_MAX = 68
+-- The number of text bytes that are encoded on one header line. The line then fits RFC 2047's limit of 76 characters.
+local ENCODED_WORD_BYTES = 39
+local BASE64_LINE_LENGTH = 76 -- The maximum that MIME allows in a body.
 
 --- Returns text as one line of valid UTF-8. If the text is invalid UTF-8, each of its non-ASCII bytes becomes "?".
 local function single_line(text)
@@ -16,12 +19,13 @@ local function single_line(text)
     return utf8.len(text) and text or (text:gsub("[\128-\255]", "?"))
 end
 
---- Encodes text as encoded words (RFC 2047), one on each line, without splitting a character.
+--- Encodes text for a mail header, as pieces of the form "=?UTF-8?B?BASE64?=". RFC 2047 calls them encoded words. Each
+--- piece is on its own line, and contains only whole UTF-8 characters.
 local function encoded_words(text)
     local words, start = {}, 1
     while start <= #text do
         local next_start = math.min(start + ENCODED_WORD_BYTES, #text + 1)
-        -- If that byte is in the middle of a UTF-8 character, move back to the character's first byte.
+        -- If `next_start` is in the middle of a UTF-8 character, move it back to the character's first byte.
         if next_start <= #text then next_start = utf8.offset(text, 0, next_start) end
         words[#words + 1] = "=?UTF-8?B?" .. crypto.base64(text:sub(start, next_start - 1)) .. "?="
         start = next_start
@@ -29,8 +33,8 @@ local function encoded_words(text)
     return table.concat(words, "\r\n ")
 end
 
---- Returns whether a mail header can contain the text without encoding. The text must be short, printable ASCII, and
---- must not contain "=?", which starts a MIME encoded word.
+--- Returns whether a mail header can contain the text without encoding. The text must be short and consist of printable
+--- ASCII characters. It must not contain "=?", which marks the start of MIME-encoded text.
 local function is_plain(text)
     return #text <= PLAIN_TEXT_BYTES_MAX and not text:find "[^ -~]" and not text:find("=?", 1, true)
 end
@@ -42,22 +46,26 @@ local function header_text(text)
     return is_plain(text) and text or encoded_words(text)
 end
 
---- Returns whether the text is one address without quotes, comments or spaces. It may contain UTF-8 (RFC 6531).
+--- Returns whether the text is a single e-mail address of the plain form USER@DOMAIN, with at most 254 bytes. Quotes,
+--- parentheses and spaces are not allowed. Non-ASCII UTF-8 characters are allowed (RFC 6531).
 ---@param text any
 ---@return boolean
 function M.is_address(text)
     if type(text) ~= "string" or #text > 254 or not utf8.len(text) then return false end
+    -- The user name may contain the punctuation that RFC 5322 allows without quotes. \128-\255 matches non-ASCII bytes.
     local user, domain = text:match "^([%w.!#$%%&'*+/=?^_`{|}~\128-\255-]+)@([%w.\128-\255-]+)$"
-    -- Neither part may start or end with a dot, or have two in a row. Surrounding them with dots tests all of that.
+    -- The user name and the domain must not start with a dot, end with a dot, or contain two dots in a row. In the
+    -- string ".USER.DOMAIN.", each of these mistakes shows up as "..".
     return user ~= nil and not (".%s.%s."):format(user, domain):find("..", 1, true)
 end
 
 --- Converts an address to the form { name =, address = }. The input may be "a@b", "Name <a@b>" or a table in that form.
---- Returns nil if the address is invalid.
+--- Returns nil if the address is invalid, or if the string is longer than 1,000 bytes.
 ---@param value string|MailAddress
 ---@return MailAddress?
 function M.mailbox(value)
     if type(value) == "string" and #value <= 1000 then
+        -- Match `Name <a@b>` or `"Name" <a@b>`. Any other string is treated as a bare address.
         local name, address = value:match '^"?([^<>@%c]-)"? ?<([^<>]*)>$'
         value = { name = name, address = address or value }
     end
@@ -70,10 +78,11 @@ local function format_mailboxes(mailboxes)
     for i, mailbox in ipairs(mailboxes) do
         local name = single_line(mailbox.name or "")
         if is_plain(name) then
-            name = '"' .. name:gsub('["\\]', "\\%0") .. '"' -- Quote it, and escape quotes and backslashes.
+            name = '"' .. name:gsub('["\\]', "\\%0") .. '"' -- Escape " and \, and put the name in quotes.
         else
-            name = encoded_words(name) .. "\r\n"
+            name = encoded_words(name) .. "\r\n" -- The address follows on a new line.
         end
+        -- An empty name has become a pair of quotes. In that case, write only the address.
         parts[i] = name == '""' and mailbox.address or ("%s <%s>"):format(name, mailbox.address)
     end
     return table.concat(parts, ",\r\n ")
@@ -96,7 +105,9 @@ end
 --- or an overlong line.
 local function single_part(headers, content)
     local encoded, lines = crypto.base64(content), {}
-    for at = 1, #encoded, 76 do lines[#lines + 1] = encoded:sub(at, at + 75) .. "\r\n" end
+    for at = 1, #encoded, BASE64_LINE_LENGTH do
+        lines[#lines + 1] = encoded:sub(at, at + BASE64_LINE_LENGTH - 1) .. "\r\n"
+    end
     return headers .. "\r\nContent-Transfer-Encoding: base64\r\n\r\n" .. table.concat(lines)
 end
 
@@ -110,7 +121,8 @@ local function attachment_part(file)
     local name = single_line(file.name)
     local is_simple = name:find "^[%w ._-]+$"
     local parameter = is_simple and ('filename="%s"'):format(name) or "filename*=UTF-8''" .. url.encode(name)
-    local disposition = file.id and "inline" or "attachment" -- The HTML can show a file that has an ID.
+    -- A file with an ID is displayed inside the mail, whose HTML refers to the file as "cid:ID".
+    local disposition = file.id and "inline" or "attachment"
     local headers = ("Content-Type: %s\r\nContent-Disposition: %s;\r\n %s")
         :format(file.type or "application/octet-stream", disposition, parameter)
     if file.id then headers = ("%s\r\nContent-ID: <%s>"):format(headers, file.id) end
@@ -121,6 +133,7 @@ end
 --- unchanged. If there are none, it returns nil.
 local function multipart(subtype, parts)
     if #parts <= 1 then return parts[1] end
+    -- A fixed boundary is safe, because the parts' contents are base64-encoded, and base64 has no "_".
     local boundary = "=_" .. subtype
     local root_type = subtype == "related" and '; type="text/html"' or ""
     local body = table.concat(parts, "\r\n--" .. boundary .. "\r\n")
@@ -136,6 +149,7 @@ local function format_body(message)
         local is_image_in_html = file.id and message.html
         table.insert(is_image_in_html and related or mixed, attachment_part(file))
     end
+    -- Either the text or the HTML may be missing. Its part is then nil, so it is not added to the list.
     alternatives[1] = message.text and text_part("plain", message.text)
     alternatives[#alternatives + 1] = multipart("related", related)
     table.insert(mixed, 1, multipart("alternative", alternatives))
@@ -153,7 +167,8 @@ function M.format(message, date)
         ("Message-ID: <%s@%s>"):format(crypto.hex(unique), message.from[1].address:match "@(.*)"),
         "Auto-Submitted: auto-generated" } -- This header prevents out-of-office replies (RFC 3834).
     for _, header in ipairs { "From", "To", "Cc", "Reply-To" } do
-        local mailboxes = message[header:lower():gsub("-", "_")]
+        local field = header:lower():gsub("-", "_") -- For example, "Reply-To" becomes "reply_to".
+        local mailboxes = message[field]
         if #mailboxes > 0 then lines[#lines + 1] = header .. ": " .. format_mailboxes(mailboxes) end
     end
     return table.concat(lines, "\r\n") .. "\r\n" .. format_body(message)

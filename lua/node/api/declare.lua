@@ -6,8 +6,8 @@
 ---@field description string
 ---@field is? string For an alias, the type expression that it stands for. See schema.lua for the syntax.
 ---@field extends? string An earlier object type whose fields this one also has.
----@field fields? string[][] For an object, { name, type expression, meaning }. A name that ends in "?" is optional,
---- and one that ends in "*" stands for all fields with that prefix.
+---@field fields? string[][] The fields of an object type, each as { name, type expression, description }. A name that
+--- ends in "?" marks an optional field. A name that ends in "*" stands for all fields with that prefix.
 
 local M = {}
 
@@ -26,7 +26,8 @@ function M.alias(name, expression, description)
     types[#types + 1] = { name = name, section = section, description = description, is = expression }
 end
 
---- Declares an object type.
+--- Declares an object type. `fields` lists its fields, each as { name, type expression, description }. The optional
+--- `fields.extends` is the name of another object type, whose fields this type inherits.
 function M.object(name, description, fields)
     types[#types + 1] = { name = name, section = section, description = description, fields = fields,
         extends = fields.extends }

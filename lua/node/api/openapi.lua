@@ -50,27 +50,29 @@ local function seat_schema()
     } } }
 end
 
--- Returns whether an argument's usage has the form "NAME[,NAME...]". For such an argument, the server also accepts a
--- JSON list.
+-- Returns whether an argument is a comma-separated list in one string. Its placeholder in the help text,
+-- `argument.value`, then has the form "NAME[,NAME...]". For such an argument, the server also accepts a JSON list.
 local function is_comma_separated(argument)
     return argument.type == "string" and not argument.many and argument.value:find("[,", 1, true) ~= nil
 end
 
 --- Returns the JSON Schema of one argument of a command.
 local function argument_schema(command, argument)
-    local expression = argument.schema or WIDER_TYPES[command.name .. " " .. argument.name]
-    if not expression and is_comma_separated(argument) then expression = "string|string[]" end
+    -- `type_override` is a type expression that replaces the argument's declared type, or nil.
+    local type_override = argument.schema or WIDER_TYPES[command.name .. " " .. argument.name]
+    if not type_override and is_comma_separated(argument) then type_override = "string|string[]" end
     local item
     if argument.type == "seat" then
         item = seat_schema()
     else
-        item = schema.of(expression or ARGUMENT_TYPES[argument.type] or "string")
+        item = schema.of(type_override or ARGUMENT_TYPES[argument.type] or "string")
     end
-    item.enum = argument.choices and argument.choices[1] and argument.choices -- Nil if there are no choices.
-    local needs_array = argument.many and not expression -- An explicit expression describes the whole list.
-    local whole = needs_array and { type = "array", items = item } or item
-    whole.description = argument.help and sentence(argument.help)
-    return whole
+    item.enum = argument.choices and argument.choices[1] and argument.choices -- An empty list sets no `enum`.
+    -- An argument with `many` takes a list of values. A type override already describes the list, so it is not wrapped.
+    local needs_array = argument.many and not type_override
+    local result = needs_array and { type = "array", items = item } or item
+    result.description = argument.help and sentence(argument.help)
+    return result
 end
 
 -- Returns the definitions of the command's arguments whose names are in the space-separated string `names`. It skips
@@ -98,27 +100,29 @@ end
 -- Returns the error responses of a command. Codes that share an HTTP status share a response.
 local function error_responses(input, command)
     local responses = { default = ref("responses", "Problem") }
-    for _, kind in ipairs(input.errors) do
-        local text, status = command and command.errors[kind.code], tostring(kind.status)
-        if text then
+    for _, error_type in ipairs(input.errors) do
+        -- `explanation` is set only if the command documents this error code.
+        local explanation, status = command and command.errors[error_type.code], tostring(error_type.status)
+        if explanation then
             local earlier = responses[status] and responses[status].description .. "\n\n" or ""
-            responses[status] = { description = ("%s`%s`: %s"):format(earlier, kind.code, text),
+            responses[status] = { description = ("%s`%s`: %s"):format(earlier, error_type.code, explanation),
                 content = content("application/problem+json", schema.of "Problem") }
         end
     end
     return responses
 end
 
--- Returns the OpenAPI response for a successful command. If a user's command declares no response type or an invalid
--- one, the response is untyped, so that the rest of the document is still available.
+-- Returns the OpenAPI response for a successful command. If the command declares no response type, any JSON value is
+-- allowed. The same applies if the declared type is invalid, and the description then gives the reason. This keeps a
+-- mistake in a user-defined command from breaking the whole document.
 local function command_response(command)
     local ok, result = pcall(schema.of, command.response or "any")
     return { description = ok and "The command succeeded." or ("The response is untyped: %s."):format(result),
         content = content("application/json", ok and result or {}) }
 end
 
---- Returns the OpenAPI content of a stream of server-sent events. `messages` is the type of its messages. Only OpenAPI
---- 3.2 can describe that type, and `input.streams` is set if the document uses that version.
+--- Returns the OpenAPI content of a stream of server-sent events. `messages` is the type of the stream's messages.
+--- Describing the messages needs OpenAPI 3.2, which `input.streams` selects. Otherwise the stream is just a string.
 local function stream_content(input, messages)
     if not input.streams then return content("text/event-stream", { type = "string" }) end
     return { ["text/event-stream"] = { itemSchema = { type = "object", required = { "data" }, properties = {
@@ -141,6 +145,7 @@ local function route_responses(input, route, command)
     end
     responses["200"] = success
     responses["304"] = route.cached and { description = "The client's cached response is still current." } or nil
+    -- `unready` marks a route that responds with status 503 and its usual body while the node is not ready.
     if route.unready then responses["503"] = { description = "The node is not ready.", content = success.content } end
     return responses
 end
@@ -158,10 +163,10 @@ local function command_operation(input, command)
     end
     local arguments = table.move(command.args, 1, #command.args, 1, {})
     for _, name in ipairs(common) do arguments[#arguments + 1] = COMMON_ARGUMENTS[name] end
+    local introduction = command.description and command.description .. "\n\n" or ""
     local operation = {
         operationId = command.name, tags = { command.group }, summary = command.summary,
-        description = ("%sNeeds access `%s`."):format(command.description and command.description .. "\n\n" or "",
-            command.access),
+        description = ("%sNeeds access `%s`."):format(introduction, command.access),
         parameters = writes and { ref("parameters", "Key") } or nil,
         requestBody = request_body(command, arguments),
         responses = error_responses(input, command),
@@ -191,7 +196,7 @@ local function route_parameters(route, command, arguments)
         add(ref("parameters", "After"))
         add(ref("parameters", "LastEventId"))
     end
-    -- "Key" is the Idempotency-Key header. POST /shop/key only sets a cookie, so it needs none.
+    -- "Key" is the Idempotency-Key header. POST /shop/key does not need that header, because it only sets a cookie.
     if method == "POST" and path ~= "/shop/key" then add(ref("parameters", "Key")) end
     return parameters
 end
@@ -199,12 +204,15 @@ end
 -- Returns the names of the arguments that a route accepts, separated by spaces.
 local function argument_names(route, command)
     if route.arguments then return route.arguments end
-    local guest = route[2]:find "^/shop/" and command.guest
+    -- By default, a shop route accepts the arguments that its command allows for shop visitors (`command.guest`).
+    local path = route[2]
+    local guest = path:find "^/shop/" and command.guest
     if not guest then return "" end
     return table.concat(guest.args, " ") .. (guest.contact and " contact" or "")
 end
 
---- Returns the OpenAPI tag of a route outside the shop.
+--- Returns the OpenAPI tag (the group in the documentation) of a route whose path does not start with /shop/. Under
+--- /v1/, GET routes are in the group "reads", and other routes, such as POST /v1/batch, are in "orders".
 local function route_tag(method, path)
     if not path:find "^/v1/" then return "monitoring" end
     return method == "GET" and "reads" or "orders"
@@ -214,7 +222,8 @@ end
 -- routes.lua lists the same route, its entry is used instead.
 local function guest_route(command)
     local has_valid_type = command.response and pcall(schema.of, command.response)
-    local method, operation_id = command.read and "GET" or "POST", "shop." .. command.name
+    local method = command.read and "GET" or "POST" -- `read` marks a command that changes nothing.
+    local operation_id = "shop." .. command.name
     return { method, "/shop/" .. command.guest.route, operation_id,
         summary = command.summary, response = has_valid_type and command.response or "any" }
 end
@@ -238,7 +247,7 @@ local function route_operation(input, route, command)
         operation.tags, operation.security = { "shop" }, { {}, { guest = json.list() } }
     else
         operation.tags = { route_tag(method, path) }
-        operation.security = route.open and { {} } or nil
+        operation.security = route.open and { {} } or nil -- An `open` route needs no credentials.
     end
     return operation
 end
@@ -258,6 +267,7 @@ local function paths_of(input)
         end
     end
     for _, route in ipairs(http.routes) do -- As in the server, a route takes precedence over a command.
+        -- If the route's command is not defined on this node, use a stand-in without arguments or errors.
         local command = route.command and (commands[route.command] or { name = route.command, args = {}, errors = {} })
         local method, path = route[1], route[2]
         paths[path] = paths[path] or {}
@@ -271,6 +281,7 @@ local function webhooks()
     local all = {}
     for _, message in ipairs(http.webhooks) do
         local name, data, summary = table.unpack(message)
+        -- In OpenAPI, `security = { {} }` means that the request has no credentials.
         all[name] = { post = {
             operationId = "webhook." .. name, tags = { "webhooks" }, summary = summary, security = { {} },
             parameters = { ref("parameters", "WebhookId"), ref("parameters", "WebhookTimestamp"),

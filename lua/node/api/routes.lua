@@ -1,4 +1,4 @@
---- Describes the HTTP routes other than POST /v1/COMMAND, and the webhook messages, for the OpenAPI document. A spec
+--- Describes the HTTP routes other than POST /v1/COMMAND, and the webhook messages, for the OpenAPI document. A test
 --- compares this file with the route tables in src/net/http and the message types in src/net/webhooks.
 
 ---@class ApiRoute
@@ -12,7 +12,7 @@
 ---@field stream? string If the response is a stream of server-sent events, the type of its messages.
 ---@field command? string The command that the route runs. Its definition describes `arguments` and the errors.
 ---@field arguments? string The names of the accepted query parameters or body fields, separated by spaces.
---- The default is what the command's `guest` declaration allows.
+--- For a /shop/ route, the default is the arguments that the command's definition allows for guests, in `guest`.
 ---@field body? string The type of a request body that does not consist of a command's arguments.
 ---@field cached? boolean The response has an ETag.
 ---@field paged? boolean A long list continues at the URL in the Link header.

@@ -1,5 +1,5 @@
 --- The types of responses, each declared once in a file of types/. Command definitions and HTTP routes refer to them by
---- name. The OpenAPI document and docs/reference/responses.md are generated from them, and specs check real responses
+--- name. The OpenAPI document and docs/reference/responses.md are generated from them, and tests check real responses
 --- against them.
 ---
 --- Clients are generated from these names and fields, so none may be removed or renamed.

@@ -1,4 +1,4 @@
---- The response types for policies and rehearsals.
+--- The response types of the commands that manage booking policies, or try a policy out before it is deployed.
 local declare = require "node.api.declare"
 local section, object = declare.section, declare.object
 local INDEX = declare.INDEX
