@@ -25,8 +25,8 @@ local enter = command {
     },
     run = function(tx, req)
         if not req.event.attributes.ballot or req.event.status ~= "open" then deny "This event has no open ballot." end
-        -- Contact details are validated only for the shop's guests. Other users are rejected, because invalid details
-        -- would make the draw fail.
+        -- Only visitors of the shop (guests) may enter. The server does not validate the contact details of other
+        -- users, and invalid details would later make the draw fail.
         if not tx.user.guest then deny "Please enter the ballot in the shop." end
         local contact = json.decode(req.contact)
         contact.consent = nil -- `tx:set_contact` does not accept this field.
@@ -51,14 +51,15 @@ local draw = command {
             if not entry.won then
                 local seats, reason, rejected = tx:best { event = req.event, customer = entry.customer, count = 1 }
                 if seats then
-                    -- Hold the seats and store the contact details before booking, so that the `booked` hooks of other
-                    -- plugins see the details.
+                    -- Book in three steps: hold the seats, store the contact details, and confirm. Confirming runs the
+                    -- `booked` hooks of other plugins, which can then read the contact details.
                     local order = tx:take { customer = entry.customer, seats = seats, hold = true }
                     order = tx:confirm(tx:set_contact(order, entry.contact), { unpaid = true })
                     tx:set(key, { won = true })
                     winners[#winners + 1] = { order = order.id, customer = entry.customer, email = entry.contact.email }
                 elseif not rejected then
-                    -- No seats are left, so the draw ends. (An entry that a rule rejects is only skipped.)
+                    -- The search failed because no seats are left, so the draw ends. If a booking rule had rejected
+                    -- this customer instead, the draw would continue with another entry.
                     if #winners == 0 then return nil, reason, "TAKEN" end
                     break
                 end
@@ -71,8 +72,9 @@ local draw = command {
 local ballot_only = rule {
     name = "ballot-only", on = { "take", "reseat", "wait" },
     check = function(tx, ask)
-        -- The waiting list would bypass the ballot. Staff cannot use the waiting list either, because a rule that
-        -- checks a waiting-list offer cannot tell who added the entry.
+        -- There are three ways to bypass the ballot: joining the waiting list, getting an offer from the waiting list
+        -- (`ask.waiting`), and taking seats as a shop visitor. The waiting list is closed even to staff, because this
+        -- rule cannot tell who added a customer to that list.
         local bypasses = ask.verb == "wait" or ask.waiting or (tx.user.guest and #ask.gains > 0)
         if bypasses and ask.event.attributes.ballot then deny "Tickets for this event are sold by ballot." end
         return true

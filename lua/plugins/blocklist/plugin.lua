@@ -1,5 +1,5 @@
---- The plugin's rule: rejects the request (`ask`) if its customer is on the blocklist, so that listed customers cannot
---- hold, book or receive seats. Install the plugin with `usher plugin install blocklist`.
+--- Rejects the request `ask` if its customer is on the blocklist. This booking rule keeps listed customers from
+--- holding, booking or receiving seats. Install the plugin with `usher plugin install blocklist`.
 local function check(tx, ask)
     if tx:get(ask.customer) then return nil, tx.plugin.settings.message end
     return true

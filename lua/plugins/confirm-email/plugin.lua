@@ -2,7 +2,7 @@
 -- docs/guides/hoarding.md. Every stored value has `email` and `expires_at`, under one of these keys:
 --   code/CUSTOMER     the code that the guest has to enter
 --   guest/CUSTOMER    exists while the guest is confirmed
---   mailbox/MAILBOX   when the mailbox last got a code, and which guest has confirmed it, and when
+--   mailbox/ADDRESS   the time of the last code for this address, and the guest and time of its last confirmation
 local words = require "words"
 
 local MINUTE_MS = 60000
@@ -24,8 +24,8 @@ end
 ---@return string
 local function mailbox_key(email) return "mailbox/" .. email:lower():gsub("%+[^@]*", "", 1) end
 
----Rejects the request if another guest has recently confirmed the mailbox. Otherwise one mailbox could confirm any
----number of guests in turn.
+---Rejects the request if another guest has recently confirmed the same email address. Without this check, one person
+---could use a single address to get many guests confirmed, one after another. `mailbox` is the address's stored record.
 local function check_owner(tx, mailbox, customer)
     if mailbox.customer and mailbox.customer ~= customer
         and tx.now < mailbox.confirmed_at + tx.plugin.settings.exclusive_for then
@@ -61,7 +61,7 @@ local request_code = command {
 
 local confirm = command {
     name = "verify-email-code", group = "orders", summary = "Confirm a guest's address with the mailed code",
-    -- The node limits how many values of an argument named `code` one IP address may try.
+    -- The argument must be named `code`. For that name, the node limits the number of guesses from each IP address.
     args = { { "customer", "customer" }, { "code", "string", help = "the code from the mail" } },
     guest = { args = { "code" }, customer = "customer",
         form = { title = words.confirm_title, labels = { code = words.code }, button = words.confirm_button,
@@ -87,7 +87,8 @@ local confirm = command {
 local confirmed = rule {
     name = "confirmed", on = { "take", "wait", "join" },
     check = function(tx, ask)
-        -- The waiting list hides the user from rules, so its guests are recognized by their customer IDs.
+        -- For a request to join the waiting list, `ask.user` is anonymous. A guest is then recognized by the prefix of
+        -- the customer ID.
         local is_guest = ask.user.guest or ask.verb == "wait" and ask.customer:find "^guest%-"
         if is_guest and applies_to(tx, ask.event) and not current(tx, "guest/" .. ask.customer) then
             deny "Please confirm your email address first."
@@ -104,21 +105,24 @@ local function send(ctx, job)
     if not record or record.expires_at <= now() then return end
     local ok, _, code = mail { to = record.email, id = job.id, subject = ctx.settings.subject,
         text = (ctx.settings.text:gsub("{code}", record.code)) }
-    -- The relay's reply may contain the address, so it is not stored with the job. A rejected address is not retried.
+    -- The mail server's reply may contain the address, so the job's error message has only the error code. DENIED and
+    -- BADARG mean that the address was rejected, so the job ends without a retry.
     if not ok and code ~= "DENIED" and code ~= "BADARG" then return nil, ("the mail was not sent: %s"):format(code) end
 end
 
----Examines some of the stored values, and deletes those that have expired.
+---Examines the next KEYS_PER_TICK stored values, and deletes the expired ones.
 ---@param tx Tx
 local function delete_expired(tx)
-    -- The key "after" stores where the previous call stopped. It sorts before all other keys, so the scan skips it.
+    -- The last key that the previous call examined is stored under the key "after". A new scan starts after the key
+    -- "after" itself. That skips no other record, because all other keys sort later.
     local cursor = tx:get "after"
     local keys = tx:keys("", cursor or "after", KEYS_PER_TICK)
     for _, key in ipairs(keys) do
         if not current(tx, key) then tx:set(key, nil) end
     end
-    -- The cursor contains a customer ID or an address, so it is deleted as soon as a scan is complete.
-    local next_cursor = keys[KEYS_PER_TICK] -- nil after the last page
+    -- At the end of the scan, `next_cursor` is nil, which deletes the stored cursor. The cursor must not be kept,
+    -- because it contains personal data: a customer ID or an email address.
+    local next_cursor = keys[KEYS_PER_TICK]
     if next_cursor ~= cursor then tx:set("after", next_cursor) end
 end
 
@@ -131,7 +135,7 @@ local function forget(tx, customer)
     for _, key in ipairs { "code/" .. customer, "guest/" .. customer } do
         local value = tx:get(key)
         local mailbox = value and tx:get(mailbox_key(value.email))
-        -- Keep the mailbox's record if another guest has confirmed that mailbox.
+        -- Also delete the record of the email address, if this customer has confirmed the address or no guest has.
         if mailbox and (mailbox.customer or customer) == customer then tx:set(mailbox_key(value.email), nil) end
         if value then tx:set(key, nil) end
         found = found or value ~= nil

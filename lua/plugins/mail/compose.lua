@@ -30,14 +30,15 @@ local function own_texts(settings)
     return texts
 end
 
---- Chooses a supported language for the buyer's language tag. Returns the language code and a function `translate(key,
---- values)`. `translate` returns the key's text with its `{placeholders}` filled in, or nil for an unknown key.
+--- Chooses a supported language for the buyer's language tag, such as "en-GB". The fallback is the setting `language`.
+--- Returns the language code and a function `translate(key, values)`. That function returns the key's text with its
+--- `{placeholders}` filled in, or nil for an unknown key. The venue's own texts override the built-in ones.
 local function translator(tag, settings)
     local texts, language = own_texts(settings), (tag or ""):lower():match "^%a*"
     if not (WORDS[language] or texts[language]) then language = settings.language end
-    local venue_texts, shipped = texts[language] or {}, WORDS[language] or WORDS[settings.language]
+    local venue_texts, built_in_texts = texts[language] or {}, WORDS[language] or WORDS[settings.language]
     return language, function(key, values)
-        local text = venue_texts[key] or shipped[key]
+        local text = venue_texts[key] or built_in_texts[key]
         return text and (text:gsub("{([%w_]+)}", values or {}))
     end
 end
@@ -45,7 +46,8 @@ end
 --- Returns the item at `position` of a comma-separated list.
 local function list_item(list, position) return list:match(("[^,]*,"):rep(position - 1) .. "%s*([^,]*)") end
 
---- Formats a time in the event's local time zone.
+--- Formats a timestamp as a date with hours and minutes, in the event's time zone or at its fixed UTC offset. If the
+--- event has neither, the time is in UTC and is followed by " UTC".
 ---@param event MailEvent
 local function format_time(translate, ms, event)
     local date = event.zone and time.date(ms, event.zone) or time.date(ms + (event.utc_offset_ms or 0))
@@ -56,7 +58,8 @@ end
 
 --- Formats an amount of money with the decimal mark of the buyer's language.
 local function format_amount(translate, amount, currency)
-    -- With a table as the replacement, gsub does not interpret a "%" in the venue's own text.
+    -- The decimal mark is configurable, so it may contain "%", which is special in a replacement string of gsub.
+    -- Passing the mark in a table makes gsub insert it literally.
     return (money.format(amount, currency):gsub("%.", { ["."] = translate "decimal_mark" }))
 end
 
@@ -70,7 +73,7 @@ local function seat_name(translate, seat)
     return seat.section and seat.section .. ", " .. name or name
 end
 
---- Returns the sentence that lists some seats.
+--- Returns a translated line of text that lists the names of `seats`.
 ---@param seats MailSeat[]
 local function seats_line(translate, seats)
     local names = {}
@@ -78,18 +81,21 @@ local function seats_line(translate, seats)
     return translate("seats", { seats = table.concat(names, "; ") })
 end
 
---- Returns a mail's section about one event: its title, its details and its tickets. It adds the QR codes to
---- `attachments`.
+--- Returns a mail's section about one event: its title, its details and its tickets. It also appends each ticket's QR
+--- code image to `attachments`. `site` is the shop's public URL, if any. With `site`, a QR code contains the ticket's
+--- URL instead of the bare ticket code.
 ---@param event MailEvent
 local function event_section(translate, event, site, attachments)
     local section = { title = title_of(translate, event), lines = {}, tickets = {}, heading = false }
     local lines = section.lines
+    -- A missing detail is nil, so it adds no line.
     lines[#lines + 1] = event.starts_at and format_time(translate, event.starts_at, event)
     lines[#lines + 1] = event.place
     lines[#lines + 1] = event.seats and seats_line(translate, event.seats)
     for i, ticket in ipairs(event.tickets or {}) do
         local parts = { seat_name(translate, ticket.seat) }
-        local id = #attachments < IMAGES_MAX and "ticket-" .. (#attachments + 1) -- false if it gets no image
+        -- The HTML refers to the attached QR code as "cid:ID". `id` is false once the mail has IMAGES_MAX images.
+        local id = #attachments < IMAGES_MAX and "ticket-" .. (#attachments + 1)
         parts[#parts + 1] = ticket.type and (translate("type_" .. ticket.type) or ticket.type)
         section.tickets[i] = { label = table.concat(parts, " · "), code = ticket.code, image = id and "cid:" .. id,
             alt = translate("qr_code", { seat = parts[1] }) }
@@ -135,16 +141,18 @@ local function calendar_file(translate, facts, now_ms)
         body = calendar(entries, now_ms) }
 end
 
---- Returns two values: a mail's translated texts and its attachments. Both the HTML and the plain-text body are
---- rendered from these texts.
+--- Returns a mail's view and its list of attachments. The view is a table with the translated subject, paragraphs and
+--- event sections. Both the HTML and the plain-text body are rendered from the view.
 ---@param facts MailFacts
 ---@param ctx PluginContext
 local function build_view(facts, ctx)
     local job, site = facts.job, ctx.site and ctx.site:gsub("/$", "")
     local language, translate = translator(facts.contact.language, ctx.settings)
-    -- For a cancellation, `job.gone` lists the cancelled seats by event. They come first in the mail.
+    -- For a cancellation, `job.gone` lists the cancelled seats by event. The mail shows the cancelled seats before the
+    -- remaining tickets, which are in `facts.events`.
     local first_event = (job.gone and job.gone[1]) or facts.events[1]
     local name = (facts.contact.name or ""):gsub("%c+", " ")
+    -- The values for the placeholders in the texts.
     local values = { name = name, order = job.order, venue = ctx.settings.venue or "",
         title = first_event and title_of(translate, first_event) or job.order,
         amount = job.amount and format_amount(translate, job.amount, job.currency),
@@ -159,9 +167,10 @@ local function build_view(facts, ctx)
             table.insert(view.sections, event_section(translate, event, site, attachments))
         end
     end
+    -- After the cancelled seats, a heading introduces the tickets that are still valid.
     if job.gone and facts.events[1] then view.sections[#job.gone + 1].heading = translate "still_valid" end
-    -- A link normally needs the shop's public URL (`site`). In the demo, the shop itself displays the mails, so a
-    -- relative link works.
+    -- Add a link to the order. `facts.key` is the secret that gives access to the order. A link normally needs the
+    -- shop's public URL (`site`). In the demo, the shop itself displays the mails, so a relative link works.
     if (site or mailbox.is_enabled(ctx)) and facts.key and facts.events[1] then
         view.link = ("%s/orders/%s#%s"):format(site or "", url.encode(job.order), facts.key)
         view.link_text = translate(job.kind == "offer" and "offer_link" or "link")

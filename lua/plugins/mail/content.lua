@@ -4,11 +4,12 @@ local tickets = require "usher.tickets"
 
 local M = {}
 
--- Limits for a mail job: the number of cancelled seats, the number of cancelled events, and the length of an event
--- attribute. These limits keep the job's data within its maximum size.
+-- The job that sends a cancellation mail stores the cancelled seats in its data, which has a maximum size. These
+-- constants therefore limit the number of listed seats, the number of their events, and the length of event attributes.
 local GONE_SEATS_MAX, GONE_EVENTS_MAX, TEXT_CHARACTERS_MAX = 40, 10, 150
 
---- A numbered seat's section, row and number, or plain text for a standing area or an unknown seat.
+--- A seat as a mail shows it. A numbered seat is a table with its section, row and number. A standing area or an
+--- unknown seat is a string.
 ---@alias MailSeat string|{ section?: string, row: string, number: string, table?: string }
 
 ---@class MailEvent
@@ -64,22 +65,24 @@ function M.start_index(tx, event_id) return (tx:get(M.start_change_key(event_id)
 local function attribute_text(value)
     if type(value) ~= "string" and type(value) ~= "number" then return nil end
     value = tostring(value)
-    local cut = utf8.offset(value, TEXT_CHARACTERS_MAX + 1) -- nil if the text is shorter
+    -- `cut` is the byte position after the last allowed character, or nil if the text ends before that character.
+    local cut = utf8.offset(value, TEXT_CHARACTERS_MAX + 1)
     return cut and value:sub(1, cut - 1) or value
 end
 
---- Returns the details of an event that a mail shows: its title, place, start, time zone and duration.
+--- Returns the details of an event that a mail shows: its title, location, start time, time zone and duration.
 ---@param event Event
 ---@return MailEvent
 local function describe_event(event)
     local attributes = event.attributes
+    -- The attribute `duration` is in minutes. It is ignored unless it is a positive whole number.
     local minutes = math.tointeger(tonumber(attributes.duration) or 0)
     return { id = event.id, title = attribute_text(attributes.title), place = attribute_text(attributes.place),
         starts_at = event.starts_at, utc_offset_ms = event.utc_offset_ms, zone = event.time_zone,
         minutes = minutes and minutes > 0 and minutes or nil }
 end
 
---- Returns the parts of a seat's name, or a text such as "2 × FLOOR" for standing places.
+--- Returns a table with a seat's section, row and number, or a text such as "2 × FLOOR" for standing places.
 ---@param place Place
 local function describe_place(place)
     if place.seat then return tickets.describe(place.seat) end
@@ -97,7 +100,8 @@ function M.describe_places(places)
         local id = place.event and place.event.id
         if id and not by_id[id] and #events < GONE_EVENTS_MAX then
             by_id[id] = describe_event(place.event)
-            events[#events + 1], by_id[id].seats = by_id[id], {}
+            by_id[id].seats = {}
+            events[#events + 1] = by_id[id]
         end
         local seats = by_id[id] and by_id[id].seats
         if seats and seats[#seats] ~= "…" then
@@ -107,15 +111,17 @@ function M.describe_places(places)
     return events
 end
 
---- Groups the order's tickets by event. If the event ID `only` is given, it omits all other events.
-local function describe_tickets(tx, order, only)
+--- Returns a list of the order's events, each with its `tickets`. Events that have been removed are left out. If
+--- `only_event_id` is given, all other events are left out too.
+local function describe_tickets(tx, order, only_event_id)
     local events, by_id = json.list {}, {}
     for _, ticket in ipairs(order.tickets) do
         local id = ticket.event
-        local is_wanted = not only or id == only
+        local is_wanted = not only_event_id or id == only_event_id
         if is_wanted and not by_id[id] and tx:event(id) then
             by_id[id] = describe_event(tx:event(id))
-            events[#events + 1], by_id[id].tickets = by_id[id], {}
+            by_id[id].tickets = {}
+            events[#events + 1] = by_id[id]
         end
         if by_id[id] then
             local seat = not ticket.standing and tx:event(id):seat(ticket.seat)
@@ -126,34 +132,38 @@ local function describe_tickets(tx, order, only)
     return events
 end
 
---- Returns the guest key for the link to an order, or nil. A key gives access to all of a guest's orders, so the result
---- is nil if the guest has also ordered with another e-mail address.
+--- Returns the secret key for a mail's link to the order, or nil if the customer is not a shop visitor (a guest). The
+--- key gives access to all of that guest's orders. The result is therefore also nil if one of the guest's orders has a
+--- different e-mail address.
 local function link_key(tx, order)
     local address = M.address(order):lower()
     local key = tx:guest_key(order.customer)
-    for _, other in ipairs(key and tx:orders { customer = order.customer } or {}) do
-        if (M.address(other) or address):lower() ~= address then return nil end
+    local guest_orders = key and tx:orders { customer = order.customer } or {}
+    for _, other in ipairs(guest_orders) do
+        local other_address = M.address(other)
+        if other_address and other_address:lower() ~= address then return nil end
     end
     return key
 end
 
---- Returns whether the job's mail should still be sent now, given the order's current state. For a reminder of a
---- postponed event, it returns false and the milliseconds to wait.
+--- Returns whether the job's mail should be sent now, given the order's current state. If the mail is a reminder that
+--- is not due yet, it returns two values: false, and the milliseconds to wait.
 local function applies(tx, job, order)
     if not order or M.owner(order) ~= job.owner or not M.address(order) then return false end
-    if job.kind == "refund" or job.gone then return true end
+    if job.kind == "refund" or job.gone then return true end -- `job.gone` is set for a mail about a cancellation.
     if job.kind == "offer" then return order.status == "held" and order.expires_at > tx.now end
     if order.status ~= "booked" then return false end
     if job.kind ~= "reminder" then return true end
-    if job.start_index ~= M.start_index(tx, job.event) then return false end -- It was rescheduled meanwhile.
+    if job.start_index ~= M.start_index(tx, job.event) then return false end -- The event was rescheduled.
     local event, settings = tx:event(job.event), tx.plugin.settings
     if not (settings.remind and event and event.starts_at and event.starts_at > tx.now) then return false end
     local wait_ms = event.starts_at - settings.remind_before - tx.now
     return wait_ms <= 0, wait_ms > 0 and wait_ms or nil
 end
 
---- Implements the command `mail-content`, which returns the data for one mail. The response has ticket codes and a
---- guest key, so only the plugin itself may call the command.
+--- Implements the command `mail-content`, which returns the data for one mail. If the mail should not be sent now, the
+--- response has only `job`, and `later_ms` if the mail is due later. Only the plugin itself may call the command,
+--- because the response has ticket codes and a secret key for accessing the order.
 ---@param tx Tx
 ---@return MailFacts
 function M.read(tx, req)
@@ -172,8 +182,10 @@ function M.read(tx, req)
     else
         events = describe_tickets(tx, order, job.event)
     end
+    -- Send no mail about a particular event if the order no longer has tickets for that event.
     if job.event and #events == 0 then return { job = job } end
-    -- `revision` versions the calendar entry. It rises when the order changes or an event is rescheduled.
+    -- `revision` is the version number of the mail's calendar entries. It increases when the order changes or an event
+    -- is rescheduled.
     local revision = order.index
     for _, event in ipairs(events) do revision = math.max(revision, M.start_index(tx, event.id)) end
     return { job = job, contact = order.contact, events = events, key = link_key(tx, order), price = order.price,

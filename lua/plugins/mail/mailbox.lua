@@ -1,5 +1,5 @@
---- The mailbox of `usher demo`, which keeps mails instead of sending them and shows them at /x/mail/box. It exists only
---- on nodes that have the secret `mailbox`, which only the demo sets.
+--- The mailbox of `usher demo`. The demo stores mails instead of sending them, and shows them at /x/mail/box. The
+--- mailbox is enabled by the plugin's secret `mailbox`, which only the demo sets.
 local crypto = require "usher.crypto"
 local html = require "usher.html"
 
@@ -41,8 +41,8 @@ local MAIL = "<summary><strong>{{subject}}</strong> <small>to {{to}}</small></su
 ---@return boolean
 function M.is_enabled(ctx) return ctx.secrets.mailbox ~= nil end
 
---- Returns the body of a mail's HTML with its images embedded. If that HTML is too long to store, it returns the mail's
---- plain text in a <pre> element instead.
+--- Returns the content of the <body> element of a mail's HTML. Each "cid:ID" reference to an attached image is replaced
+--- with a data: URL. If the result is too long to store, it returns the mail's plain text in a <pre> element instead.
 local function body_of(message)
     local images = {}
     for _, file in ipairs(message.attachments) do
@@ -59,7 +59,7 @@ end
 ---@param ctx PluginContext
 ---@param message MailMessage
 function M.keep(ctx, message)
-    -- The key counts time backwards, so that the newest mail sorts first.
+    -- The key contains TIME_MAX minus the current time, so that the newest mail sorts first.
     ctx:set(("%s%013d:%s"):format(PREFIX, TIME_MAX - now(), message.id),
         { to = message.to.address, subject = message.subject, body = body_of(message) })
     local keys = ctx:keys(PREFIX)
@@ -74,7 +74,8 @@ function M.route(ctx)
     local mails, template = {}, html.template(MAIL)
     for i, key in ipairs(ctx:keys(PREFIX)) do
         local stored = ctx:get(key) -- nil if the mail has been deleted in the meantime
-        mails[#mails + 1] = stored and ('<details name="mail"%s>%s</details>'):format(i == 1 and " open" or "",
+        local open_attribute = i == 1 and " open" or "" -- Only the newest mail is expanded.
+        mails[#mails + 1] = stored and ('<details name="mail"%s>%s</details>'):format(open_attribute,
             template { subject = stored.subject, to = stored.to, body = html.raw(stored.body) })
     end
     return { html = html.template(PAGE) { mails = html.raw(table.concat(mails)) } }

@@ -18,7 +18,7 @@ local PERMANENT_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
 ---@param job RunningJob
 local function send(ctx, job)
     local facts = assert(usher.mail_content { json.encode(job.data) })
-    if facts.later_ms then return job:repeat_after(facts.later_ms) end
+    if facts.later_ms then return job:repeat_after(facts.later_ms) end -- The mail is not due yet.
     if not facts.contact then return end -- The mail no longer applies.
     local message = compose(facts, ctx)
     message.id = job.id
@@ -55,7 +55,8 @@ return plugin {
     },
     jobs = {
         send = send, remind = send, find = requests.find_orders, rescheduled = reschedule.run_job,
-        cooldown = function() end, -- Does nothing. While it is queued, the order's mail cannot be resent.
+        -- This job is only a timer. While it is queued for an order, visitors cannot have that order's tickets resent.
+        cooldown = function() end,
     },
     routes = {
         { "POST", "/resend", access = "guest", rate = 5, max_body = 1024, run = requests.resend_route },

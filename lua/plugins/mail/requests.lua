@@ -1,7 +1,8 @@
---- Handles the e-mail addresses that shop visitors enter. They are stored under these keys, and never in a job's data.
----   wait/CUSTOMER/EVENT   where to send an offer from the waiting list
+--- Handles the e-mail addresses that shop visitors enter. The addresses are kept in the plugin's key-value store, and
+--- never in a job's data. This module uses these keys:
+---   wait/CUSTOMER/EVENT   the address to notify when the waiting list offers seats
 ---   find/RANDOM           an address whose tickets should be sent again
----   cursor                the key after which delete_outdated continues
+---   cursor                the last key that delete_outdated has examined
 local crypto = require "usher.crypto"
 local triggers = require "triggers"
 
@@ -10,10 +11,12 @@ local M = {}
 local DAY_MS = 24 * 3600 * 1000
 local RESENT_ORDERS_MAX = 10 -- The maximum number of orders whose tickets are mailed again for one request to /resend.
 local KEYS_PER_TICK = 200
+local ADDRESS_BYTES_MAX, EVENT_ID_BYTES_MAX, LANGUAGE_TAG_BYTES_MAX = 254, 200, 35
+local WAIT_ADDRESS_KEEP_MS = 366 * DAY_MS -- The longest time for which an address for the waiting list is stored.
 
 --- Returns whether a value looks like one e-mail address. The function `mail` checks it fully when sending.
 local function is_address(value)
-    return type(value) == "string" and #value <= 254 and utf8.len(value) ~= nil
+    return type(value) == "string" and #value <= ADDRESS_BYTES_MAX and utf8.len(value) ~= nil
         and value:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;"]+$' ~= nil
 end
 
@@ -46,13 +49,15 @@ function M.find_orders(ctx, job)
     local request = ctx:get(job.data.key)
     if not request then return end
     local rows, problem, code = usher.search { request.email, limit = 1000 }
-    -- Returning an error makes the job retry. That would not help if the address is not a valid search text.
+    -- Return the error, so that the job is retried. The exception is BADARG, which means that the address is not a
+    -- valid search text, so a retry would fail too.
     if not rows and code ~= "BADARG" then return nil, problem end
     local count = 0
     for _, row in ipairs(rows or {}) do
         if count < RESENT_ORDERS_MAX and row.status == "booked" and (row.email or ""):lower() == request.email:lower()
         then
             local result, message, result_code = usher.mail_tickets { row.order, for_visitor = true }
+            -- CONFLICT means that the order is no longer booked or has no address. Such an order is skipped.
             if not result and result_code ~= "CONFLICT" then return nil, message end
             -- An order whose events are all in the past gets no mail, so it does not count toward the limit.
             if result and not result.past then count = count + 1 end
@@ -72,17 +77,18 @@ local function wait_key(customer, event_id) return ("wait/%s/%s"):format(custome
 function M.wait_route(ctx, req)
     local body = body_of(req)
     if not is_address(body.email) then return bad_request(ADDRESS_REQUIRED) end
-    if type(body.event) ~= "string" or #body.event > 200 or not body.event:find "^[^%s%c]+$" then
+    if type(body.event) ~= "string" or #body.event > EVENT_ID_BYTES_MAX or not body.event:find "^[^%s%c]+$" then
         return bad_request "the ID of an event is required"
     end
     -- Keep the language only if it looks like a tag such as "de" or "en-GB".
-    local language = type(body.language) == "string" and #body.language <= 35 and body.language:match "^%a%a[%w-]*$"
-    ctx:set(wait_key(req.guest, body.event),
-        { email = body.email, language = language or nil, event = body.event, expires_at = now() + 366 * DAY_MS })
+    local language = type(body.language) == "string" and #body.language <= LANGUAGE_TAG_BYTES_MAX
+        and body.language:match "^%a%a[%w-]*$"
+    ctx:set(wait_key(req.guest, body.event), { email = body.email, language = language or nil, event = body.event,
+        expires_at = now() + WAIT_ADDRESS_KEEP_MS })
 end
 
---- The hook `take`. If the waiting list created this hold, it moves the guest's stored e-mail address to the order and
---- queues a mail with the offer.
+--- The hook `take`, which runs for each new order. It acts only on holds with which the waiting list offers seats to a
+--- guest. It moves the guest's stored e-mail address to the order, and queues a mail about the offer.
 ---@param tx Tx
 ---@param order Order
 function M.mail_offer(tx, order)
@@ -108,24 +114,25 @@ function M.forget(tx, customer)
 end
 
 --- Returns true if a stored record has expired, or if its event has started, was cancelled or was removed. A record
---- with neither an expiry time nor an event, such as a mail in the demo's mailbox, is never outdated.
-local function is_outdated(tx, request)
-    if (request.expires_at or math.huge) <= tx.now then return true end
-    if not request.event then return false end
-    local event = tx:event(request.event)
+--- that has neither `expires_at` nor `event` is never outdated.
+local function is_outdated(tx, record)
+    if (record.expires_at or math.huge) <= tx.now then return true end
+    if not record.event then return false end
+    local event = tx:event(record.event)
     return not event or event.attributes.cancelled == true or (event.starts_at or math.huge) <= tx.now
 end
 
---- The hook `tick`. It examines some of the plugin's stored values, and deletes those that can no longer be used.
+--- The hook `tick`. It examines the plugin's next KEYS_PER_TICK stored values, and deletes the outdated ones.
 ---@param tx Tx
 function M.delete_outdated(tx)
-    -- The key "cursor" stores where the previous call stopped. It sorts before all other keys, so the scan skips it.
+    -- The last key that the previous call examined is stored under the key "cursor". A new scan starts after the key
+    -- "cursor" itself. That skips no other record, because all other keys sort later.
     local cursor = tx:get "cursor"
     local keys = tx:keys("", cursor or "cursor", KEYS_PER_TICK)
     for _, key in ipairs(keys) do
         if is_outdated(tx, tx:get(key)) then tx:set(key, nil) end
     end
-    local next_cursor = keys[KEYS_PER_TICK] -- nil after the last page
+    local next_cursor = keys[KEYS_PER_TICK] -- nil if no keys are left, so that the next call starts a new scan
     if next_cursor ~= cursor then tx:set("cursor", next_cursor) end
 end
 

@@ -8,9 +8,11 @@ local M = {}
 
 local DELAY_MS = 2 * 60 * 1000 -- A manager has this long to correct a mistyped date before any mail is sent.
 local STEP_ORDERS = 200 -- One transaction visits at most this many orders, so that other requests need not wait long.
-local STEP_PERCENT = 30 -- One batch of orders ends at this percentage of the transaction's budget.
+-- A transaction stops visiting orders when it has used this percentage of its time or instruction limit.
+local STEP_PERCENT = 30
 
---- The latest change of an event's start. requests.delete_outdated deletes it when the event has started.
+--- A stored record of the latest change of an event's start time. Once the event has started,
+--- requests.delete_outdated deletes the record.
 ---@class StartChange
 ---@field event string
 ---@field index integer The log index of the change.
@@ -29,12 +31,13 @@ function M.record(tx, event, previous)
     local key = content.start_change_key(event.id)
     local earlier = tx:get(key)
     local change = { event = event.id, index = tx.index, changed_at = tx.now, known_before = tx.index }
-    -- Record which start time (`known_start`) was told to everyone who booked before the log index `known_before`.
+    -- `known_start` is the start time that buyers know, if they booked before the log index `known_before`. It stays
+    -- nil if the mails about an earlier change are partly sent, because buyers then know different start times.
     if not earlier or earlier.done then
         change.known_start = previous
-    elseif not earlier.after then -- The job for the earlier change has not visited any order yet.
+    elseif not earlier.after then -- The start was changed before, but no buyer has been mailed about that yet.
         change.known_start, change.known_before = earlier.known_start, earlier.known_before
-    end -- Otherwise that job is half done, so there is no start time that all buyers know.
+    end
     tx:set(key, change)
     tx:enqueue("rescheduled", { event = event.id }, { delay = DELAY_MS })
 end
@@ -44,7 +47,8 @@ end
 ---@param change StartChange
 local function needs_mail(order, event, change)
     if order.booked_at > change.changed_at then return false end
-    -- If the start was changed back, only orders that were written in between may have seen the other time.
+    -- Suppose that the start time was changed from A (`known_start`) to B at the log index `known_before`, and then
+    -- back to A. A buyer may have seen B only if the order was created or modified at or after that log index.
     return event.starts_at ~= change.known_start or order.index >= change.known_before
 end
 
@@ -54,14 +58,15 @@ end
 function M.step(tx, req)
     local key, event = content.start_change_key(req.event), tx:event(req.event)
     local change = tx:get(key)
-    -- If the start time was changed less than DELAY_MS ago, that change came after this job was queued. A later job
-    -- will handle it.
+    -- Each change of the start time queues a job with a delay of DELAY_MS. A more recent change than that is therefore
+    -- left to its own job, which runs later.
     if not change or change.done or change.changed_at + DELAY_MS > tx.now then return { done = true } end
     local orders, more = {}, nil
     if event and (event.starts_at or 0) > tx.now and event.attributes.cancelled ~= true then
         orders, more = tx:orders { event = event, status = "booked", after = change.after, limit = STEP_ORDERS }
     end
     for i, order in ipairs(orders) do
+        -- Stop if the transaction has run for too long, but always process one order so that the job makes progress.
         if i > 1 and tx:used() >= STEP_PERCENT then
             more = true
             break
@@ -71,14 +76,15 @@ function M.step(tx, req)
             end
             triggers.schedule_reminders(tx, order)
         end
-        change.after = order.id
+        change.after = order.id -- The next batch starts after this order.
     end
     change.done = not more or nil
     tx:set(key, change)
     return { done = not more }
 end
 
---- The job `rescheduled`. It runs one step, and repeats until all orders have been visited.
+--- The job `rescheduled`. Each run queues the mails for one batch of the event's orders. The job repeats immediately
+--- until no orders are left.
 ---@param job RunningJob
 function M.run_job(_, job)
     if not assert(usher.mail_rescheduled { job.data.event }).done then job:repeat_after(0) end

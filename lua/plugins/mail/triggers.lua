@@ -1,10 +1,10 @@
---- The hooks that decide when a mail is due. Each hook adds a job that sends the mail. The job's data names the order
---- but not the buyer.
+--- The hooks that decide when a mail is due. Each hook adds a job that sends the mail. The job's data contains the
+--- order's ID, but not the buyer's name or address.
 local content = require "content"
 
 local M = {}
 
-local ATTEMPTS = 1000 -- A mail is retried for about a week before its job is dead.
+local ATTEMPTS = 1000 -- With this many attempts, a failing mail is retried for about a week.
 
 ---@class MailJob
 ---@field kind string Selects the texts, such as "booked".
@@ -16,8 +16,8 @@ local ATTEMPTS = 1000 -- A mail is retried for about a week before its job is de
 ---@field amount? integer The amount of a refund.
 ---@field currency? string
 
---- Adds a job that sends a mail of this `kind` to the order's buyer. Without `details`, repeated calls in one
---- transaction for the same order and kind add only one job.
+--- Adds a job that sends a mail of this `kind` to the order's buyer. `details` has extra data for the mail, such as an
+--- amount. If `details` is nil, repeated calls in one transaction for the same order and kind add only one job.
 ---@param tx Tx
 ---@param order Order
 ---@param kind string
@@ -25,25 +25,28 @@ local ATTEMPTS = 1000 -- A mail is retried for about a week before its job is de
 function M.enqueue(tx, order, kind, details)
     local data = details or {}
     data.kind, data.order, data.owner = kind, order.id, content.owner(order)
+    -- A job is not added if another job has the same `key`. `tx.index` makes the key specific to this transaction.
     tx:enqueue("send", data,
         { attempts = ATTEMPTS, key = not details and ("%s/%s/%d"):format(kind, order.id, tx.index) or nil })
 end
 
---- Schedules a reminder for each of the order's events whose reminder time is still in the future.
+--- Schedules a reminder for each of the order's events whose reminder time is still in the future. It does nothing if
+--- the setting `remind` is off.
 ---@param tx Tx
 ---@param order Order
 function M.schedule_reminders(tx, order)
-    local settings, owner, previous = tx.plugin.settings, content.owner(order), nil
+    local settings, owner, previous_event = tx.plugin.settings, content.owner(order), nil
     for _, place in ipairs(settings.remind and order.seats or {}) do
         local event = place.event
-        if event ~= previous and event.starts_at and event.starts_at - settings.remind_before > tx.now then
+        if event ~= previous_event and event.starts_at and event.starts_at - settings.remind_before > tx.now then
             local index = content.start_index(tx, event.id)
-            -- The key prevents duplicate reminders. After a reschedule, `index` differs, so a new one is added.
+            -- A job is not added if another job has the same `key`, which prevents duplicate reminders. `index` changes
+            -- whenever the event's start time changes, so a rescheduled event gets a new reminder.
             tx:enqueue("remind",
                 { kind = "reminder", order = order.id, owner = owner, event = event.id, start_index = index },
                 { at = event.starts_at - settings.remind_before, key = ("%s/%s/%d"):format(owner, event.id, index) })
         end
-        previous = event
+        previous_event = event
     end
 end
 
@@ -55,8 +58,8 @@ end
 
 local function is_booked_with_address(order) return order.status == "booked" and content.address(order) ~= nil end
 
---- The hook that mails the tickets of a new booking. It skips imported orders, which have an earlier booking time,
---- because their buyers already have tickets.
+--- The hook that mails the tickets of a new booking. It skips imported orders, because their buyers already have
+--- tickets. An imported order is recognized by a booking time in the past.
 function M.booked(tx, order)
     if is_booked_with_address(order) and order.booked_at >= tx.now then send_tickets(tx, order, "booked") end
 end
@@ -66,8 +69,8 @@ function M.reseat(tx, order)
     if is_booked_with_address(order) then send_tickets(tx, order, "changed") end
 end
 
---- The hook that mails the tickets to an order's new holder. A transfer erases the contact details, so the mail is sent
---- only if the order has an e-mail address again when the job runs.
+--- The hook that mails the tickets when an order is given to another customer. Giving an order away erases its contact
+--- details. The mail is therefore sent only if a new e-mail address has been set by the time the mail job runs.
 function M.give(tx, order)
     if order.status == "booked" then send_tickets(tx, order, "received") end
 end
@@ -77,7 +80,8 @@ function M.split(tx, _, _, part)
     if is_booked_with_address(part) then M.schedule_reminders(tx, part) end
 end
 
---- The hook that queues a mail about the cancelled places, `gone`, with the amount to be refunded.
+--- The hook that queues a mail about a cancellation, with the amount to be refunded. `gone` lists the cancelled seats
+--- and standing places. If the event itself was cancelled, the mail has the kind "called_off".
 function M.cancel(tx, order, gone)
     if not (order.booked_at and content.address(order)) then return end
     local called_off = gone[1] and gone[1].event and gone[1].event.attributes.cancelled == true
@@ -93,9 +97,11 @@ function M.refund(tx, order, entry)
     end
 end
 
-local PAST_AFTER_MS = 6 * 3600 * 1000 -- Tickets are resent until this long after the start, for latecomers.
+-- Visitors can have their tickets resent until this long after the event's start, in case they arrive late.
+local PAST_AFTER_MS = 6 * 3600 * 1000
 
---- Returns true if all of the order's events started at least PAST_AFTER_MS ago.
+--- Returns true if all of the order's events started at least PAST_AFTER_MS ago. An event without a start time counts
+--- as not started.
 local function is_past(tx, order)
     for _, place in ipairs(order.seats) do
         if (place.event.starts_at or tx.now) + PAST_AFTER_MS > tx.now then return false end
@@ -103,7 +109,9 @@ local function is_past(tx, order)
     return true
 end
 
---- Implements the command `mail-tickets`, which sends the order's tickets again by queueing a mail.
+--- Implements the command `mail-tickets`, which sends the order's tickets again by queueing a mail. `req.for_visitor`
+--- means that a shop visitor asked for the mail. No mail is then queued if all events are past, or if a visitor has
+--- recently asked for the same order.
 function M.resend(tx, req)
     local order = req.order
     if not is_booked_with_address(order) then
@@ -111,7 +119,8 @@ function M.resend(tx, req)
     end
     if req.for_visitor then
         if is_past(tx, order) then return { queued = false, past = true } end
-        -- Limit how often a visitor can trigger the mail. No second job with this key is added while the first waits.
+        -- Resend an order's tickets at most once per `resend_every`. The job "cooldown" serves as the timer: as long as
+        -- it is queued, another job with the same key cannot be added, and `is_first` is false.
         local _, is_first = tx:enqueue("cooldown", nil, { key = order.id, delay = tx.plugin.settings.resend_every })
         if not is_first then return { queued = false } end
     end

@@ -23,7 +23,8 @@ local function each(ctx, path, visit)
     local query = "limit=250"
     while query do
         local page = request(ctx, "GET", path .. "?" .. query)
-        local list_name = path:match "%a+$" -- For example, "refunds" for /v2/payments/ID/refunds.
+        -- Mollie names the list in its response after the last segment of the path, such as "refunds".
+        local list_name = path:match "%a+$"
         for _, object in ipairs(page._embedded[list_name]) do
             if visit(object) == false then return end
         end
@@ -37,12 +38,14 @@ local function to_mollie(amount, currency) return { currency = currency, value =
 
 local function from_mollie(amount) return amount and assert(money.parse(amount.value, amount.currency)) or 0 end
 
---- Returns a field of an object's metadata, which other programs may have set to any JSON value.
+--- Returns a field of a Mollie object's metadata, or nil. The metadata need not be a table, because other programs that
+--- use the Mollie account may store any JSON value there.
 local function metadata_field(object, name) return type(object.metadata) == "table" and object.metadata[name] or nil end
 
 -- ---- Payments ----
 
---- Creates a Mollie payment for an attempt, and returns its reference and checkout URL.
+--- Creates a Mollie payment for a payment attempt, and returns its reference and checkout URL. Returns nil and a
+--- message for the buyer if Mollie rejects it. The attempt's ID, `attempt.payment`, serves as the idempotency key.
 local function start(ctx, attempt, checkout)
     local payment, message, status = send(ctx, "POST", "/v2/payments", {
         amount = to_mollie(attempt.amount, attempt.currency), description = checkout.description,
@@ -62,6 +65,7 @@ local STATUSES = { paid = "paid", expired = "expired", failed = "failed", cancel
 
 --- Returns whether a Mollie payment has any refund or chargeback.
 local function has_returns(payment)
+    -- The charged-back amount counts whether it is reported as a positive or a negative number.
     return from_mollie(payment.amountRefunded) > 0 or from_mollie(payment.amountChargedBack) ~= 0
 end
 
@@ -79,7 +83,8 @@ local function cancel(ctx, attempt) request(ctx, "DELETE", path_of(attempt.refer
 --- Calls `visit` for each completed Mollie payment that Usher has created since the time `from`.
 local function each_payment(ctx, from, visit)
     each(ctx, "/v2/payments", function(payment)
-        -- Mollie lists the newest payment first. Returning false stops the iteration, and true continues it.
+        -- Mollie lists the newest payment first, so the first payment older than `from` ends the iteration (by
+        -- returning false). The times are compared in whole seconds.
         if time(payment.createdAt) // 1000 < from // 1000 then return false end
         local attempt = metadata_field(payment, "usher_payment")
         if payment.status ~= "paid" or not attempt then return true end
@@ -99,8 +104,8 @@ local function describe_refund(refund)
         status = REFUND_STATUSES[refund.status] or "pending", key = metadata_field(refund, "usher_refund") }
 end
 
---- Starts a refund. For a while after a refund, Mollie rejects another one of the same amount with status 409. The job
---- then fails and is retried later.
+--- Asks Mollie to make the refund that `wanted` describes. For a while after a refund, Mollie rejects another refund of
+--- the same amount with status 409. This function then raises an error, and the calling job is retried later.
 local function refund(ctx, wanted)
     return describe_refund(request(ctx, "POST", path_of(wanted.reference) .. "/refunds",
         { amount = to_mollie(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },
@@ -114,7 +119,8 @@ local function refunds(ctx, reference)
     return list
 end
 
---- Returns all chargebacks of the Mollie payment with this reference. A reversed chargeback gets the status "failed".
+--- Returns all chargebacks of the Mollie payment with this reference. A chargeback has the status "made" if the money
+--- was taken from the venue, or "failed" if the chargeback was reversed.
 local function chargebacks(ctx, reference)
     local list = {}
     each(ctx, path_of(reference) .. "/chargebacks", function(one)
@@ -133,7 +139,8 @@ return plugin(require("usher.payments").definition {
     secrets = { "key" },
     ping = function(ctx) request(ctx, "GET", "/v2/payments?limit=1") end,
     start = start, fetch = fetch, cancel = cancel,
-    -- The webhook is not signed. That is safe because it only names a payment, which is then fetched.
+    -- Mollie does not sign webhooks. That is safe, because Usher reads only the payment's ID from the request,
+    -- and then asks Mollie for the payment's status.
     webhook = function(_, req) return req.form.id end,
     refund = refund, refunds = refunds, chargebacks = chargebacks, each_payment = each_payment,
 })

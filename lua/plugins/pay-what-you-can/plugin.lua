@@ -1,5 +1,5 @@
--- Lets the buyer name the price per ticket at the checkout. Without an answer, the policy's price applies.
--- The policy must have a `price`, because a plugin can only adjust prices.
+-- Lets the buyer choose the price per ticket at the checkout. If the buyer enters no price, the regular price applies.
+-- The venue's policy must define regular prices with `price`, because a plugin can adjust a price but not create one.
 local money = require "usher.money"
 
 --- Returns the ticket price that the buyer has entered, or `regular` if there is none. Rejects the request if the price
@@ -11,7 +11,7 @@ local money = require "usher.money"
 ---@return integer
 local function named_price(tx, ask, place, regular)
     local named, bounds, currency = ask.answers.ticket_price, tx.plugin.settings, place.event.currency
-    -- The shop holds the seats before it asks for the price, so there may be no answer yet.
+    -- The buyer may not have entered a price yet, because the shop reserves the seats first and asks afterward.
     if not named then return regular end
     -- The range is checked here, because a question's `min` and `max` cannot depend on the plugin's settings.
     if named < bounds.min or named > bounds.max then

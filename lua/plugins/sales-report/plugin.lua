@@ -70,7 +70,7 @@ end
 
 return plugin {
     name = "sales-report", version = "1.0", summary = "Shows staff the sales of each event",
-    -- The command `sales` calls `lookup-orders` on behalf of this plugin.
+    -- The plugin needs permission for `lookup-orders` too, because the command `sales` calls it.
     needs = { commands = { "event", "usher:sales", "usher:lookup-orders" } },
     routes = { { "GET", "/", access = "operator", run = report } },
     page = { menu = { { "Sales report", "/" } } },

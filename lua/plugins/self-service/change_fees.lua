@@ -10,7 +10,7 @@ local function count_tickets(order)
     return count
 end
 
---- Returns the change fees that an order's price includes.
+--- Returns how much of an order's price consists of fees for changing the date.
 ---@param tx Tx
 ---@param order Order
 ---@return integer
@@ -25,7 +25,8 @@ function M.charge(tx, order, fee)
     tx:set(key_of(order), M.of(tx, order) + fee)
 end
 
---- The hook `split`. It divides the fees between the two orders by their numbers of tickets.
+--- The hook `split`, which runs after some tickets of `order` were moved to the new order `part`. It divides the fees
+--- for changing the date between the two orders, in proportion to their numbers of tickets.
 ---@param tx Tx
 ---@param order Order
 ---@param part Order

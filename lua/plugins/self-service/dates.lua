@@ -7,7 +7,8 @@ local words = require "words"
 local M = {}
 
 local CHOICES_MAX, EVENTS_PER_PAGE = 30, 200
--- The search for dates stops at this percentage of the transaction's budget, so that the page's other forms still load.
+-- The search for dates stops when the transaction has used this percentage of its time or instruction limit. The rest
+-- is left for building the other forms on the order page.
 local BUDGET_PERCENT = 40
 
 --- Returns the order's event, or nil if the order has seats at several events.
@@ -19,8 +20,8 @@ local function event_of(order)
     return event
 end
 
---- Returns true if an order may move from the event `from` to the event `to`. The target must be open, have the same
---- title and currency, and not have passed its deadline for changes.
+--- Returns true if an order for the event `from` may be changed to the event `to`. The two must be different events
+--- with the same title and currency. `to` must be open, and its deadline for changes must be in the future.
 local function is_other_date(tx, from, to)
     return from ~= nil and to ~= from and to.status == "open" and terms.deadline(tx, to) > tx.now
         and from.attributes.title ~= nil and to.attributes.title == from.attributes.title
@@ -43,9 +44,11 @@ local function same_places(order, event)
 end
 
 --- Finds adjacent seats at `event` for an order that has `wheelchairs` wheelchair spaces. Returns one new place for
---- each of the order's seats, or nil if no block has that many wheelchair spaces.
+--- each of the order's seats. The search starts at the seat that has the same label as the order's first seat. Returns
+--- nil if `event` has no such seat, or no group of adjacent free seats with that many wheelchair spaces.
 local function accessible_places(tx, order, event, wheelchairs)
     local start = event:seat(order.seats[1].label)
+    -- `far` searches the whole seating chart, and `most = 1` asks for only the nearest block of adjacent seats.
     local block = start and tx:near(start, #order.seats, { wheelchairs = wheelchairs, far = true, most = 1 })[1]
     if not block then return nil end
     -- Split the block into wheelchair spaces (true) and ordinary seats (false), so that each ticket keeps its kind.
@@ -63,12 +66,13 @@ local function best_places(tx, order, event)
     local old, types, wheelchairs = order.seats, {}, 0
     for i, place in ipairs(old) do
         if place.area or place.category ~= old[1].category then return nil end
-        types[i] = place.type or ""
+        types[i] = place.type or "" -- "" stands for no ticket type.
         if place.seat.accessible then wheelchairs = wheelchairs + 1 end
     end
     if wheelchairs > 0 then return accessible_places(tx, order, event, wheelchairs) end
     local has_category = false
     for _, name in ipairs(event:categories()) do has_category = has_category or name == old[1].category end
+    -- `leaves` lists the seats that the order gives up.
     local found = has_category and tx:best { event = event, count = #old, category = old[1].category, types = types,
         customer = order.customer, order = order, leaves = old }
     local places = {}
@@ -76,9 +80,12 @@ local function best_places(tx, order, event)
     return found and places or nil
 end
 
---- Returns the places that the order would get at an event and their price, or nil if the rules allow none.
+--- Finds seats or standing places for the order at another event, and returns them and their price. It tries the same
+--- seats as in the order first, and then the best free seats. Returns nil if neither choice is available and allowed by
+--- the venue's booking rules.
 local function find_places(tx, order, event)
-    -- Returns `places` and their price if the rules let the order move there.
+    -- Returns `places` and their price if the booking rules allow the order to exchange its seats for `places`.
+    -- `tx:judge` evaluates the rules without changing anything. `leaves` lists the seats that the order gives up.
     local function if_allowed(places)
         if not places then return nil end
         local allowed, price = tx:judge { verb = "reseat", order = order, customer = order.customer, seats = places,
@@ -90,17 +97,18 @@ local function find_places(tx, order, event)
     return if_allowed(best_places(tx, order, event))
 end
 
---- Returns the choices for the form's field `date`, each with the new seats and their price.
+--- Returns the choices for the form's field `date`, each with the new seats and their price. The search ends early if
+--- the transaction has used BUDGET_PERCENT of its time or instruction limit.
 ---@param tx Tx
 ---@param order Order
----@param most? integer
+---@param limit? integer The maximum number of choices. The default is CHOICES_MAX.
 ---@return { value: string, label: Label }[]
-function M.choices(tx, order, most)
+function M.choices(tx, order, limit)
     local from, choices = event_of(order), json.list {}
     local page = tx:events_by_start { from = tx.now, limit = EVENTS_PER_PAGE }
     while page[1] do
         for _, event in ipairs(page) do
-            if #choices >= (most or CHOICES_MAX) or tx:used() >= BUDGET_PERCENT then return choices end
+            if #choices >= (limit or CHOICES_MAX) or tx:used() >= BUDGET_PERCENT then return choices end
             local places, price
             if is_other_date(tx, from, event) then places, price = find_places(tx, order, event) end
             if places and price then
@@ -122,15 +130,17 @@ function M.change(tx, req)
     local _, count = terms.select(tx, order, "change", "all")
     local places = is_other_date(tx, event_of(order), req.date) and find_places(tx, order, req.date)
     if not places then words.reject(order, "DENIED", "no_date") end
+    -- The calls below update `order` in place, so save the values that are needed afterward.
     local paid_before, refunded_before, answers = order.paid, order.refunded, order.ticket_answers
-    -- Add the change fee before the move. If the new seats are cheaper, the fee is then deducted from the refund.
+    -- Add the fee for changing the date first, and change the seats afterward. If the new seats are cheaper, this
+    -- sequence deducts the fee from the refund.
     local fee = count * tx.plugin.settings.change_fee
     if fee > 0 then change_fees.charge(tx, order, fee) end
     local fee_counts_as_paid = order.paid > paid_before
     tx:reseat(order, places)
     if answers then tx:set_answers(order, nil, answers) end
-    -- If an order was paid outside Usher, the ledger assumes that the caller also settles any price difference outside
-    -- Usher. A buyer cannot do that, so such a change is rejected.
+    -- If an order was paid outside Usher, a price difference is recorded as paid or refunded at once, on the assumption
+    -- that the money also moves outside Usher. No money would move in self-service, so reject the change in that case.
     if fee_counts_as_paid or order.paid > paid_before or order.refunded > refunded_before then
         words.reject(order, "DENIED", "paid_elsewhere")
     end

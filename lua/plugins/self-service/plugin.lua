@@ -10,13 +10,14 @@ local words = require "words"
 ---@class (partial) usher.Functions
 ---@field check_offer function
 
---- Cancels the tickets that the buyer selected. The venue keeps the cancellation fee and any fees for changing the
---- date. The rest of the payment is recorded as a refund that is due.
+--- Cancels the tickets that the buyer selected. The venue keeps the cancellation fee. If the whole order is cancelled,
+--- the venue also keeps any fees for changing the date. The rest of the payment is recorded as a refund that is due.
 local function cancel(tx, req)
     local order = req.order
     local places, count, is_whole = terms.select(tx, order, "cancel", req.tickets)
     local paid_before = order.paid
     local fees = count * tx.plugin.settings.cancel_fee + (is_whole and change_fees.of(tx, order) or 0)
+    -- Without a list of places, `tx:finish` cancels the whole order. It lowers `order.paid` by the refund.
     tx:finish(order, "cancelled", not is_whole and places or nil, { keep = fees, owed = true })
     local refund = paid_before - order.paid
     return { refund = refund, message = words.label(refund > 0 and "cancel_refunded" or "cancel_done",
@@ -31,15 +32,18 @@ local function new_guest(tx)
     return "guest-" .. table.concat(digits)
 end
 
---- Gives the selected tickets to another person, under a new guest ID and with their name and email.
+--- Gives the selected tickets to another person. The tickets get a new guest ID as their customer, and the recipient's
+--- name and e-mail address as their contact details.
 local function pass(tx, req)
     local order = req.order
     local places, _, is_whole = terms.select(tx, order, "pass", req.tickets)
-    -- Exactly one address of the form NAME@HOST.DOMAIN.
+    -- The text must be a single address of the form NAME@HOST.DOMAIN, without spaces, control characters or any of
+    -- <>,;". The part after the @ must not start or end with a dot. SMTP limits an address to 254 bytes.
     local is_address = #req.email <= 254
         and req.email:find '^[^%s%c@<>,;"]+@[^%s%c@<>,;".]+%.[^%s%c@<>,;"]*[^%s%c@<>,;".]$'
         and not req.email:find("..", 1, true)
     if not is_address or #req.name > 200 or req.name:find "%c" then words.reject(order, "BADARG", "bad_recipient") end
+    -- An order with open resale offers must stay with the seller, because their refunds go to this order.
     if is_whole and resale.has_offers(tx, order) then words.reject(order, "CONFLICT", "offer_open") end
     local language = (order.contact or {}).language
     local part = is_whole and order or tx:split(order, places)
@@ -47,8 +51,12 @@ local function pass(tx, req)
     return { message = words.label("pass_done", { email = req.email }) }
 end
 
---- Returns a guest command whose first argument is the guest's order. `spec.action`, such as "cancel", is the name of
---- the setting that enables the command, and the prefix of its text keys.
+--- Defines a command that shop visitors (guests) can run on their own order through a form. `spec` has these fields:
+---   name, summary, run   as in any command definition
+---   action               such as "cancel": the setting that enables the command, and the prefix of its text keys
+---   args                 the command's arguments after the first one, which is always the order
+---   show(tx, order)      optional: a further condition for showing the form
+---   choices(tx, order)   optional: the choices for each form field; the default offers the order's tickets
 local function order_command(spec)
     local action, args = spec.action, { { "order", "order", help = "the order's ID" }, table.unpack(spec.args) }
     local names, labels = {}, {}

@@ -22,21 +22,24 @@ end
 local function order_obstacle(tx, order, action)
     if not tx.plugin.settings[action] then return "not_offered" end
     if order.status ~= "booked" then return "not_booked" end
-    -- An order that is not fully paid can only be cancelled or moved to another date.
+    -- Cancelling and changing the date are the only actions that are allowed before the order is fully paid.
     if action ~= "cancel" and action ~= "change" and order.balance > 0 then return "not_paid" end
 end
 
---- Lists the order's seats and standing places. Each entry has a `value` that identifies it in a form. An entry that
---- cannot be changed also has the field `obstacle`, which is the key of an explanation in words.lua. If one ticket of a
---- standing area has been checked in, none of that entry's tickets can be changed, because a request cannot name an
---- individual standing ticket.
+--- Returns one entry for each item of `order.seats`. An item is a seat, or a group of tickets for a standing area.
+--- An entry has these fields:
+---   place      the item
+---   value      the item's ID in a form: "EVENT:LABEL", with "=TYPE" added for standing tickets that have a type
+---   obstacle   if the item cannot be changed, the words.lua key of the text that explains why
+--- A request cannot select a particular ticket of a group, so one checked-in ticket blocks changes to its whole group.
 local function list_places(tx, order)
     local used, position, list = tickets.used(tx, order), 0, {}
     for i, place in ipairs(order.seats) do
         local type_suffix = place.area and place.type and "=" .. place.type or ""
         local entry = { place = place, obstacle = M.deadline(tx, place.event) <= tx.now and "too_late" or nil,
             value = ("%s:%s%s"):format(place.event and place.event.id, place.label, type_suffix) }
-        for ticket = position + 1, position + place.count do -- `used` is indexed by position in `order.tickets`.
+        -- `used[n]` is set if `order.tickets[n]` has been checked in. The next `place.count` tickets belong to `place`.
+        for ticket = position + 1, position + place.count do
             if used[ticket] then entry.obstacle = "used" end
         end
         list[i], position = entry, position + place.count
@@ -44,7 +47,7 @@ local function list_places(tx, order)
     return list
 end
 
---- Returns `count` tickets for the seat or standing area `place`, in the form that `tx` methods accept.
+--- Returns a seat argument for `tx` methods that selects `count` tickets of `place`, a seat or standing area.
 ---@param place Place
 ---@param count integer
 ---@return SeatLike
@@ -67,6 +70,7 @@ function M.select(tx, order, action, choice)
     local places, count, total = {}, 0, 0
     for _, entry in ipairs(list_places(tx, order)) do
         total = total + entry.place.count
+        -- A choice other than "all" selects a single ticket, even if several entries have the same value.
         local is_first_match = choice == entry.value and count == 0
         if choice == "all" or is_first_match then
             if entry.obstacle then words.reject(order, "DENIED", entry.obstacle) end
@@ -87,6 +91,7 @@ function M.choices(tx, order, action)
     local choices = json.list {}
     if order_obstacle(tx, order, action) then return choices end
     local list, all_allowed = list_places(tx, order), true
+    -- If the order has tickets for several events, each label starts with the event's start time.
     local spans_events = list[1].place.event ~= list[#list].place.event
     for _, entry in ipairs(list) do
         local place = entry.place
@@ -97,6 +102,7 @@ function M.choices(tx, order, action)
             choices[#choices + 1] = { value = entry.value, label = label }
         end
     end
+    -- Offer the choice "all" if the order has more than one ticket and all of them can be changed.
     if all_allowed and (#list > 1 or list[1].place.count > 1) then
         table.insert(choices, 1, { value = "all", label = words.label "all" })
     end
@@ -104,7 +110,8 @@ function M.choices(tx, order, action)
     return (all_allowed or action ~= "change") and choices or json.list {}
 end
 
---- Returns the text that appears above an action's form and states its deadline and fee.
+--- Returns the text that appears above an action's form and states its deadline and fee. If the order has several
+--- events, the text states the earliest deadline that is still in the future.
 ---@param tx Tx
 ---@param order Order
 ---@param action string

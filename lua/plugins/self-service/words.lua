@@ -94,7 +94,8 @@ local TEXTS = {
         es = "Ofrezca estas entradas de una en una.", fr = "Veuillez proposer ces billets un par un." },
 }
 
---- Returns a text in all languages, with its `{placeholders}` filled in.
+--- Looks up a text by its key, and returns a table of its translations by language, with the `{placeholders}` filled
+--- in. If `keys` is a list, the texts are joined with spaces. A placeholder's value may itself be a table by language.
 ---@param keys string|string[] The text's key, or the keys of several sentences.
 ---@param values? table<string, Label>
 ---@return Label

@@ -12,9 +12,11 @@ local SESSION_MS = 35 * 60000 -- How long a Stripe checkout page stays open. Str
 --- Sends a request and returns the decoded response, or nil, an error message and the HTTP status.
 local function send(ctx, method, path, fields, idempotency_key)
     local query = url.query(fields or {})
+    -- A GET request has the fields in its URL, and a POST request has them in its body.
+    local url_suffix = method == "GET" and query ~= "" and "?" .. query or ""
     local response = assert(http {
         method = method, body = method == "POST" and query or nil,
-        url = ctx.settings.api .. path .. (method == "GET" and query ~= "" and "?" .. query or ""),
+        url = ctx.settings.api .. path .. url_suffix,
         headers = { Authorization = "Bearer " .. ctx.secrets.key, ["Stripe-Version"] = API_VERSION,
             ["Content-Type"] = "application/x-www-form-urlencoded", ["Idempotency-Key"] = idempotency_key },
     })
@@ -42,8 +44,8 @@ end
 
 -- ---- Amounts ----
 
--- Stripe's unit differs from the minor unit of ISO 4217 for these currencies. `stripe` of Stripe's units are worth as
--- much as `minor` minor units.
+-- For these currencies, Stripe's unit differs from the minor unit of ISO 4217. Each entry gives the same amount of
+-- money in both units. For example, 100 in Stripe's unit for ISK equals 1 minor unit.
 local SCALES = { ISK = { stripe = 100, minor = 1 }, UGX = { stripe = 100, minor = 1 },
     MGA = { stripe = 1, minor = 100 } }
 
@@ -62,7 +64,8 @@ end
 
 -- ---- Payments ----
 
---- Creates a Stripe Checkout session for an attempt, and returns its reference and URL.
+--- Creates a Stripe Checkout session for a payment attempt, and returns its reference and URL. Returns nil and a
+--- message for the buyer if Stripe rejects it. The attempt's ID, `attempt.payment`, serves as the idempotency key.
 local function start(ctx, attempt, checkout)
     local session, message, status = send(ctx, "POST", "/v1/checkout/sessions", {
         mode = "payment", client_reference_id = attempt.payment, customer_email = checkout.email,
@@ -124,7 +127,7 @@ local function describe_refund(refund)
         status = REFUND_STATUSES[refund.status] or "pending", key = (refund.metadata or {}).usher_refund }
 end
 
---- Creates the refund that `wanted` describes at Stripe, and returns it in the form that usher.payments expects.
+--- Asks Stripe to make the refund that `wanted` describes. Returns the refund in the form that usher.payments expects.
 local function refund(ctx, wanted)
     return describe_refund(request(ctx, "POST", "/v1/refunds", { payment_intent = wanted.reference,
         amount = to_stripe(wanted.amount, wanted.currency), metadata = { usher_refund = wanted.key } },
@@ -138,8 +141,9 @@ local function refunds(ctx, reference)
     return list
 end
 
--- Maps the status of a Stripe dispute to the status of the chargeback. Stripe withdraws the money as soon as a dispute
--- opens. The statuses that are not listed belong to inquiries, which move no money.
+-- Maps the status of a Stripe dispute to Usher's chargeback status. "made" means that the money was taken from the
+-- venue, which Stripe does as soon as a dispute opens. "failed" means that the venue got the money back. Stripe's other
+-- statuses belong to inquiries, which move no money.
 local DISPUTE_STATUSES = { needs_response = "made", under_review = "made", lost = "made", won = "failed" }
 
 --- Returns all disputes of the Stripe payment intent with this reference.
@@ -157,6 +161,7 @@ end
 --- Returns whether the header Stripe-Signature is recent and matches the body. While the signing secret is being
 --- replaced, the header has several signatures.
 local function is_signed(secret, req)
+    -- The header has the form "t=SECONDS,v1=SIGNATURE,...". With a comma in front, every field starts with a comma.
     local header = "," .. (req.headers["stripe-signature"] or "")
     local seconds = header:match ",%s*t=(%d+)"
     if not seconds or math.abs(now() // 1000 - tonumber(seconds)) > TOLERANCE_SECONDS then return false end
@@ -167,11 +172,13 @@ local function is_signed(secret, req)
     return false
 end
 
---- Returns the ID of the Checkout session or payment intent that a Stripe webhook is about, or false if its signature
---- is invalid. It reads no other fields, because they depend on the API version of the webhook endpoint.
+--- Returns the ID of the Checkout session or payment intent that a Stripe webhook request is about. Returns false if
+--- the request's signature is invalid or no signing secret is set. The rest of the request is ignored, because its
+--- format depends on the API version of the webhook endpoint.
 local function webhook(ctx, req)
     if not ctx.secrets.webhook_secret or not is_signed(ctx.secrets.webhook_secret, req) then return false end
     local object = ((req.json or {}).data or {}).object or {}
+    -- Stripe gives an object's type in the field `object`.
     return object.object == "checkout.session" and object.id or object.payment_intent
 end
 

@@ -36,7 +36,7 @@ local function is_allowed(ctx) return crypto.equal(ctx.secrets.allow, "free tick
 --- Starts a pretend payment, and returns the URL of this plugin's own checkout page.
 local function start(ctx, attempt, checkout)
     if not is_allowed(ctx) then return nil, "test payments are not allowed here" end
-    -- The checkout page has the same URL as the return page, with /checkout/ in place of /return/.
+    -- `return_url` is where the buyer goes after paying, and ends in /return/ID. The checkout page is at /checkout/ID.
     return { reference = attempt.payment, url = (checkout.return_url:gsub("/return/(%w+)$", "/checkout/%1")) }
 end
 
@@ -44,6 +44,7 @@ end
 --- buyer chooses, the status is "open", or "expired" after the deadline.
 local function fetch(ctx, attempt)
     local outcome
+    -- A node whose profile does not allow test payments ignores the buyer's choice.
     if is_allowed(ctx) then outcome = attempt.data.outcome end
     if not outcome then outcome = attempt.expires_at <= now() and "expired" or "open" end
     return { status = outcome, amount = attempt.amount, currency = attempt.currency }
@@ -54,12 +55,14 @@ local function render_checkout(attempt)
     local contact = (usher.order { attempt.parts[1].order } or {}).contact
     local language = type(contact) == "table" and TEXTS[contact.language] and contact.language or "en"
     local texts = TEXTS[language]
+    -- `texts.point` is the language's decimal mark. The default is a comma.
     local amount = money.format(attempt.amount, attempt.currency):gsub("%.", texts.point or ",")
     return CHECKOUT_PAGE { language = language, title = texts.title, notice = texts.notice,
         pay = texts.pay:format(amount), decline = texts.decline, back = texts.back }
 end
 
---- Shows the checkout page, or stores the outcome that the buyer chose on it.
+--- Serves the checkout page. GET shows the page. POST stores the outcome that the buyer chose, and redirects to the
+--- page that follows a payment. If the payment attempt is no longer open, both methods only redirect.
 local function checkout_page(ctx, req)
     local attempt, _, code = usher.payment { req.params.payment, provider = ctx.name }
     if code and code ~= "NOTFOUND" and code ~= "BADARG" then return { status = 503, body = "Please try again." } end

@@ -5,7 +5,8 @@ local money = require "usher.money"
 --- Returns a creditor reference (ISO 11649) for an attempt. Its check digits let banks catch a typing error.
 local function creditor_reference(attempt_id)
     local body, remainder = attempt_id:sub(-12), 0
-    -- Read the text as one decimal number, with A = 10 to Z = 35, and take it modulo 97.
+    -- Compute the check digits as the standard prescribes. Append "RF00" to the body, and replace each letter with two
+    -- digits (A = 10 to Z = 35). The check digits are 98 minus the remainder of the resulting number modulo 97.
     for char in (body .. "RF00"):gmatch "." do
         local value = tonumber(char, 36)
         remainder = (remainder * (value < 10 and 10 or 100) + value) % 97
@@ -27,11 +28,13 @@ end
 --- Reports a payment attempt as open until its deadline, and as expired afterward. There is no provider to query,
 --- because staff record the transfers.
 local function fetch(_, attempt)
-    return { status = attempt.status == "open" and attempt.expires_at > now() and "open" or "expired" }
+    local is_open = attempt.status == "open" and attempt.expires_at > now()
+    return { status = is_open and "open" or "expired" }
 end
 
---- Implements `transfer-received`, which settles the payment attempt whose reference appears on a bank statement. A
---- late transfer still books the seats if they are free.
+--- Implements the command `transfer-received`, with which staff record a transfer from a bank statement. It finds the
+--- payment attempt by the transfer's reference, ignoring case and spaces, and records the amount as paid. If the
+--- transfer arrives after the deadline, the seats are still booked as long as they are free.
 local function record_transfer(_, req)
     local attempt, message, code = usher.payment { (req.reference:upper():gsub("%s", "")), provider = "transfer" }
     if not attempt then return nil, message, code end
