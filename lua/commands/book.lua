@@ -4,7 +4,8 @@
 --- check whether the customer already has these seats, or whether other seats nearby are available.
 ---
 --- If a request names only a few seats and they are free, the engine runs a C version of the built-in `hold` and `book`
---- instead (src/policy/engine/direct_take.c). A policy's copy of these commands always runs as written.
+--- instead (src/policy/engine/direct_take.c). A policy may define its own copy of these commands. Such a copy
+--- always runs in Lua.
 local alternatives = require "engine.alternatives"
 local helpers = require "engine.order_helpers"
 local overrides = require "engine.overrides"
@@ -13,7 +14,8 @@ local pcall = pcall -- A local is faster to look up than a global.
 
 local NEARBY_BLOCKS = 6 -- The maximum number of nearby seat blocks to evaluate as an alternative.
 
--- Returns a table that maps "EVENT:SEAT" to the place's ticket type, or to "" if it has none.
+-- Returns the ticket type of each seat or standing ticket in `places`, keyed by "EVENT:LABEL". A ticket without a type
+-- has the value "".
 local function tickets_of(places)
     local out = {}
     for _, place in ipairs(places) do out[place.event.id .. ":" .. place.label] = place.type or "" end
@@ -30,78 +32,86 @@ local function own_order(req)
         order = seat_order
     end
     if not order or #order.seats ~= #req.seats then return nil end
-    local asked = tickets_of(req.seats)
-    for seat, kind in pairs(tickets_of(order.seats)) do
-        if asked[seat] ~= kind then return nil end
+    local requested_types = tickets_of(req.seats)
+    for seat, ticket_type in pairs(tickets_of(order.seats)) do
+        if requested_types[seat] ~= ticket_type then return nil end
     end
     return order
 end
 
--- Returns whether the rules would allow `seats` instead of the requested ones, with the same ticket types.
-local function is_allowed(tx, req, hold, seats)
+-- Returns whether the policy would allow `seats` instead of the requested seats, with the same ticket types. `hold_ms`
+-- is the hold's duration, or nil for a booking.
+local function is_allowed(tx, req, hold_ms, seats)
     local places = {}
     for k, seat in ipairs(seats) do places[k] = { seat = seat, type = req.seats[k].type } end
-    return tx:judge { verb = "take", customer = req.customer, seats = places, hold = hold,
+    -- `price = true` also calls the policy's price function, which can reject seats just as a rule can.
+    return tx:judge { verb = "take", customer = req.customer, seats = places, hold = hold_ms,
         metadata = req.metadata, price = true }
 end
 
--- Formats seats as command arguments, with the requested ticket types. `plain` is true if all seats are at the
--- request's event, so that no seat needs an event prefix.
-local function seat_arguments(req, seats, plain)
+-- Formats seats as command arguments with the requested ticket types, such as "A1=child". A seat at an event other
+-- than `req.event` gets the prefix "EVENT:". The caller sets `all_at_req_event` if it knows that there is no such seat.
+local function seat_arguments(req, seats, all_at_req_event)
     local words = json.list {}
     for k, seat in ipairs(seats) do
-        local label, kind = seat.label, req.seats[k].type
-        if not plain and seat.event ~= req.event then label = seat.event.id .. ":" .. label end
-        words[k] = kind and label .. "=" .. kind or label
+        local label, ticket_type = seat.label, req.seats[k].type
+        if not all_at_req_event and seat.event ~= req.event then label = seat.event.id .. ":" .. label end
+        words[k] = ticket_type and label .. "=" .. ticket_type or label
     end
     return words
 end
 
---- Returns the nearest seats that the rules would allow, as command arguments, or nil. The search is not exhaustive: it
---- tries a few blocks nearby and then scans the chart once.
-local function alternative_to(tx, req, hold)
+--- Finds free seats near the requested ones that the policy would allow, and returns them formatted as command
+--- arguments. Returns nil if it finds none, or if the request includes a standing ticket. The search is not exhaustive:
+--- it tries a few nearby groups of adjacent seats, and then scans the seating chart once. `hold_ms` is the hold's
+--- duration, or nil for a booking.
+local function alternative_to(tx, req, hold_ms)
     local event, is_one_event = req.seats[1].event, true
     for _, place in ipairs(req.seats) do
         if not place.seat then return nil end
         if place.event ~= event then is_one_event = false end
     end
     local settings = tx:settings(event)
-    local plain = is_one_event and event == req.event -- The labels then need no "EVENT:" prefix.
-    -- Without rules or a price function, nothing can reject free seats, so the nearest block is enough.
+    local all_at_req_event = is_one_event and event == req.event
+    -- A policy that has no rules and no price function accepts any free seats, so the candidates need no check.
     local accepts_any = is_one_event and #settings.rules == 0 and settings.price == nil
     -- `alternatives.near` is nil if a copy of this file runs on an older Usher version.
     if is_one_event and alternatives.near then
         for _, seats in ipairs(alternatives.near(tx, req.seats, { most = accepts_any and 1 or NEARBY_BLOCKS })) do
-            if accepts_any or is_allowed(tx, req, hold, seats) then return seat_arguments(req, seats, plain) end
+            if accepts_any or is_allowed(tx, req, hold_ms, seats) then
+                return seat_arguments(req, seats, all_at_req_event)
+            end
         end
     end
-    local seats = alternatives.find(tx, req.seats, { customer = req.customer, hold = hold })
+    local seats = alternatives.find(tx, req.seats, { customer = req.customer, hold = hold_ms })
     if not seats then return nil end
-    if accepts_any or is_allowed(tx, req, hold, seats) then return seat_arguments(req, seats, plain) end
+    if accepts_any or is_allowed(tx, req, hold_ms, seats) then return seat_arguments(req, seats, all_at_req_event) end
     return nil
 end
 
--- Adds available alternatives to `denial`, the error that reports a taken seat or a full area.
-local function add_alternatives(tx, req, hold, denial)
-    local words = denial.alternative or alternative_to(tx, req, hold)
-    local field, hint_prefix = "free_nearby", "free nearby: "
-    if not words then -- There are no seats to suggest. If an area is full, suggest other standing places.
-        local request = { verb = "take", customer = req.customer, seats = req.seats, gains = req.seats, hold = hold,
+-- Adds a suggestion of other seats or another standing area to `denial`, the error that reports a taken seat or a full
+-- area. `hold_ms` is the hold's duration, or nil for a booking.
+local function add_alternatives(tx, req, hold_ms, denial)
+    local words = denial.alternative or alternative_to(tx, req, hold_ms)
+    local response_field, hint_prefix = "free_nearby", "free nearby: "
+    if not words then -- There are no seats to suggest. If an area is full, suggest another standing area.
+        local request = { verb = "take", customer = req.customer, seats = req.seats, gains = req.seats, hold = hold_ms,
             metadata = req.metadata, home = req.event }
         words = alternatives.area(tx, request, denial.seat)
-        field, hint_prefix = "possible", "possible: "
+        response_field, hint_prefix = "possible", "possible: "
     end
     denial.alternative = words
     if not words then return end
     denial.hint = hint_prefix .. table.concat(words, " ")
     -- `offered` tells src/policy/response/rejection.c which seats the hint suggests.
-    denial.offered = { [field] = words, hint = denial.hint }
+    denial.offered = { [response_field] = words, hint = denial.hint }
 end
 
 --- Rejects payment details for an order that is already booked, unless they repeat a payment that is recorded.
 local function check_repeated_payment(tx, order, req)
-    if not req.method then return end
-    -- A fully paid order needs no check if it was free, or if there is no reference to compare.
+    if not req.method then return end -- A request without a payment method reports no payment.
+    -- If nothing is left to pay, accept the request if the order costs nothing or the request has no payment reference.
+    -- In all other cases, the order's ledger must already have a payment with this method and reference.
     if order.balance == 0 and (order.price == 0 or not req.reference) then return end
     for _, entry in ipairs(req.reference and tx:ledger(order) or {}) do
         if entry.method == req.method and entry.reference == req.reference then return end
@@ -110,13 +120,13 @@ local function check_repeated_payment(tx, order, req)
         hint = "record it with pay" }
 end
 
---- Handles a rejection by tx:take. If the customer already holds exactly these seats (or, for a booking, has booked
---- them), returns that order. Otherwise raises the rejection again, with a better hint if the seats are taken. `hold`
---- is the hold's duration in milliseconds, or nil for a booking.
-local function handle_rejection(tx, req, hold, denial)
+--- Handles `denial`, the error that tx:take raised. If the request repeats a hold or booking that the customer already
+--- has, returns the existing order. Otherwise raises the error again, with a better hint if the seats are taken.
+--- `hold_ms` is the duration of the requested hold, or nil for a booking.
+local function handle_rejection(tx, req, hold_ms, denial)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" then error(denial, 0) end
     local order = own_order(req)
-    if order and order.status == (hold and "held" or "booked") then
+    if order and order.status == (hold_ms and "held" or "booked") then
         check_repeated_payment(tx, order, req)
         return helpers.with(tx, order, { already = true })
     end
@@ -125,18 +135,19 @@ local function handle_rejection(tx, req, hold, denial)
             and "this customer already holds exactly these seats: confirm that order"
             or "this customer has already booked exactly these seats"
     else
-        add_alternatives(tx, req, hold, denial)
+        add_alternatives(tx, req, hold_ms, denial)
     end
     error(denial, 0)
 end
 
--- Returns the module engine.answers. It is required late, so that a copy of this file still loads on older Usher
--- versions, which lack the module.
+-- Returns the module engine.answers, and loads it on first use. Older Usher versions lack the module, and a policy that
+-- contains a copy of this file must still load on those versions.
 local function answers() return require "engine.answers" end
 
 --- Implements `hold`, which reserves seats for a limited time.
 local function hold(tx, req)
     if req.answers then answers().check(tx, req.seats, req.answers) end
+    -- Without --ttl, `hold` is true, which selects the policy's default duration.
     local ok, order_or_error = pcall(tx.take, tx,
         { customer = req.customer, seats = req.seats, hold = req.ttl or true, metadata = req.metadata })
     if ok then return order_or_error end
@@ -182,23 +193,26 @@ local function shortest_ttl(tx, events)
     return least
 end
 
--- Rejects a `best` request that found no seats. tx:best has returned the text `reason`, and also `rejection` if the
--- rules rejected the free seats. If one rule rejected every block, its message is reported, as it is the most useful.
+-- Raises the error for a `best` request that found no seats. `reason` and `rejection` are results of tx:best. `reason`
+-- is a general message. `rejection` is nil unless the policy's rules rejected the free seats. If a single rule rejected
+-- all candidates, `rejection.denial` is that rule's error, and its more specific message is used instead of `reason`.
 local function deny_best(req, reason, rejection)
     local denial = rejection and rejection.denial or {}
     local default_code = rejection and "DENIED" or "TAKEN"
     local default_hint = req.split and "try fewer seats or another category"
         or "try fewer seats, another category, or --split"
     local hint = denial.hint
-    -- A rule's fallback hint is useful only if it is not about one seat, because the customer did not choose any.
+    -- `otherwise` is the rule's fallback hint. Ignore it if the error is about a particular seat, because the customer
+    -- did not choose the seats.
     if not hint and not denial.seat then hint = denial.otherwise end
     deny { code = denial.code or default_code, message = denial.message or reason,
         rule = rejection and rejection.rule, policy = denial.policy, seat = denial.seat, hint = hint or default_hint }
 end
 
---- Implements `best`, which holds or books the best available seats, or standing places if no seats fit.
+--- Implements `best`, which holds or books the best available seats, or standing tickets if no seats fit.
 local function best(tx, req)
     local count, types = req.count, nil
+    -- Arguments such as 1=child add to the count. `types` then lists the type of each ticket.
     if #(req.tickets or {}) > 0 then count, types = helpers.party(count, req.tickets) end
     if count < 1 or req.count < 0 then deny { code = "BADARG", message = "the count must be at least 1" } end
     if req.book and req.ttl then
@@ -213,10 +227,11 @@ local function best(tx, req)
         customer = req.customer, count = count, types = types, category = req.category, split = req.split,
         hold = ttl, score = settings.score, orphans = settings.orphans }
     local seats, reason, rejection = tx:best(search)
-    -- For a guest, engine/guest_share.lua may exclude some seats. If so, search again without them.
+    -- A guest (an anonymous shop visitor) may not hold seats that were held from the same IP network for too long.
+    -- If the search found such a seat, the callback from engine/guest_share.lua lists the seats to avoid in a new one.
     search.avoid = seats and req.seats_to_avoid and req.seats_to_avoid(seats)
     if search.avoid then seats, reason, rejection = tx:best(search) end
-    local choices -- The alternatives to try in turn. Each is a list of places.
+    local choices -- The alternatives to try in turn. Each is a list of seats or standing tickets.
     if seats then
         choices = { types and helpers.with_types(seats, types) or seats }
     else
@@ -226,14 +241,16 @@ local function best(tx, req)
     if req.answers then answers().check(tx, choices[1], req.answers) end
     local order, denial = helpers.take_first(tx, choices,
         with_payment(req, { customer = req.customer, hold = ttl, metadata = req.metadata }))
-    -- If the standing areas were rejected too, report why no numbered seats were found, because those are preferred.
+    -- If the rules rejected the numbered seats and the standing areas failed too, report the error about the seats,
+    -- because the command prefers seats.
     if not order and rejection then deny_best(req, reason, rejection) end
     return order or error(denial, 0)
 end
 
 -- ---- extend and confirm ---------------------------------------------------------
 
---- Implements `extend`, which postpones the expiry of a hold. With --until, an operator bypasses the rules.
+--- Implements `extend`, which postpones the expiry of a hold. With --until, which needs operator access, it sets the
+--- given deadline without checking the policy's rules.
 local function extend(tx, req)
     local order = req.order
     helpers.need_live(order)
@@ -270,10 +287,13 @@ local function check_late(tx, order)
             or ("the hold has expired, and event %s does not allow late confirmation"):format(event.id) }
 end
 
---- Books a held order. If the hold has expired and late confirmation is allowed, it reserves the same seats again.
+--- Books a held order. If the hold has expired and late confirmation is allowed, it books the same seats again. An
+--- order that is already booked is returned unchanged, unless the request has metadata or a new payment, which is an
+--- error.
 local function confirm_order(tx, order, req)
     local metadata = helpers.metadata_of(order, req)
-    -- If the hold has not expired, update its answers first, which may change its price.
+    -- If the hold has not expired, first store the customer's answers to the event's questions. They can affect the
+    -- price.
     if req.answers and order.status == "held" and not has_expired(tx, order) then
         answers().update(tx, order, req.answers)
     elseif req.answers then

@@ -2,8 +2,8 @@
 local audit = require "engine.audit"
 local helpers = require "engine.order_helpers"
 
--- Returns the module engine.code_data. It is required late, so that a copy of this file still loads on older Usher
--- versions, which lack the module.
+-- Returns the module engine.code_data, and loads it on first use. Older Usher versions lack the module, and a policy
+-- that contains a copy of this file must still load on those versions.
 local function code_data() return require "engine.code_data" end
 
 local LIST_MAX = 200
@@ -11,13 +11,15 @@ local LIST_MAX = 200
 --- Masks a voucher or other code for the audit trail. Codes are secrets, so at most the last quarter of the characters
 --- is shown.
 local function masked(code)
-    -- The pattern drops any bytes of a multi-byte character that the cut has split.
+    -- The last quarter of the bytes may start inside a UTF-8 character. To avoid showing part of a character, keep just
+    -- the trailing run of ASCII letters, digits, "_" and "-".
     return "…" .. (#code >= 4 and code:sub(-(#code // 4)):match "[%w_-]*$" or "")
 end
 
 --- Implements `set-code`, which creates or replaces a voucher, pass, gift card or access code.
 local function set_code(tx, req)
-    local percent = req.percent and (tonumber(req.percent) or req.percent) -- `set` rejects text that is not a number.
+    -- If --percent is not a number, keep its text, so that code_data().set rejects it below.
+    local percent = req.percent and (tonumber(req.percent) or req.percent)
     local events = {}
     for i, event in ipairs(req.event or {}) do events[i] = event.id end
     local code = code_data().normalize(req.code)
@@ -38,8 +40,9 @@ local function remove_code(tx, req)
     return { code = code_data().normalize(req.code), removed = true }
 end
 
--- Returns the sorted code names that follow the cursor `after`. The list has all such codes that the policy declares,
--- and up to LIST_MAX + 1 stored codes. The extra code tells the caller that there is another page.
+-- Returns a sorted list of the code names that sort after the name `after`. The names come from two sources: all codes
+-- that the policy declares, and up to LIST_MAX + 1 codes that `set-code` has stored. Reading one more than LIST_MAX
+-- lets the caller detect that there is another page.
 local function names_after(tx, after)
     local names, declared = {}, code_data().declared(tx) or {}
     for name in pairs(declared) do
@@ -61,7 +64,7 @@ local function list_codes(tx, req)
     local list, last = {}, nil
     for i, name in ipairs(names_after(tx, req.after or "")) do
         if i > LIST_MAX then return helpers.list(list, true, "codes --after " .. json.encode(last)) end
-        -- A code that is both declared in the policy and stored appears twice in a row.
+        -- Skip duplicates. A name occurs twice if the policy declares the code and `set-code` has also stored it.
         if name ~= last then list[#list + 1] = code_data().describe(tx, name) end
         last = name
     end

@@ -10,7 +10,7 @@ local KINDS = { customer = true, email = true, order = true, key = true }
 local function list(tx, req)
     local rows = require("engine.erasures").list(tx, req.after, LISTED_MAX + 1)
     local more = #rows > LISTED_MAX
-    if more then table.remove(rows) end -- The extra row only shows that there is another page.
+    if more then table.remove(rows) end -- The last row was read just to detect that there is another page.
     return helpers.list(rows, more, more and ("erasures --after %s/%s"):format(rows[#rows].kind, rows[#rows].hash))
 end
 
@@ -33,17 +33,19 @@ local function erasures_of(tx, text)
         if not is_erasure(erasure) then
             deny { code = "BADARG", message = "an erasure needs the `kind`, `hash` and `time` that `erasures` lists" }
         elseif (erasure.kind ~= "email" or erasure.time) and tx.user.access ~= "admin" then
-            -- A new erasure of an email address has no `time`. Any other erasure comes from a saved list.
+            -- A user who is not an admin may request just one thing: a new erasure of an email address, which has no
+            -- `time` yet. Any other entry repeats an earlier erasure, from saved output of the command `erasures`.
             deny { code = "NOPERM", message = "applying earlier erasures needs access `admin`" }
         end
     end
     return erasures
 end
 
---- Implements `erase-step`, which runs one transaction of a scan that removes the listed people and API keys. With
+--- Implements `erase-step`, which searches one part of the stored data and erases the personal data and API keys that
+--- `req.erasures` lists. The result's `after` says where the next step continues, and is nil after the last step. With
 --- --purge, the last step also makes the nodes remove the erased data from their files.
 local function step(tx, req)
-    if tx.feature_level < 3 then
+    if tx.feature_level < 3 then -- Level 3 means that every node runs version 0.3.0 or later.
         deny { code = "CONFLICT", message = "this is not possible while a node runs an older version",
             hint = "upgrade all nodes" }
     end
@@ -87,8 +89,8 @@ return {
             NOPERM = "A user without access `admin` passes anything but new erasures of email addresses.",
         },
         run = step,
-        -- The response to a retried request has no cursor, because the original cursor is not stored. `already` tells
-        -- the caller to run this step again.
+        -- Builds the response to a retried request. The position at which the original request stopped is not stored,
+        -- so the response has no `after`. Instead, `already` tells the caller to repeat the step as a new request.
         again = function() return { orders = 0, waiting = 0, values = 0, jobs = 0, keys = 0, already = true } end,
     },
 }

@@ -6,8 +6,11 @@ local settlement = require "engine.settlement"
 
 local TTL_DEFAULT_MS, TTL_MAX_MS = 30 * 60000, 30 * 86400000
 local ORDERS_MAX = 50 -- The maximum number of orders in one payment attempt.
-local ATTEMPTS_MAX = 20 -- The limit of payment attempts per order. It exists because each attempt can extend a hold.
+-- The maximum number of payment attempts per order. Each attempt can extend the order's hold, so without a limit a
+-- buyer could hold seats forever.
+local ATTEMPTS_MAX = 20
 local REFERENCE_BYTES_MAX, DATA_BYTES_MAX = 255, 4096
+local QUOTED_ID_BYTES_MAX = 64 -- An error message quotes at most this much of an unknown ID.
 local PAGE_ROWS = 200
 
 local function reject(code, hint, message, ...) deny { code = code, message = message:format(...), hint = hint } end
@@ -21,19 +24,20 @@ end
 --- Returns the payment attempt with this ID, or rejects the request.
 local function find_attempt(tx, id)
     local attempt = attempts.find(tx, id)
-    if not attempt then reject("NOTFOUND", nil, "there is no payment attempt '%s'", id:sub(1, 64)) end
+    if not attempt then reject("NOTFOUND", nil, "there is no payment attempt '%s'", id:sub(1, QUOTED_ID_BYTES_MAX)) end
     return attempt
 end
 
 --- Rejects the request if a guest sent it, or if the cluster cannot store attempts yet.
 local function check_caller(tx)
     if tx.user.guest then reject("NOPERM", nil, "guests cannot manage payment attempts") end
-    if tx.feature_level < 3 then
+    if tx.feature_level < 3 then -- Level 3 means that every node runs version 0.3.0 or later.
         reject("CONFLICT", "upgrade all nodes", "payment attempts cannot be used while a node runs an older version")
     end
 end
 
---- Rejects the request unless `provider` is a valid name for a payment provider.
+--- Rejects the request unless `provider` is a valid name for a payment provider. A name has up to 64 characters. It
+--- starts with a lowercase letter, and continues with lowercase letters, digits, "_", "." or "-".
 local function check_provider(provider)
     if not provider or #provider > 64 or not provider:find "^%l[%l%d_.-]*$" then
         reject("BADARG", "give it with --provider, as in --provider stripe", "the provider needs a lowercase name")
@@ -95,7 +99,7 @@ local function start_payment(tx, req)
         reject("CONFLICT", "show the buyer the new total", "the balance is %d, not %d", attempt.amount, req.amount)
     end
     attempts.add(tx, attempt)
-    attempts.update_locks(tx, attempt)
+    attempts.update_locks(tx, attempt) -- Lock the orders, so that they cannot change or expire during the payment.
     return response_of(attempt)
 end
 
@@ -109,7 +113,8 @@ local function started_attempt(tx, req)
     return newest
 end
 
---- Implements `set-payment`, which updates an attempt's provider reference, data or expiry.
+--- Implements `set-payment`, which updates an attempt's provider reference, data or expiry. With --resolved, it records
+--- that an operator has dealt with an "unmatched" attempt, which is a payment that the ledger could not record.
 local function set_payment(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
@@ -129,7 +134,7 @@ local function set_payment(tx, req)
     end
     if req.ttl and attempt.status == "open" then attempt.expires_at = expiry_of(tx, attempt.started_at, req.ttl) end
     attempts.save(tx, attempt)
-    if req.ttl then attempts.update_locks(tx, attempt) end
+    if req.ttl then attempts.update_locks(tx, attempt) end -- The orders stay locked until the attempt's new expiry.
     return response_of(attempt)
 end
 
@@ -139,13 +144,13 @@ end
 local function settle(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
-    local before = attempt.received
-    local earlier_reference = before and before.reference
+    local earlier = attempt.received -- The payment that a previous `settle` recorded, or nil.
+    local earlier_reference = earlier and earlier.reference
     local received = { amount = req.amount, currency = req.currency:upper(),
         reference = req.reference or earlier_reference or attempt.reference or attempt.payment }
-    if before then
-        local is_repeat = before.reference == received.reference and before.amount == received.amount
-            and before.currency == received.currency
+    if earlier then
+        local is_repeat = earlier.reference == received.reference and earlier.amount == received.amount
+            and earlier.currency == received.currency
         if is_repeat then return response_of(attempt, true) end
         reject("CONFLICT", "record a second payment with pay --overpay", "the attempt was settled with another payment")
     elseif received.amount <= 0 or not received.currency:find "^%u%u%u$" then
@@ -156,7 +161,8 @@ local function settle(tx, req)
     return response_of(attempt)
 end
 
---- Implements `expire-payment`, which closes an open attempt as expired, or as failed with --failed.
+--- Implements `expire-payment`, which closes an open attempt as expired, or as failed with --failed. With --discard, it
+--- deletes the attempt instead. An attempt that is no longer open is returned unchanged.
 local function expire_payment(tx, req)
     check_caller(tx)
     local attempt = find_attempt(tx, req.payment)
@@ -184,15 +190,15 @@ local function payment_by_id_or_reference(tx, req)
     return response_of(attempt)
 end
 
---- Implements `payments`, which lists all payment attempts. The request can limit the list to one order's attempts, to
---- a provider's open attempts, or to the unmatched attempts.
+--- Implements `payments`, which lists all payment attempts. The request can have one filter: an order, --open PROVIDER
+--- for that provider's open attempts, or --unmatched for unresolved payments that the ledger could not record.
 local function list_payments(tx, req)
-    local names_order_or_provider = req.order or req.open
-    if (req.order and req.open) or (req.unmatched and names_order_or_provider) then
+    local has_order_or_provider = req.order or req.open
+    if (req.order and req.open) or (req.unmatched and has_order_or_provider) then
         reject("BADARG", nil, "give only one of an order, --open and --unmatched")
     end
     if req.open then check_provider(req.open) end
-    if not names_order_or_provider and tx.user.access == "client" then
+    if not has_order_or_provider and tx.user.access == "client" then
         reject("NOPERM", "name an order, or a provider with --open", "only an operator can list all payment attempts")
     end
     local page = attempts.list(tx, { order = req.order, open_at = req.open, unmatched = req.unmatched }, req.after,

@@ -13,24 +13,26 @@ local function reserve(tx, req)
             hint = "add --until, or use book --unpaid for a booking without one" }
     end
     helpers.check_deadline(tx, req["until"])
-    local counter = require "engine.counter"
-    local contact = counter.contact_of(req)
+    local box_office = require "engine.counter"
+    local contact = box_office.contact_of(req)
     if req.answers then require("engine.answers").check(tx, req.seats, req.answers) end
-    if req.unblock then counter.unblock(tx, req.seats) end
+    if req.unblock then box_office.unblock(tx, req.seats) end
     local order = tx:take { customer = req.customer, seats = req.seats, hold = true,
         metadata = helpers.object_text(req.metadata, "metadata") }
     if contact then tx:set_contact(order, contact) end
-    -- The rules have checked an ordinary hold. Extend it to the deadline without them.
+    -- tx:take has created a hold of the default duration, and checked the policy's rules for it. Now extend the hold to
+    -- the deadline. This step skips the rules, so that they cannot limit the duration.
     return tx:extend(order, req["until"], { rules = false })
 end
 
 -- ---- Calling off an event ----
 
-local STEP_PERCENT = 30 -- One `cancel-orders` call stops at this percentage of the transaction's budget.
+-- One `cancel-orders` call stops when it has used this percentage of a transaction's instruction limit or time limit.
+local STEP_PERCENT = 30
 local STEP_ORDERS = 200 -- One transaction cancels at most this many orders, so that other requests need not wait long.
 
 --- Cancels an order's tickets for one event. Everything that was paid for them, including fees, is recorded as a refund
---- that the customer is owed.
+--- that the customer is owed. The order's open payment attempts are closed first.
 local function cancel_order(tx, order, event)
     for _, attempt in ipairs(attempts.list(tx, { order = order.id })) do
         if attempt.status == "open" then attempts.close(tx, attempt, "expired") end
@@ -40,6 +42,7 @@ local function cancel_order(tx, order, event)
         if place.event == event then at_event[#at_event + 1] = place end
     end
     local places = #at_event < #order.seats and at_event or nil -- nil cancels the whole order.
+    -- `force` prevents the policy's hooks from rejecting the cancellation.
     tx:finish(order, "cancelled", places, { refund_fees = true, owed = true, force = true })
 end
 
@@ -48,7 +51,7 @@ local function mark_cancelled(tx, event)
     if event.status == "open" or event.attributes.cancelled ~= true then
         local attributes = event.attributes_text ~= "" and event.attributes_text or nil
         tx:event_set(event, { open = false, attributes = helpers.merge_text(attributes, '{"cancelled":true}') })
-        audit.record(tx, "date", "cancelled", event.id)
+        audit.record(tx, "date", "cancelled", event.id) -- "date" is the kind of audit entry that is used for events.
     end
 end
 
@@ -57,11 +60,13 @@ local function cancel_orders(tx, req)
     local event = req.event
     local response = { event = event.id, cancelled = 0, failed = json.list(), done = false, after = req.after }
     mark_cancelled(tx, event)
-    -- Delete the waiting list and the queue first. If they are too long for one call, the next call continues.
+    -- First delete the event's waiting list and its queue of buyers. If one call cannot delete all their entries,
+    -- return early. The next call continues the deletion.
     if not (waiting_list.clear(tx, event) and queue.clear(tx, event)) then return response end
     local orders, more = tx:orders { event = event, status = "live", after = req.after, limit = STEP_ORDERS }
     for _, order in ipairs(orders) do
-        -- Stop when the execution budget runs low, but process at least one order in each call.
+        -- Stop well before the transaction reaches its instruction limit or time limit. Each call processes at least
+        -- one order, because `response.after` equals `req.after` until then.
         if response.after ~= req.after and tx:used() >= STEP_PERCENT then return response end
         local cancelled, problem = tx:attempt(cancel_order, tx, order, event)
         if cancelled then

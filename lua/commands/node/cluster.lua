@@ -9,6 +9,7 @@ local function status()
     end
     local policy = node.policy()
     s.policy = { version = policy.version, hash = policy.hash }
+    -- `waiting` is a text that says what a starting node is waiting for, or why the node is quarantined.
     if s.waiting == "" then s.waiting = nil end
     if s.orders_to_migrate == 0 then s.orders_to_migrate = nil end
     if node.drain() then s.draining = true end
@@ -21,7 +22,8 @@ local function version_text(number)
     return ("%d.%d.%d"):format(number // 1000000, number // 1000 % 1000, number % 1000)
 end
 
---- Returns one row for each member, with the status that the member last reported to this node.
+--- Returns one row for each member, with the status that the member last reported to this node. The second result
+--- selects the columns that the console shows.
 local function overview()
     local rows, newest = json.list(), 0
     local members = node.members()
@@ -46,10 +48,12 @@ end
 local function probe(timeout_ms)
     local id = node.change_id()
     while true do
+        -- The first call starts the probe, and later calls with the same ID poll it. A probe needs neither of the two
+        -- member addresses, so they are "". The last argument is `force`.
         local state = node.change(id, "probe", "", "", timeout_ms, false)
         if state.done then
             if state.code then return nil, state.text, state.code, state.hint end
-            return state.match -- For a probe, this field holds the duration.
+            return state.match -- A probe reuses the field `match` for its duration in microseconds.
         end
         sleep(0.02)
     end

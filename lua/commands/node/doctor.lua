@@ -7,7 +7,9 @@ local profile_checks = node.require "node.profile_checks"
 
 local SEVERITIES = { ok = 0, warn = 1, error = 2 }
 local CLOCK_TOLERANCE_MS = 1000 -- Smaller clock differences are not reported.
-local CLOCK_ERROR_MS = 8000 -- A larger difference is an error, because a leader rejects writes from 10 s on.
+-- A clock difference above this limit is reported as an error. It is close to 10 seconds, the difference at which a
+-- leader starts to reject writes.
+local CLOCK_ERROR_MS = 8000
 
 --- Builds one row of the `doctor` report. `status` is "ok", "warn" or "error".
 local function row(name, status, text, advice)
@@ -64,8 +66,8 @@ local function check_members(members, rows)
             rows[#rows + 1] = row("reach", "warn", ("%s: %s"):format(member.address, member.why),
                 "check its log and start it; if its disk was lost, run replace-node " .. member.address .. " NEW")
         end
-        if member.deaf then -- It does not respond to this node's messages.
-            local has_sent_recently = (member.heard_ms or math.huge) < 3000
+        if member.deaf then -- The member is connected, but has not responded to several pings.
+            local has_sent_recently = (member.heard_ms or math.huge) < 3000 -- It sent something in the last 3 seconds.
             rows[#rows + 1] = row("reach", "warn", member.address .. (has_sent_recently
                 and " can send to this node, but does not receive from it"
                 or " accepts the connection, but does not respond"),
@@ -129,7 +131,7 @@ local function check_clocks(members, status)
     end
     local worst, apart = nil, 0
     for _, member in ipairs(members) do
-        local ms = math.abs(member.clock_ms or 0)
+        local ms = math.abs(member.clock_ms or 0) -- `clock_ms` is the member's clock minus this node's clock.
         if ms > apart then worst, apart = member, ms end
     end
     if worst and apart > CLOCK_TOLERANCE_MS then
@@ -140,7 +142,7 @@ local function check_clocks(members, status)
     return row("clock", "ok", ("at most %d ms apart"):format(apart))
 end
 
---- Returns the report row that says whether the members' states agree with this node's.
+--- Returns the report row that says whether each member's replicated state has the same hash as this node's state.
 local function check_digest(members)
     local equal, wrong = 0, {}
     for _, member in ipairs(members) do
@@ -155,19 +157,20 @@ local function check_digest(members)
     return row("digest", "ok", ("%d of %d nodes were compared at the same index and agree"):format(equal, #members))
 end
 
---- Returns a report row called `name` that says whether all members report the same value for `key`. `what` is the
---- plural noun for those values in the row's text, such as "binaries". Members without a recent report are ignored.
-local function check_same(members, name, key, what, advice)
+--- Returns a report row that says whether all members report the same value in the status field `field_name`. Members
+--- without a recent status are ignored. `plural_noun` names the values in the row's text, such as "binaries".
+local function check_same(members, row_name, field_name, plural_noun, advice)
     local first, other
     for _, member in ipairs(fresh(members)) do
-        local value = member.vitals[key]
+        local value = member.vitals[field_name]
         if not first then first = member
-        elseif value ~= first.vitals[key] then other = member end
+        elseif value ~= first.vitals[field_name] then other = member end
     end
     if other then
-        return row(name, "warn", ("%s and %s run different %s"):format(first.address, other.address, what), advice)
+        return row(row_name, "warn", ("%s and %s run different %s"):format(first.address, other.address, plural_noun),
+            advice)
     end
-    return row(name, "ok", "the same " .. what .. " everywhere")
+    return row(row_name, "ok", "the same " .. plural_noun .. " everywhere")
 end
 
 --- Returns the report row that says whether all members have the same time zone data. Older nodes report no version and
@@ -194,29 +197,30 @@ local function check_tzdata(members)
     return row("tzdata", "ok", ("version %s on %d of %d nodes"):format(first or "unknown", #versions, #members))
 end
 
---- Returns three values. The first lists the members whose status has the flag `key` set. The others come from the
---- first such member: the location of its policy error, and its policy version.
-local function members_reporting(members, key)
+--- Returns the list of members whose status has the given flag set. It also returns two details of the first member in
+--- that list: where its policy error occurred (a source location, a plugin's name, or ""), and its policy version.
+local function members_reporting(members, flag_name)
     local list = {}
     for _, member in ipairs(members) do
-        if member.vitals[key] then list[#list + 1] = member end
+        if member.vitals[flag_name] then list[#list + 1] = member end
     end
     return list, list[1] and list[1].vitals.policy_place or "", list[1] and list[1].vitals.policy
 end
 
---- Returns the command line that displays a policy version, quoted for a message. If `place` has the form FILE:LINE,
---- the command displays only that file.
-local function show(version, place)
-    local file = place:match("^(.+):%d+$")
+--- Returns the command line that displays a policy version, quoted for a message. If `location` has the form
+--- FILE:LINE, the command displays only that file.
+local function show_command(version, location)
+    local file = location:match("^(.+):%d+$")
     return file and ("`policy show %d --only %s`"):format(version, file) or ("`policy show %d`"):format(version)
 end
 
 --- Returns an error row if the policy or a plugin failed to load or failed at run time on one of the members in
 --- `reporting`. Otherwise returns nil.
 local function policy_error(reporting)
-    local refused, place, version = members_reporting(reporting, "policy_refused")
+    local refused, location, version = members_reporting(reporting, "policy_refused")
     if #refused > 0 then
-        local where = place ~= "" and (" (%s)"):format(place) or ""
+        local where = location ~= "" and (" (%s)"):format(location) or ""
+        -- A member sets "policy_unruled" if it has no earlier policy to fall back on.
         local has_no_policy = #members_reporting(refused, "policy_unruled") > 0
         local effect = has_no_policy and "it sells nothing while it is the leader"
             or "the previous policy stays active there"
@@ -225,17 +229,17 @@ local function policy_error(reporting)
             ("inspect it with `policy show %d`, then deploy a fix or run `policy rollback`"):format(version))
     end
     local failed
-    failed, place, version = members_reporting(reporting, "policy_failed")
+    failed, location, version = members_reporting(reporting, "policy_failed")
     if #failed > 0 then
-        local where = place ~= "" and " at " .. place or ""
+        local where = location ~= "" and " at " .. location or ""
         return row("policy", "error", ("%s: policy %d failed%s in the last 5 minutes"):format(names_of(failed), version,
             where), ("find the cause with %s and --dry-run, or run `policy rollback`"):format(
-            show(version, place)))
+            show_command(version, location)))
     end
     for _, case in ipairs { { "plugin_refused", "does not load, so requests that need its hooks or rules fail" },
         { "plugin_failed", "failed inside a transaction in the last 5 minutes" } } do
         local flag, description = case[1], case[2]
-        local troubled, name = members_reporting(reporting, flag)
+        local troubled, name = members_reporting(reporting, flag) -- `name` is the plugin's name.
         if #troubled > 0 then
             return row("policy", "error", ("%s: plugin %s %s"):format(names_of(troubled), name, description),
                 ("see that node's log, then run `plugin rollback %s` or `plugin disable %s`"):format(name, name))
@@ -256,7 +260,8 @@ local function check_policy(members)
                 "a lagging node catches up automatically; `policy list` shows the active version")
         end
     end
-    -- `loaded` counts the members that report the state of their policy. Older Usher versions do not report it.
+    -- No member has reported an error, so every member that reports the state of its policy has loaded the policy. Such
+    -- members set "policy_told". Members on older Usher versions do not, and are not counted.
     local active, loaded = node.policy(), #members_reporting(reporting, "policy_told")
     return row("policy", "ok", ("%s, version %d, loaded on %s%d"):format(
         active.name ~= "" and active.name or "an unnamed policy", active.version,
@@ -274,6 +279,7 @@ local function check_disk(members)
             "free some space: while a majority of the disks is full, bookings fail with NOSPACE")
     end
     for _, member in ipairs(fresh(members)) do
+        -- A `free_bytes` of 0 is treated as unknown.
         if member.vitals.free_bytes > 0 and (not least or member.vitals.free_bytes < least.vitals.free_bytes) then
             least = member
         end
@@ -299,8 +305,11 @@ local function check_files(members)
     if not worst then return row("files", "warn", "no node has reported yet", "try again in a second") end
     local v = worst.vitals
     local text = ("most: %s, about %d of %d descriptors in use"):format(worst.address, v.files, v.files_max)
-    if worst_usage > 0.8 then
-        return row("files", worst_usage > 0.95 and "error" or "warn", text, "raise the limit (ulimit -n, LimitNOFILE=)")
+    local warn_fraction <const> = 0.8
+    local error_fraction <const> = 0.95
+    if worst_usage > warn_fraction then
+        return row("files", worst_usage > error_fraction and "error" or "warn", text,
+            "raise the limit (ulimit -n, LimitNOFILE=)")
     end
     return row("files", "ok", text)
 end
@@ -340,8 +349,8 @@ local function check_scripts(members)
     return row("scripts", "ok", "no script has failed on this node")
 end
 
---- For each kind of plugin problem: the row's status, the text to show if the problem is on another node, and the
---- advice.
+--- How `doctor` reports each kind of plugin problem. `summary` is shown for a problem on another node, whose details
+--- this node does not know.
 local PLUGIN_PROBLEMS = {
     { kind = "not_loaded", status = "error", summary = "a plugin failed to load",
         advice = "install a corrected version, or run `usher plugin rollback NAME`" },
@@ -377,6 +386,7 @@ local BACKUP_AGE_MAX_MS = 26 * HOUR_MS
 --- Adds a row with the number of orders that are still stored in an older version's format, if there are any.
 local function check_migration(rows, status)
     if status.orders_to_migrate == 0 then return end
+    -- The feature level is below 3 while any node runs a version before 0.3.0.
     rows[#rows + 1] = row("migration", "ok", ("%d orders are left to migrate%s"):format(status.orders_to_migrate,
         status.feature_level < 3 and "; this starts when every node is upgraded" or ""))
 end
@@ -391,8 +401,9 @@ local function check_backup(status)
         or ("none for %d days"):format(age // DAY_MS), advice)
 end
 
---- Returns a warning if a purge of erased personal data is more than an hour late, and otherwise nil. Either the leader
---- has not requested the automatic purge, or a member has not reported that it has completed the latest one.
+--- Returns a warning if a purge is more than an hour late, and otherwise nil. A purge removes erased personal data from
+--- the nodes' files. It can be late in two ways: the leader has not requested an automatic purge that is due, or a
+--- member has not reported that it has completed the last requested purge.
 local function check_purge(members)
     local purges, late = node.purges(), {}
     if purges.due_ms and now() - purges.due_ms > HOUR_MS then
@@ -409,10 +420,11 @@ local function check_purge(members)
         "start the node if it is down; otherwise check its log and its free disk space")
 end
 
---- Checks that this node's log archive is not falling behind the log. Returns nil if the profile has no archive.
+--- Checks that this node's log archive is not falling behind the log. Returns nil if no archive is configured.
 local function check_archive(archive)
     if not archive then return nil end
-    if not archive.error and archive.lag_ms < 60000 then
+    local warn_lag_ms <const> = 60000
+    if not archive.error and archive.lag_ms < warn_lag_ms then
         return row("archive", "ok", ("up to entry %d in %s"):format(archive.index, archive.folder))
     end
     return row("archive", "warn", archive.error or ("%d seconds behind"):format(archive.lag_ms // 1000),
@@ -422,7 +434,7 @@ end
 --- Checks whether this node has seen a client resend a write without a request ID.
 local function check_clients(status)
     if status.resent == 0 then return row("clients", "ok", "no client has resent a write without a request ID") end
-    local hours = (now() - status.resent_ms) / 3600000
+    local hours = (now() - status.resent_ms) / HOUR_MS -- The time since the last resent write.
     return row("clients", hours < 24 and "warn" or "ok",
         ("%d writes were resent without a request ID, last %.1f hours ago: each may have run twice"):format(
         status.resent, hours), "add --request ID to writes, or set `resends` for their user (docs/reference/resp.md)")

@@ -7,6 +7,7 @@ local function argument_lines(definition)
     for _, argument in ipairs(definition.args) do width = math.max(width, #argument.name) end
     for _, argument in ipairs(definition.args) do
         local name = (argument.option and "--" or "") .. argument.name
+        -- The last column is "CHOICES: HELP". Either part may be missing.
         local about = { argument.choices and table.concat(argument.choices, ", ") }
         about[#about + 1] = argument.help
         local layout = "  %-" .. (width + #"--") .. "s  %-9s %s"
@@ -15,7 +16,8 @@ local function argument_lines(definition)
     return table.concat(lines, "\n")
 end
 
--- Describes the options that every command of this kind accepts.
+-- Returns a sentence about the options that all reads accept or that all writes accept, whichever applies to the
+-- command. Returns nil for a command that runs on the node instead of as a transaction.
 local function common_options(definition)
     if definition.kind == "node" then return nil end
     if definition.read then
@@ -63,30 +65,31 @@ local function help_group(group)
     return #lines > 0 and table.concat(lines, "\n") or nil
 end
 
--- The order in which groups are listed. Any other groups come before `classic`.
+-- The order in which `help` lists the command groups. Groups that are not named here come next, and the group "classic"
+-- comes last.
 local GROUPS = { "events", "orders", "values", "policy", "cluster", "scripts", "session" }
-local PLACE = { classic = #GROUPS + 2 }
-for i, name in ipairs(GROUPS) do PLACE[name] = i end
+local GROUP_RANK = { classic = #GROUPS + 2 }
+for i, name in ipairs(GROUPS) do GROUP_RANK[name] = i end
 
 --- Returns the overview that lists the command names by group.
 local function help_all()
-    local groups, names = {}, {}
+    local groups, group_names = {}, {}
     for _, definition in ipairs(node.commands()) do
         local group = definition.group or "other"
         if not groups[group] then
             groups[group] = {}
-            names[#names + 1] = group
+            group_names[#group_names + 1] = group
         end
         table.insert(groups[group], definition.name)
     end
-    table.sort(names, function(a, b)
+    table.sort(group_names, function(a, b)
         local unlisted = #GROUPS + 1 -- Other groups come after those in GROUPS.
-        local place_a, place_b = PLACE[a] or unlisted, PLACE[b] or unlisted
-        if place_a ~= place_b then return place_a < place_b end
+        local rank_a, rank_b = GROUP_RANK[a] or unlisted, GROUP_RANK[b] or unlisted
+        if rank_a ~= rank_b then return rank_a < rank_b end
         return a < b
     end)
     local lines = {}
-    for _, group in ipairs(names) do
+    for _, group in ipairs(group_names) do
         lines[#lines + 1] = ("%-10s %s"):format(group, table.concat(groups[group], " "))
     end
     lines[#lines + 1] = "Use `help COMMAND` or `help GROUP` for details, and `help console` for the keyboard shortcuts."

@@ -1,4 +1,5 @@
---- The command `reload`, which applies changes to the profile without a restart (docs/guides/rotate.md).
+--- The command `reload`, which applies changes to the node's configuration file without a restart
+--- (docs/guides/rotate.md).
 local node = ...
 local begin_reload = node.require "node.begin_reload"
 

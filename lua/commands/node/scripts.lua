@@ -2,11 +2,13 @@
 local node = ...
 local begin_reload = node.require "node.begin_reload"
 
---- Loads all node scripts again and then activates them together. If any of them fails, none is replaced.
+--- Loads all node scripts again and then activates them together. If any of them fails, none is replaced. There are
+--- three phases: "read" reads the files, "step" is repeated until all scripts are loaded, and "swap" activates them.
+--- Returns true, or nil, a message and an error code.
 local function reload(ctx)
     local done, message, code = begin_reload(node, "read")
     if not done then return nil, message .. "; the scripts keep running unchanged", code end
-    if message then -- On success, a message is a warning.
+    if message then -- The call succeeded, so its message is a warning and not an error.
         message = "the list of scripts is unchanged, because the profile cannot be read: " .. message
         log.warn(message)
         ctx:progress(message)

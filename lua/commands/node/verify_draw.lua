@@ -1,13 +1,14 @@
---- The command `verify-draw`, which checks the draw of a waiting room in this cluster. console/verify_draw.lua checks a
---- saved list without a cluster.
+--- The command `verify-draw`, which checks the lottery ("draw") that put the visitors of a waiting room in order. It
+--- reads the draw from this cluster. console/verify_draw.lua checks a draw that was saved to a file, without a cluster.
 local node = ...
 local verifier = node.require "engine.room.verify"
 
---- Implements `verify-draw`, which fetches the draw of an event's waiting room page by page and checks it.
+--- Implements `verify-draw`, which checks the lottery ("draw") of an event's waiting room. It fetches the first page of
+--- the lottery's entries, and gives the verifier a function that fetches the further pages.
 local function verify_draw(_, req)
-    local list, message, code = usher.call("usher:draw", { req.event, token = req.token })
-    if not list then return nil, message, code end
-    return verifier.verify(list, req, function(after)
+    local first_page, message, code = usher.call("usher:draw", { req.event, token = req.token })
+    if not first_page then return nil, message, code end
+    return verifier.verify(first_page, req, function(after)
         return assert(usher.call("usher:draw", { req.event, after = after })).entries
     end)
 end
