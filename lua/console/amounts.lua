@@ -1,4 +1,5 @@
---- Converts amounts of money from minor units to decimal ones, for output that people read. It has no side effects.
+--- Converts amounts of money from minor units, such as 3500 cents, to decimal text, such as "35.00", for output that
+--- people read. This module has no side effects.
 local money = require "usher.money"
 
 local M = {}
@@ -23,6 +24,7 @@ end
 function M.report(command, rows)
     local names = REPORTS[(command or ""):lower():gsub("^usher:", "")]
     local first = names and type(rows) == "table" and rows[1]
+    -- The rows of the built-in reports have the field `zone` and the amount fields that REPORTS lists.
     if type(first) ~= "table" or not (first.zone and first[names[1]]) then return nil end
     local copies = {}
     for i, row in ipairs(rows) do

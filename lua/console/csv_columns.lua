@@ -3,12 +3,12 @@
 --- Programs read columns by position, so add new columns at the end.
 local M = {}
 
---- Returns a CSV layout with the space-separated column `names`. The layout applies to responses that have the field
---- `key`, which defaults to the first column.
-local function layout(names, key)
+--- Builds a CSV layout from `names`, a string of space-separated column names. The layout applies to a response whose
+--- first row has the field that `identifying_field` names. The default for that field is the first column.
+local function layout(names, identifying_field)
     local columns = {}
     for name in names:gmatch "%S+" do columns[#columns + 1] = name end
-    return { columns = columns, key = key or columns[1] }
+    return { columns = columns, key = identifying_field or columns[1] }
 end
 
 local ORDER_NAMES = "order event status customer seats expires_at price currency lines metadata booked_at refunds"
@@ -35,8 +35,8 @@ local WAITING_ROOM = layout("event status now opens commitment joined draw calle
     .. " active_max claim_ms window_ms party left held currency currency_exponent prices poll_ms index", "commitment")
 local LOG = layout "index term time user what kind request effects"
 
---- The CSV layouts of each command. A response uses the first layout whose `key` field it has. A response that is an
---- empty list uses the command's first layout.
+--- The CSV layouts of each command. A layout matches if the response's first row has the field that the layout's `key`
+--- names. The first matching layout is used. An empty list uses the command's first layout.
 local LAYOUTS = {
     orders = { ORDERS }, ["my-orders"] = { ORDERS }, swap = { ORDERS }, split = { ORDERS },
     ledger = { layout("entry kind at order event amount currency method reference user payment payment_reference"
@@ -127,15 +127,15 @@ for names, shared in pairs {
     for name in names:gmatch "%S+" do LAYOUTS[name] = { shared } end
 end
 
---- Returns the fixed CSV columns of a response, or nil if it has none. A policy's command may have the name of a
---- built-in command, so the fields of the first row are checked too. Orders and events in the response of any other
---- command are recognized by their fields.
+--- Returns the fixed CSV columns for a response, or nil if there are none. It looks up the layouts by the command's
+--- name. The first row must also match the layout, because a policy may define a different command with the same name.
+--- If no layout matches, a row that looks like an order or an event gets the standard columns for orders or events.
 ---@param command string? The first word of the command line.
 ---@param row any The first row, or nil if there is none.
 ---@return string[]?
 function M.of(command, row)
-    for _, one in ipairs(LAYOUTS[(command or ""):lower()] or {}) do
-        if row == nil or type(row) == "table" and row[one.key] ~= nil then return one.columns end
+    for _, candidate in ipairs(LAYOUTS[(command or ""):lower()] or {}) do
+        if row == nil or type(row) == "table" and row[candidate.key] ~= nil then return candidate.columns end
     end
     if type(row) ~= "table" then return nil end
     if row.order and row.seats then return ORDERS.columns end

@@ -1,5 +1,6 @@
 --- Helps the user to type a console line. It provides hints, prompts for missing arguments, confirms dangerous
---- commands, and keeps secrets out of the history. It runs in the client. Only the node decides what a line means.
+--- commands, and keeps secrets out of the history. This module runs in the client. The node parses each line again, so
+--- the parsing here does not determine how a command is executed.
 local line_masking = require "console.line_masking"
 local line_values = require "console.line_values"
 local lua_help = require "console.lua_help"
@@ -54,7 +55,9 @@ local function word_at(line, at)
     end
     while at <= #line do
         local c = line:sub(at, at)
-        if c == "\\" and quote ~= "'" and at < #line then -- An escape, as in src/script/tasks/script_session.c.
+        -- A backslash escapes the next character, except in single quotes. The node's parser in
+        -- src/script/tasks/script_session.c does the same.
+        if c == "\\" and quote ~= "'" and at < #line then
             at = at + 1
             parts[#parts + 1] = line:sub(at, at)
         elseif quote and c == quote then
@@ -96,6 +99,7 @@ local function command_of(line)
     if not definition then return nil end
     local space, first_char, second_char = rest:match("^(%s*)(.?)(.?)")
     if first_char == "" then return definition end
+    -- After a space, `[[`, `[{` or `["` starts a JSON argument. Any other `[` is a Lua index, as in `order[1]`.
     local is_json_list = space ~= "" and first_char == "[" and second_char:find('^[%[{"]')
     if is_json_list then return definition end
     -- Lines such as `order = 1`, `order(...)` and `order.id` are Lua.
@@ -107,7 +111,7 @@ M.command_of = command_of
 -- ---- Arguments of a line ---------------------------------------------------------------
 
 local OUTPUT = "table|json|lua|csv"
-local COMMON = { request = true, ["min-index"] = true }
+local COMMON_OPTIONS = { request = true, ["min-index"] = true }
 
 --- Splits a command's usage line into its parts. Returns the text of each positional argument as a list, and the text
 --- of each option, such as "[--ttl DURATION]", by name.
@@ -147,7 +151,7 @@ local function count_arguments(definition, words, count)
                         open_option = argument
                     end
                 end
-                if COMMON[name] then open_option = { name = name, option = true, meta = "ID" } end
+                if COMMON_OPTIONS[name] then open_option = { name = name, option = true, meta = "ID" } end
             end
         else
             positionals, first = positionals + 1, first or word
@@ -159,6 +163,7 @@ end
 --- Returns the command's name if the line requests help, as in `hold ?`.
 local function help_of(line) return line:match("^%s*([%w_-]+)%s+%?%s*$") end
 
+--- Returns the definitions of a command's positional arguments, in order.
 local function positionals_of(definition)
     local list = {}
     for _, argument in ipairs(definition.args) do
@@ -173,18 +178,19 @@ function M.topic(line) return line:match "^%s*[Hh][Ee][Ll][Pp]%s+(%S+)%s*$" end
 local PROGRAMS = { bench = true, check = true, config = true, demo = true, plan = true, recover = true,
     restore = true, tls = true }
 
---- Returns a hint for a console line that failed because it is `run` without a file, or a command such as `bench` that
---- works only in the shell. Returns nil for any other line.
+--- Returns a hint for a console line that has failed, or nil if there is none. There are hints for the command `run`
+--- without a file name, for `auth`, and for commands such as `bench` that must be started from the shell.
 function M.misplaced(line)
     if command_of(line) or line:find "^%s*%a+%s*[(,{]" then return nil end -- a command, or Lua
-    -- The first word, if it stands alone or is followed by an argument. "run = 1" would be a Lua assignment.
+    -- Extract the first word, unless "=" follows it. A line such as "run = 1" is a Lua assignment.
     local word = (line:match "^%s*(%a+)%s+[^=%s]" or line:match "^%s*(%a+)%s*$" or ""):lower()
     if word == "run" then return "specify a file: run SCRIPT ARG..." end
     if word == "auth" then return "log in from the shell: usher console --user NAME" end
     return PROGRAMS[word] and ("run this in the shell: usher %s ..."):format(word) or nil
 end
 
---- Returns the command that continues a truncated list, and the value of its `--after` option if it has one.
+--- Returns the command that fetches the rest of a truncated list. The second result is the unquoted value of that
+--- command's `--after` option, or nil.
 ---@param row { next: string }
 function M.list_rest(row)
     local after = row.next:match "^.* %-%-after (.*)$"
@@ -193,42 +199,47 @@ function M.list_rest(row)
 end
 
 --- Finds the next `@FILE` argument of a command line, at or after position `from`. Returns nil if there is none.
---- Otherwise returns the argument and the text "START END KIND", where START and END give its position. KIND is "id" if
---- the argument may be a literal ID, and otherwise "text".
+--- Otherwise returns the argument and a string "START END KIND". START is the position of the argument's first byte,
+--- and END is the position after its last byte. KIND is "id" if the command expects an ID there, and otherwise "text".
+--- The distinction matters because an ID may itself start with @.
 function M.file(line, from)
     local definition = command_of(line)
     if not definition or help_of(line) then return nil end
-    local words, list = M.words(line), positionals_of(definition)
+    local words, positional_args = M.words(line), positionals_of(definition)
     return typed_lines.file(line, assert(math.tointeger(tonumber(from))), word_at, function(i)
-        -- Word `i` is the value of the option before it, or else the next positional argument.
-        local positionals, _, open_option = count_arguments(definition, words, i - 1)
-        return open_option or list[math.min(positionals + 1, #list)]
+        -- Return the definition of word `i`, which is either the value of the preceding option or the next positional
+        -- argument. Any surplus word counts as the last positional argument.
+        local count_before, _, open_option = count_arguments(definition, words, i - 1)
+        return open_option or positional_args[math.min(count_before + 1, #positional_args)]
     end)
 end
 
---- One argument of a command line.
+--- A LineWord describes one argument of a command line, as `arguments_of` returns it.
 ---@class LineWord
 ---@field source string The word as it was typed, with its quotes.
 ---@field text string The word without quotes and escapes.
 ---@field from integer The position of its first byte.
 ---@field argument table? The definition of the argument that it is the value of.
 
---- Returns the words after the name of a command. `$(...)` counts as one word. The list is empty if the line is Lua.
+--- Returns the words after the name of a command. `$(...)` counts as one word. The list is empty if the line is Lua,
+--- or if it has an unclosed quote or bracket.
 ---@return LineWord[]
 local function arguments_of(line)
     local definition = command_of(line)
     if not definition then return {} end
-    local list, texts, words, at = positionals_of(definition), {}, {}, line:find "%S"
+    local positional_args, texts, words, at = positionals_of(definition), {}, {}, line:find "%S"
     while at do
         local text, after, closed = word_at(line, at)
         if not closed then return {} end
-        after = line:match("^%$%b()()%f[%s\0]", at) or after
-        local count, _, waiting = count_arguments(definition, texts, #texts)
-        local last = list[#list]
-        -- The word is the value of the preceding option, the next positional argument, or another value of the last.
-        local argument = waiting or list[count + 1]
+        after = line:match("^%$%b()()%f[%s\0]", at) or after -- A `$(...)` word ends at its closing parenthesis.
+        local count, _, open_option = count_arguments(definition, texts, #texts)
+        local last = positional_args[#positional_args]
+        -- The word is the value of the preceding option, or else the next positional argument. If all positional
+        -- arguments have a value, the word belongs to the last one, provided that it accepts several values.
+        local argument = open_option or positional_args[count + 1]
         if not argument and last and last.many then argument = last end
-        -- `texts` also has the command's name. The name goes to words[0], so it is not part of the resulting list.
+        -- The first word is the command's name. `texts` is still empty then, so the name is stored in words[0], and
+        -- the arguments start at words[1].
         words[#texts] = { source = line:sub(at, after - 1), text = text, from = at, argument = argument }
         texts[#texts + 1] = text
         at = line:find("%S", after)
@@ -241,7 +252,8 @@ end
 function M.values_query(line, typed) return line_values.query(arguments_of(line), typed == "typed") end
 
 --- Replaces a command line's expression arguments, such as `$_.order`, with their values. `results` is what the
---- statement from M.values_query printed. Returns the new line, or nil and an error message.
+--- statement from M.values_query printed. `typed` is the string "typed" if the line comes from a terminal. Returns the
+--- new line, or nil and an error message.
 function M.with_values(results, line, typed)
     return line_values.replace(line, arguments_of(line), typed == "typed", results, M.native.encode)
 end
@@ -250,11 +262,12 @@ end
 -- redirects the output.
 local NEVER_ARROW = { seat = true, order = true, int = true, duration = true, time = true }
 
---- Parses an output redirection, `> FILE LINE` or `COMMAND ARG... > FILE`. Returns the file and the line to run, or
---- nil. In the second form, there is no redirection if the command accepts both `>` and the next word as arguments.
+--- Parses an output redirection. `> FILE` can come at the start of any line, or at the end of a command. Returns the
+--- file name and the line without the redirection, or nil if there is no redirection. A final `> FILE` does not count
+--- as a redirection if the command would accept both words as ordinary arguments.
 ---@return string? file, string? line
 function M.redirection(line)
-    local at = line:match "^%s*>%s*()[^%s>]"
+    local at = line:match "^%s*>%s*()[^%s>]" -- The position of the file name after a leading ">".
     if at then
         local file, after, closed = word_at(line, at)
         if closed and line:find("%S", after) then return file, line:match("^%s*(.*)$", after) end
@@ -265,7 +278,7 @@ function M.redirection(line)
     if #words < 2 or arrow.source ~= ">" or file.source:find "^%-%-" then return nil end
     local argument = arrow.argument
     if argument and argument.option then return nil end -- The ">" is the value of an option.
-    -- The ">" and the word after it can both be arguments of the command.
+    -- This is not a redirection if the command accepts both the ">" and the next word as arguments.
     if argument and file.argument and not NEVER_ARROW[argument.type] then return nil end
     return file.text, line:sub(1, arrow.from - 1)
 end
@@ -289,7 +302,8 @@ function M.chunk(text)
     return (text:gsub("%s+$", ""))
 end
 
---- Returns the arguments that may still follow, to show at the right edge of the screen, or "".
+--- Returns a hint that lists the arguments that the user can still add to the line, or "" if there is no hint. The
+--- console shows the hint at the right edge of the screen.
 ---@param line string
 ---@return string
 function M.hint(line)
@@ -298,21 +312,26 @@ function M.hint(line)
     local definition = command_of(line)
     if not definition or help_of(line) then return "" end
     local words, open = M.words(line)
-    -- Show nothing while the user is typing an alias, which may be the start of another command's name.
+    -- Show no hint if the line is just an alias without a space after it. The user may be in the middle of typing a
+    -- longer command name that starts with the same letters.
     if #words == 1 and open and not line:find("%s$") and words[1] ~= definition.name then return "" end
-    local positionals, used, open_option = count_arguments(definition, words, #words)
+    local given_count, used, open_option = count_arguments(definition, words, #words)
     local labels, options = usage_parts(definition)
     if open_option then -- Show the option's value, such as DURATION from "[--ttl DURATION]".
         return (options[open_option.name] or ""):match("%s([^%]]+)") or open_option.meta or open_option.name:upper()
     end
-    local parts, list = {}, positionals_of(definition)
-    local first = positionals + 1
-    -- A final argument that accepts several values stays in the hint. It gets brackets once it has a value.
-    if positionals > 0 and list[#list] and list[#list].many then first = math.min(first, #list) end
-    for i = first, #list do
-        local label = labels[i] or list[i].name:upper()
-        parts[#parts + 1] = i <= positionals and not label:find("^%[") and "[" .. label .. "]" or label
+    local parts, positionals = {}, positionals_of(definition)
+    local first = given_count + 1
+    -- If the last positional argument accepts several values, it stays in the hint after the user has typed one. It is
+    -- then shown in brackets, because further values are optional.
+    local last = positionals[#positionals]
+    if given_count > 0 and last and last.many then first = math.min(first, #positionals) end
+    for i = first, #positionals do
+        local label = labels[i] or positionals[i].name:upper()
+        local needs_brackets = i <= given_count and not label:find("^%[")
+        parts[#parts + 1] = needs_brackets and "[" .. label .. "]" or label
     end
+    -- Add the options that have not been used yet or that can be repeated.
     for _, argument in ipairs(definition.args) do
         if argument.option and (argument.many or not used[argument.name:gsub("_", "-")]) then
             parts[#parts + 1] = options[argument.name]
@@ -322,8 +341,8 @@ function M.hint(line)
 end
 
 --- Returns the prompt for the first missing argument of a command line, and that argument's default. Returns nil if the
---- line is complete or is Lua. The console prompts for an argument that has a default only if `started` is set, which
---- means that it has already prompted for an earlier argument.
+--- line is complete or is Lua. `started` is set if the console has already prompted for an earlier argument. Unless it
+--- is set, a missing argument that has a default value also gives nil.
 ---@return string? question, string? default
 function M.ask(line, started)
     local definition = command_of(line)
@@ -348,11 +367,12 @@ function M.ask(line, started)
     return question
 end
 
---- Appends a value to a command line, quoting it as one word if necessary. If `many` is set, spaces in the value
---- separate several arguments.
+--- Appends a value to a command line, quoting it as one word if necessary. If `many` is set, the value is a
+--- space-separated list of arguments, so its spaces do not cause quoting.
 function M.add(line, value, many)
     value = value:match("^%s*(.-)%s*$")
-    -- Quote a first argument that starts with punctuation such as "=" or "(", or the line would be read as Lua.
+    -- Quote a first argument that starts with punctuation such as "=" or "(". Without quotes, the line would be read
+    -- as Lua. The line has no argument yet if it is a single word.
     local looks_like_lua = value:find("^[=%(%.:,]") and not line:find("%S%s+%S")
     local is_json = value:find("^[%[{]")
     local needs_quotes = not many and not is_json and value:find("[%s'\"\\]")
@@ -365,16 +385,18 @@ end
 --- Returns "many" if the first missing argument of a command line accepts several values, and otherwise nil.
 function M.asks_many(line)
     local definition = command_of(line)
-    local argument = definition
-        and positionals_of(definition)[count_arguments(definition, M.words(line), #M.words(line)) + 1]
+    if not definition then return nil end
+    local words = M.words(line)
+    local given_count = count_arguments(definition, words, #words)
+    local argument = positionals_of(definition)[given_count + 1]
     return argument and argument.many and "many" or nil
 end
 
 -- ---- Confirmation of dangerous commands ----------------------------------------------------
 
--- The commands that need confirmation on a terminal, each with a description of its effect. WHAT in the description is
--- replaced by the command's first argument. If `option` is set, the command needs confirmation only when that option is
--- given.
+-- The commands that an interactive user must confirm. Each entry describes the command's effect for the prompt. WHAT in
+-- the description is replaced by the command's first argument. If `option` is set, the command needs confirmation only
+-- when that option is given.
 local DANGEROUS = {
     ["remove-event"] = { "cancel every order of event WHAT and remove it", option = "cancel-orders" },
     forget = { "erase the personal data of customer WHAT from all their orders" },
@@ -401,7 +423,8 @@ local function confirmation_prompt(danger, words)
     if not danger or danger.option and not used[danger.option] then return nil end
     what = what or "(unspecified)"
     local template = danger[1]
-    local consequence = template:gsub("WHAT", function() return what end) -- A function, as `what` may contain "%".
+    -- The replacement is a function, because gsub would treat a "%" in a replacement string as an escape.
+    local consequence = template:gsub("WHAT", function() return what end)
     return ("This will %s. Continue? [y/N] "):format(consequence)
 end
 
@@ -413,13 +436,14 @@ function M.confirm(line)
     local definition = command_of(command)
     if not definition or help_of(line) then return nil, line end
     local words = M.words(command)
-    local defines_yes -- A command that has its own --yes gets the line unchanged, and needs no prompt.
+    -- Some commands define their own option --yes. For those, the console does not prompt and does not remove --yes.
+    local defines_yes
     for _, argument in ipairs(definition.args) do defines_yes = defines_yes or argument.name == "yes" end
     local danger = DANGEROUS[definition.name]
     for i = 2, #words do
         if words[i] == "--yes" and not defines_yes then
-            local plain = line:gsub("%s+%-%-yes%f[%s\0]", "", 1)
-            return nil, plain
+            local without_yes = line:gsub("%s+%-%-yes%f[%s\0]", "", 1)
+            return nil, without_yes
         end
     end
     if defines_yes then return nil, line end
@@ -427,10 +451,12 @@ function M.confirm(line)
 end
 
 --- Returns the confirmation prompt for a dangerous command that is given as shell arguments, or nil. If the arguments
---- include --yes, returns nil and the index of --yes as a string.
+--- include --yes, no prompt is needed. The second result is then the index of --yes as a string, so that the caller can
+--- remove that argument.
 function M.confirm_words(words)
     local danger = DANGEROUS[words[1]:lower()]
-    if words[1]:lower():find "install%-plugin$" then return nil end -- --yes must be passed on to this command.
+    -- `install-plugin` defines its own option --yes, so the caller must not remove it.
+    if words[1]:lower():find "install%-plugin$" then return nil end
     for i = 2, #words do
         if words[i] == "--yes" then return nil, tostring(i) end
     end
@@ -452,7 +478,7 @@ end
 --- confirmation, and nil for the usual prompt.
 function M.before_words(words)
     local name = words[1] and words[1]:lower()
-    if has_argument(words, "--yes") then return nil end
+    if has_argument(words, "--yes") then return nil end -- The usual confirmation handles --yes by skipping its prompt.
     if has_argument(words, "--dry-run") then return "none" end
     if name == "drain" and dangerous_arguments(words) == "off" then return "none" end
     return (name == "remove-node" or name == "replace-node") and "show" or nil
@@ -468,8 +494,8 @@ end
 
 local CHANGES = { ["add-node"] = true, ["remove-node"] = true, ["replace-node"] = true }
 
---- Returns the message to print if Ctrl-C interrupts a command that changes the cluster's membership, because the
---- outcome would otherwise be unclear. Returns nil for any other command.
+--- Returns the message to print if Ctrl-C interrupts a command that changes the cluster's membership. The message tells
+--- the user what happens to the unfinished change. Returns nil for a dry run and for any other command.
 function M.interrupted_words(words)
     if not CHANGES[words[1] and words[1]:lower()] or has_argument(words, "--dry-run") then return nil end
     return "interrupted: the leader finishes or undoes the current step within seconds and skips the "
@@ -488,25 +514,29 @@ local function masked(line, definition)
     local masks, parts, at = line_masking.masks(definition, M.words(line)), {}, 1
     for i = 1, #M.words(line) do
         local from = line:find("%S", at) --[[@as integer]]
-        local _, stop = word_at(line, from)
-        parts[i], at = line:sub(at, from - 1) .. (masks[i] or line:sub(from, stop - 1)), stop
+        local _, after = word_at(line, from)
+        local space_before = line:sub(at, from - 1)
+        parts[i] = space_before .. (masks[i] or line:sub(from, after - 1))
+        at = after
     end
     return table.concat(parts) .. line:sub(at)
 end
 
---- Decides whether a line goes into the console's history. Returns "file" for the history file, "session" for memory
---- only, or nil if the line must not be stored. With "file", the second result is the text to write to the file.
+--- Decides whether a line goes into the console's history. Returns "file" and the text to write if the line may be
+--- saved in the history file. Returns "session" if it may be kept only in memory, and nil if it must not be kept.
 function M.keep(line)
-    -- Matches `auth USER PASSWORD` and `hello 3 auth USER PASSWORD`, which redis-cli users may type.
+    -- Never keep a line with the word `auth`. Users of redis-cli may type `auth USER PASSWORD` or
+    -- `hello 3 auth USER PASSWORD` out of habit.
     if line:lower():find("%f[%w]auth%f[%W]") then return nil end
-    -- As in a shell, a leading space keeps a line out of the history.
+    -- As in a shell, a leading space keeps a line out of the history. So does any mention of a password or secret.
     if line:find("^%s") or line:lower():find("passw", 1, true) or line:lower():find("secret", 1, true) then
         return nil
     end
     local typed = line
     local _, without_redirection = M.redirection(line)
     line = without_redirection or line
-    -- Voucher and ticket codes must not be written to the file.
+    -- Voucher and ticket codes must not be written to the history file. The patterns match the option --code, the Lua
+    -- fields `code =` and `codes =`, the command `scan`, and commands such as `set-code`.
     if line:find("%-%-code") or line:find("codes?%s*=") or line:find("^[%w:]*scan%s") or line:find("^[%w:]+%-code%s")
     then return "session" end
     local definition = command_of((line:gsub("^usher:", "")))
@@ -522,33 +552,37 @@ local FORMATS = { table = "aligned columns", json = "as clients receive it", lua
 --- are "exit", "run", "timing", "edit", "history", "format" (set the output format), "formats" (report an invalid
 --- format) and "line" (send the argument to the node instead of the typed line).
 function M.own(line)
-    local plain = line:match("^%s*(.-)%s*$")
-    if plain == "exit" or plain == "quit" then return "exit" end
-    local format = plain:match("^set%s+output%s+(%a+)$")
+    local trimmed = line:match("^%s*(.-)%s*$")
+    if trimmed == "exit" or trimmed == "quit" then return "exit" end
+    local format = trimmed:match("^set%s+output%s+(%a+)$")
     if format and FORMATS[format] then return "format", format end
-    if plain:find("^set%s+output%s*%S*$") then return "formats" end
-    if plain == "?" then return "line", "help" end
+    if trimmed:find("^set%s+output%s*%S*$") then return "formats" end
+    if trimmed == "?" then return "line", "help" end
     local word = help_of(line)
     if word then return "line", "help " .. word end
-    -- `run FILE`, but not Lua such as `run = 1`. Here and below, a command of the same name takes precedence.
-    if plain:find("^run%s+[^%s=(%[:,%-]") and not by_name.run then
-        return "run", table.concat(M.words(plain), "\n", 2)
+    -- Match `run FILE`, but not Lua such as `run = 1`. If the node defines a command named `run`, `timing` or `edit`,
+    -- that command takes precedence over the console's.
+    if trimmed:find("^run%s+[^%s=(%[:,%-]") and not by_name.run then
+        return "run", table.concat(M.words(trimmed), "\n", 2)
     end
-    -- `help usher.set_event` shows the help of the command `set-event`.
-    local called = (M.topic(line) or ""):match "^usher%.([%w_]+)$"
-    if called and called ~= "call" and called ~= "each" then return "line", "help " .. called:gsub("_", "-") end
-    local switch = plain:match "^timing (%a+)$"
+    -- Translate help for a Lua function into help for its command: `help usher.set_event` becomes `help set-event`. The
+    -- functions usher.call and usher.each have no corresponding command.
+    local name = (M.topic(line) or ""):match "^usher%.([%w_]+)$"
+    if name and name ~= "call" and name ~= "each" then return "line", "help " .. name:gsub("_", "-") end
+    local switch = trimmed:match "^timing (%a+)$"
     if (switch == "on" or switch == "off") and not by_name.timing then return "timing", switch end
-    if (plain == "edit" or plain:find "^edit%s+[%w_./~]") and not by_name.edit and #M.words(plain) <= 2 then
-        return "edit", M.words(plain)[2]
+    local is_edit = trimmed == "edit" or trimmed:find "^edit%s+[%w_./~]"
+    if is_edit and not by_name.edit and #M.words(trimmed) <= 2 then
+        return "edit", M.words(trimmed)[2]
     end
-    local count = plain:match("^history%s*(%d*)$")
+    local count = trimmed:match("^history%s*(%d*)$")
     if count then return "history", count end
 end
 
 -- ---- The prompt ------------------------------------------------------------------------------
 
---- Returns the prompt, such as `node0(leader)@default> `. `silent` is set if the node is not responding.
+--- Returns the prompt, such as `node0(leader)@default> `. `silent` is set if the node is not responding. `profile` is
+--- the name of the client's configuration profile. If it is "", the name that the node reports is shown.
 ---@param status { node: string, role: string, profile: string }?
 function M.prompt(status, profile, silent)
     if not status then return "not connected> " end
@@ -564,8 +598,9 @@ function M.more() return "...> " end
 
 local LIST_MAX = 120
 
---- Adds completions for `set output` to those from the node (`answer`), and returns the result. The console handles
---- that command itself, so the node cannot complete it. `typed` is the line up to the cursor.
+--- Returns the completions for `typed`, the line up to the cursor. `answer` has the completions that the node sent. The
+--- node does not know the console's own command `set output`, so this function completes it. After `set`, it adds the
+--- word "output" to the node's completions. After `set output`, it returns the output formats instead.
 ---@return { from: integer, items: table[], hint: string? }
 local function add_console_completions(answer, typed)
     local before, word = typed:match("^(%s*set%s+output%s+)(%a*)$")
@@ -596,29 +631,30 @@ local function path_offset(typed)
     for _, patterns in ipairs { BEFORE_PATH, command_of(typed) and BEFORE_PATH_IN_COMMAND or {} } do
         for _, pattern in ipairs(patterns) do
             local before = typed:match(pattern)
-            -- The rest of the line must be one word, so it may have only spaces and quotes that are escaped.
+            -- The rest of the line must be a single word. Ignoring escaped characters, it must have no space or quote.
             if before and not typed:sub(#before + 1):gsub("\\.", ""):find "[%s'\"]" then return #before end
         end
     end
 end
 
 --- Returns the completions for a local file path at the end of `typed`. Returns nil if the last word is not a path or
---- no file matches.
+--- no file matches. In the result, `from` is the offset of the name that is being completed. A folder's item has `open`
+--- set, so that no space is inserted after it.
 local function path_completions(typed)
     local offset = path_offset(typed)
     if not offset then return nil end
-    local folder, start = typed:sub(offset + 1):match "^(.-)([^/]*)$"
+    local folder, name_prefix = typed:sub(offset + 1):match "^(.-)([^/]*)$"
     local items = {}
     for _, name in ipairs(M.native.list(folder == "" and "." or (folder:gsub("\\(.)", "%1")))) do
         local text = name:gsub("[ '\"\\]", "\\%0") -- Escape it for the command line.
         -- Offer dot files only if the user has typed the dot, and never names with control characters.
-        local is_hidden = (name:find "^%." and not start:find "^%.") or name:find "%c"
-        if text:sub(1, #start) == start and not is_hidden then
+        local is_hidden = (name:find "^%." and not name_prefix:find "^%.") or name:find "%c"
+        if text:sub(1, #name_prefix) == name_prefix and not is_hidden then
             items[#items + 1] = { text = text, open = name:find "/$" ~= nil }
         end
     end
     table.sort(items, function(a, b) return a.text < b.text end)
-    return items[1] and { from = #typed - #start, items = items }
+    return items[1] and { from = #typed - #name_prefix, items = items }
 end
 
 local function width_of(text) return utf8.len(text) or #text end
@@ -637,7 +673,7 @@ local function common_prefix(items)
 end
 
 --- Formats completion candidates for a terminal. Up to 30 candidates that have help texts get one line each. Other
---- lists are shown in columns.
+--- lists are shown in columns, and are truncated after LIST_MAX candidates.
 local function format_candidates(items, width)
     local has_help, longest = false, 0
     for i = 1, math.min(#items, LIST_MAX) do
@@ -671,7 +707,8 @@ local function format_candidates(items, width)
     return table.concat(lines, "\n")
 end
 
---- Handles the Tab key. Returns the text to insert at the cursor, and the text to show below the line or "".
+--- Handles the Tab key. Returns the text to insert at the cursor, and the text to show below the line. Both can be "".
+--- `answer` has the node's completions. An item with `open` set is an unfinished word, so no space is added after it.
 ---@param answer { from: integer, items: { text: string, help: string?, open: boolean? }[], hint: string? }
 ---@param typed string the line up to the cursor
 ---@return string insert, string show

@@ -20,9 +20,10 @@ function M.looks_personal(statement)
     return has_address(statement)
 end
 
---- Returns a true value if a word must be masked: it has an email address, or is a JSON seat object with `data`.
+--- Returns a true value if a word must be masked: either it contains an email address, or it is a JSON object with the
+--- keys "seat" and "data".
 local function has_secret_content(word)
-    return has_address(word) or word:find '^{.*"data"%s*:' and word:find '"seat"'
+    return has_address(word) or (word:find '^{.*"data"%s*:' and word:find '"seat"')
 end
 
 --- Returns the words of a command line that must be masked, as a table from each word's position to its replacement.
@@ -44,12 +45,13 @@ function M.masks(definition, words)
     for i = 2, #words do
         local word, visible_prefix = words[i], ""
         local argument = open_option -- The argument or option that this word fills. It is nil until that is known.
-        local name, equals = word:match "^%-%-([^=]*)(=?)"
+        local name, equals = word:match "^%-%-([^=]*)(=?)" -- Matches --NAME and --NAME=VALUE.
         open_option = nil
         if not argument and name and not options_ended then
             local option = options[name:gsub("_", "-")]
+            -- Treat an unknown option as secret if its name suggests contact details, such as --email.
             if not option and M.looks_personal("--" .. name) then option = { secret = true } end
-            options_ended = word == "--"
+            options_ended = word == "--" -- All words after "--" are positional arguments.
             if equals == "=" then
                 argument, visible_prefix = option, "--" .. name .. "="
             elseif option and option.type ~= "bool" then
@@ -59,7 +61,7 @@ function M.masks(definition, words)
             argument = positionals[1]
             if argument and not argument.many then table.remove(positionals, 1) end
         end
-        if argument and argument.secret or has_secret_content(word) then masks[i] = visible_prefix .. MASK end
+        if (argument and argument.secret) or has_secret_content(word) then masks[i] = visible_prefix .. MASK end
     end
     return masks
 end

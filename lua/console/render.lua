@@ -33,7 +33,7 @@ local function field(context, lines, name, widest, text)
         indent = 2
     end
     for i, part in ipairs(width.wrap(text, math.max(1, context.width - indent))) do
-        local is_beside_name = i == 1 and indent > 2
+        local is_beside_name = i == 1 and indent > 2 -- The indent is 2 if the name is on a line of its own.
         lines[#lines + 1] = (is_beside_name and pad(name, indent) or (" "):rep(indent)) .. part
     end
 end
@@ -55,41 +55,41 @@ end
 -- The one or two widest columns of a table may be wrapped down to this width.
 local COLUMN_MIN = 24
 
---- Returns the new width of each column that must be wrapped. The result is empty if the table fits, and nil if
---- wrapping cannot make it fit.
+--- Chooses the columns to wrap so that a table fits the terminal. Returns their new widths, keyed by column number. The
+--- result is empty if the table already fits or the output is piped. It is nil if wrapping cannot make the table fit.
 local function wrapped_columns(context, widths)
     local gap = 2 -- The spaces between two columns.
-    local order, total = {}, -gap
+    local widest_first, total = {}, -gap -- The total starts at -gap because no gap follows the last column.
     for j, w in ipairs(widths) do
-        order[j] = j
+        widest_first[j] = j
         total = total + w + gap
     end
     if context.piped or total <= context.width then return {} end
-    table.sort(order, function(a, b)
+    table.sort(widest_first, function(a, b)
         if widths[a] ~= widths[b] then return widths[a] > widths[b] end
         return a < b
     end)
     -- Try to wrap only the widest column, and then the two widest, which share the space equally.
-    local first, second = order[1], order[2]
+    local first, second = widest_first[1], widest_first[2]
     local available = context.width - (total - widths[first])
     if available >= COLUMN_MIN then return { [first] = available } end
     available = second and (available + widths[second]) // 2 or 0
     if available >= COLUMN_MIN then return { [first] = available, [second] = available } end
 end
 
---- Appends the lines of one table row to `lines`. `list` has the text of each cell. `wrapped` gives the maximum width
---- of the columns that must be wrapped, by column number.
-local function row_lines(lines, list, widths, wrapped)
+--- Appends the lines of one table row to `lines`. `cells` has the text of each cell. `wrapped` maps the number of each
+--- column that must be wrapped to that column's maximum width.
+local function row_lines(lines, cells, widths, wrapped)
     local cell_lines, height = {}, 1
     for j, available in pairs(wrapped) do
-        cell_lines[j] = width.wrap(list[j], available)
+        cell_lines[j] = width.wrap(cells[j], available)
         height = math.max(height, #cell_lines[j])
     end
     for i = 1, height do
         local parts = {}
         for j = 1, #widths do
-            local text = list[j]
-            -- A wrapped cell has a text for each line. Any other cell appears only on the first line.
+            local text = cells[j]
+            -- A wrapped cell contributes its line number `i`. Any other cell is blank after the row's first line.
             if cell_lines[j] then text = cell_lines[j][i] or "" elseif i > 1 then text = "" end
             parts[j] = pad(text, widths[j])
         end
@@ -97,7 +97,7 @@ local function row_lines(lines, list, widths, wrapped)
     end
 end
 
---- Returns the columns that have a value in at least one row.
+--- Returns the columns that have a value in at least one row. If all columns are empty, it returns them all.
 local function nonempty_columns(context, rows, columns)
     local out = {}
     for _, name in ipairs(columns) do
@@ -131,18 +131,18 @@ local function grid(context, rows, columns)
     return table.concat(lines, "\n")
 end
 
-local AREAS = "+ general admission places; `event EVENT` shows each area"
+local AREAS_LEGEND = "+ general admission places; `event EVENT` shows each area"
 
---- Merges the counts of standing places into the columns with the seat counts, so that 19 free seats and 480 free
---- standing places appear as "19+480". Separate columns would not fit on a terminal. Returns the rows, the columns, and
---- a legend if any row has standing areas.
+--- Shows each count of standing tickets in the same cell as the matching count of seats, because separate columns would
+--- not fit on a terminal. For example, 19 free seats and 480 free standing tickets appear as "19+480". Returns the new
+--- rows and columns. If any row has standing areas, the third result is a legend that explains the "+".
 local function with_areas(rows, columns)
-    local out, names, legend = {}, {}, nil
+    local out, kept_columns, legend = {}, {}, nil
     for i, row in ipairs(rows) do
         local areas, copy = row.area_counts, {}
         for key, value in pairs(row) do copy[key] = value end
         if type(areas) == "table" then
-            legend = AREAS
+            legend = AREAS_LEGEND
             for _, name in ipairs(COUNTS) do
                 if row[name] and areas[name] then copy[name] = ("%s+%s"):format(row[name], areas[name]) end
             end
@@ -151,12 +151,13 @@ local function with_areas(rows, columns)
     end
     if not legend then return rows, columns end
     for _, name in ipairs(columns) do
-        if name ~= "area_counts" then names[#names + 1] = name end
+        if name ~= "area_counts" then kept_columns[#kept_columns + 1] = name end
     end
-    return out, names, legend
+    return out, kept_columns, legend
 end
 
---- Returns a suggestion for the next command after a response, or nil.
+--- Returns a command that the user may want to run after seeing the response `value`, or nil. The type of the response
+--- (an order, an event or a seating chart) is recognized by its fields.
 local function suggest_next_command(value)
     local first = type(value.seats) == "table" and value.seats[1]
     if value.order and value.dry_run then return nil end
@@ -177,12 +178,14 @@ end
 
 local AREA_COLUMNS = { "area", "category", "capacity", "free", "held", "booked" }
 
--- Returns whether the value is a list of objects other than seats. Such a list is shown as a separate table.
+-- Returns whether the value is a list of objects other than seats and standing tickets. Such a list is shown as a
+-- separate table.
 local function is_object_list(value)
     local first = type(value) == "table" and not answer_rows.has_holes(value) and value[1]
     if type(first) ~= "table" or is_list(first) then return false end
-    local is_standing_place = first.area and not first.capacity -- An object with a capacity is the area itself.
-    return not (first.seat or is_standing_place)
+    -- Both a standing ticket and the description of a standing area have `area`, but a ticket has no `capacity`.
+    local is_standing_ticket = first.area and not first.capacity
+    return not (first.seat or is_standing_ticket)
 end
 
 --- Returns whether to show the fields `paid` and `balance`. They are hidden for an order whose status and price already
@@ -221,11 +224,11 @@ local function format_object(context, value, wanted)
     for _, name in ipairs(columns) do widest = math.max(widest, width_of(name)) end
     local suggestion = not context.piped and suggest_next_command(value)
     if suggestion then widest = math.max(widest, #"next") end
-    local free = value.order and value.price == 0 -- The price is hidden for an order that costs nothing.
+    local costs_nothing = value.order and value.price == 0 -- Such an order is shown without its price and price lines.
     local below = {} -- The fields that are shown as tables at the end.
     for _, name in ipairs(columns) do
         local text = cell(context, name, value[name])
-        local hidden = text == "" or (free and (name == "price" or name == "lines"))
+        local hidden = text == "" or (costs_nothing and (name == "price" or name == "lines"))
         if is_object_list(value[name]) and not hidden then
             below[#below + 1] = name
         elseif name == "notes" and type(value.notes) == "table" and is_list(value.notes) then -- one note per line
@@ -280,6 +283,8 @@ local function wrap_text(context, text)
             -- is just the indentation.
             local left = line:match("^%s*%S.-%s%s+") or line:match("^%s*")
             if width_of(left) > context.width // 2 then left = line:match("^%s*") end
+            -- Without a first column, indent the continuation lines by 4 more spaces. However large the indent is,
+            -- leave at least 8 columns for the text.
             local indent = left:find("%S") and width_of(left) or #left + 4
             local rest = line:sub(#left + 1)
             for i, part in ipairs(width.wrap(rest, math.max(8, context.width - indent))) do
@@ -316,10 +321,11 @@ local function list_table(context, rows, columns)
     local next_command, legend
     rows, next_command = answer_rows.rest_of(rows)
     rows = with_event(rows)
+    -- Use the columns that the caller requested. If there are none, a list of jobs has its own default columns.
     columns = columns and #columns > 0 and columns or job_columns(context, rows)
     local shown = without_plain_payments(rows, columns_of(rows, columns), columns)
     rows, columns = expand_counts(rows, shown)
-    if not context.piped then
+    if not context.piped then -- Make the table narrower for a terminal.
         rows, columns, legend = with_areas(rows, without_prices(rows, columns))
     end
     local text = grid(context, rows, columns) .. (legend and "\n" .. legend or "")
@@ -403,7 +409,8 @@ end
 function M.render(text, value, columns, context)
     if context.format == "json" then return text end
     if context.format == "lua" then return (as_lua(value, "")) end
-    -- Text with a byte order mark is a finished CSV file, which must not be wrapped or quoted.
+    -- A text that starts with a byte order mark is already formatted as CSV, so do not wrap or quote it. Just drop its
+    -- final newline, and replace control characters other than line breaks and tabs.
     if type(value) == "string" and value:find "^\u{FEFF}" then
         return (value:gsub("\n$", ""):gsub("[^%C\r\n\t]", "?"))
     end

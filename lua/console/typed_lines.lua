@@ -2,19 +2,19 @@
 --- It has no side effects.
 local M = {}
 
---- Joins pasted lines into one Lua statement if the first line declares a `local`, which would be lost if the lines ran
---- separately. It takes as many leading lines as compile together. If the last of them is an expression, the statement
---- returns its value. Returns nil if the first line should run alone.
+--- Joins pasted lines into one Lua chunk if the first line declares a local variable. If the lines ran separately, the
+--- later lines could not see that variable. The chunk is the longest run of lines from the start that is valid Lua. If
+--- its last line is an expression, the chunk returns that value. Returns nil if the first line should run alone.
 ---@param text string
 ---@return string? statement, string? bytes the length of the text used, without the final newline
 function M.pasted(text)
     if not text:find("^%s*local%s") then return nil end
-    local ends = {}
-    for at in text:gmatch("()\n") do ends[#ends + 1] = at end
+    local newlines = {} -- The position of each newline.
+    for at in text:gmatch("()\n") do newlines[#newlines + 1] = at end
     -- Try the first `i` lines, starting with all of them. `tail` is line `i`, and `head` has the lines before it.
-    for i = #ends, 2, -1 do
-        local last = ends[i] - 1
-        local head, tail = text:sub(1, ends[i - 1]), text:sub(ends[i - 1] + 1, last)
+    for i = #newlines, 2, -1 do
+        local last = newlines[i] - 1
+        local head, tail = text:sub(1, newlines[i - 1]), text:sub(newlines[i - 1] + 1, last)
         local with_return = head .. "return " .. tail:gsub("^%s*=", "") -- The console accepts `= EXPRESSION` too.
         if load(with_return, "=paste", "t") then return with_return, tostring(last) end
         if load(head .. tail, "=paste", "t") then return head .. tail, tostring(last) end
@@ -25,13 +25,14 @@ end
 ---@param line string
 function M.forgotten(line)
     local name, value = line:match "^%s*local%s+([%a_][%w_]*)%s*=(.+)$"
-    if name and load("return " .. value, "=line", "t") then -- This compiles only if no other statement follows.
+    -- "return VALUE" does not compile if another statement follows the declaration on the same line.
+    if name and load("return " .. value, "=line", "t") then
         return ("`%s` is local to that line; omit `local` to keep it"):format(name)
     end
 end
 
--- The argument types that are IDs. An ID may start with @, so for these types `@x` is used literally if there is no
--- file x.
+-- The argument types that are IDs. An argument `@x` normally stands for the contents of the file x. But an ID may start
+-- with @, so for these types the console sends the text `@x` itself if there is no such file.
 local IDS = { customer = true, event = true, order = true, seat = true, node = true, chart = true, category = true }
 
 --- Finds the next word that names a file, such as `@hall.csv`.
@@ -43,7 +44,7 @@ local IDS = { customer = true, event = true, order = true, seat = true, node = t
 ---@return string? argument including its @
 ---@return string? position "START END KIND", where KIND is "id" if the word may be a literal ID, and else "text"
 function M.file(line, from, word_at, argument_at)
-    local i = 0
+    local i = 0 -- The number of the current word. Word 1 is the command's name.
     local at = 1 ---@type integer?
     while true do
         at = line:find("%S", at)

@@ -56,7 +56,8 @@ local function parse(verb, arguments)
     while arguments[at] do
         local name, value = arguments[at]:match "^%-%-([^=]+)=?(.*)$"
         local kind = OPTIONS[verb][name]
-        -- The debugged command gets unknown options after its name, and all options after its first argument.
+        -- options[1] is the name of the command to debug, and options[2] is its first argument. Once the name has been
+        -- read, an unknown option belongs to that command. Once the first argument has been read, every option does.
         local is_for_command = verb == "debug" and (options[2] or (options[1] and not kind))
         if not name or is_for_command then
             local is_leading_separator = arguments[at] == "--" and not options[1]
@@ -78,22 +79,22 @@ local function parse(verb, arguments)
     return options
 end
 
---- Reports an error, and returns the exit status for it.
+--- Reports an error, and returns the exit status for it: 2 for wrong usage, and 1 for any other error.
 local function report(problem)
     io.stderr:write(text.printable(text.error(problem)), "\n")
     return problem.code == "BADARG" and 2 or 1
 end
 
---- Starts a debugging session for the request that the options select: one from a failing spec, a recorded one, or a
---- new command. It calls `debug_session` with the session and then exits the process, so that the remaining specs do
---- not run. It returns only by raising an error.
+--- Starts a debugging session for the request that the options select. The request can come from a failing test of a
+--- policy, from the cluster's records, or from a command that the user gives. This function calls `debug_session` with
+--- the session and then exits the process, so that no further tests run. It never returns, but it may raise an error.
 local function open(options, debug_session)
     local function debug_target(target)
         local ok, problem = pcall(function() debug_session(session.new(target, options.builtins)) end)
         exit(ok and 0 or report(problem))
     end
-    -- A single argument names a spec, a request or an order. With several arguments or --command, `word` is false and
-    -- the arguments are a command to debug.
+    -- If there is exactly one argument and no --command, `word` is that argument. It is the path of a test file or
+    -- folder, a request ID or an order ID. Otherwise `word` is false, and the arguments are a command to debug.
     local word = not options[2] and not options.command and options[1]
     local is_spec = word and is_spec_path(word)
     if not is_spec and (options.filter or options.number) then
@@ -151,7 +152,7 @@ local function run(verb, ...)
         io.stderr:write(USAGE.debug)
         return 2
     end
-    open(split_command(options), terminal)
+    open(split_command(options), terminal) -- This exits the process when the session ends.
 end
 
 return function(...)
