@@ -2,7 +2,8 @@
 --- Spanish. The word lists are folded: they are in lower case and have no accents.
 local M = {}
 
-M.LETTER = "[%a\128-\255]" -- a pattern item; every byte of a non-ASCII character counts as a letter
+-- A Lua pattern that matches one letter. Every byte of a non-ASCII character counts as a letter.
+M.LETTER = "[%a\128-\255]"
 
 --- Makes a set of the words in a text.
 ---@param text string
@@ -42,7 +43,9 @@ local MONTHS = M.set [[jan feb mar apr may jun jul aug sep sept oct nov dec janu
     august
     september october november december mrz mai okt dez janv fevr mars avr juin juil aout ene abr ago dic]]
 
-local INVISIBLE = { ["\u{a0}"] = " ", ["\u{2007}"] = " ", ["\u{2009}"] = " ", ["\u{202f}"] = " ", ["\u{3000}"] = " ",
+-- The replacements for special characters. Unusual spaces become a plain space, and invisible characters are removed.
+local SPACE_REPLACEMENTS = {
+    ["\u{a0}"] = " ", ["\u{2007}"] = " ", ["\u{2009}"] = " ", ["\u{202f}"] = " ", ["\u{3000}"] = " ",
     ["\u{200b}"] = "", ["\u{200e}"] = "", ["\u{200f}"] = "", ["\u{2060}"] = "", ["\u{feff}"] = "" }
 
 --- Brings text into Unicode Normalization Form C, with ordinary spaces and without invisible characters.
@@ -50,7 +53,7 @@ local INVISIBLE = { ["\u{a0}"] = " ", ["\u{2007}"] = " ", ["\u{2009}"] = " ", ["
 ---@return string
 function M.normalize(text)
     if not text:find "[\128-\255]" then return text end
-    return require("engine.codecs").nfc((text:gsub(utf8.charpattern, INVISIBLE)))
+    return require("engine.codecs").nfc((text:gsub(utf8.charpattern, SPACE_REPLACEMENTS)))
 end
 
 --- Normalises text and removes the whitespace around it.
@@ -90,10 +93,10 @@ local function each_word(text) return M.fold(text):gmatch "[%a\128-\255]+" end
 ---@param text string
 ---@return boolean
 function M.is_date(text)
-    -- "1.12.2026", "1/12/26" or "2026-12-01 00:00"
+    -- Match a numeric date, such as "1.12.2026", "1/12/26" or "2026-12-01 00:00".
     if text:find "^%d+[%./%-]%d+[%./%-]%d%d+$" or text:find "^%d%d%d%d%-%d%d%-%d%d[ T]" then return true end
     local folded = M.fold(text)
-    -- "1-Dec", "1. Dez 2026" or "Jan-12"
+    -- Match a date with the name of a month, such as "1-Dec", "1. Dez 2026" or "Jan-12".
     local month = folded:match "^%d%d?[%-%./ ]+(%a+)[%-%./ %d]*$" or folded:match "^(%a+)[%-%./ ]+%d[%-, %d]*$"
     return MONTHS[month or ""] == true
 end
@@ -107,8 +110,9 @@ function M.is_error(text)
         or text:find "^Err:%d+$" ~= nil
 end
 
---- Recognizes the label of a total. If the text contains a word such as "total", returns its other significant words,
---- joined and in lower case: "" for "Grand total", "stalls" for "Stalls total". Otherwise returns nil.
+--- Recognizes the label of a total. If the text contains a word such as "total", returns its other words, joined and
+--- in lower case. Filler words such as "grand", "seats" and "rows" are left out. So "Stalls total" gives "stalls", and
+--- "Grand total" gives "". Returns nil if the text has no word such as "total".
 ---@param text string
 ---@return string|nil
 function M.total_of(text)
@@ -125,10 +129,12 @@ end
 ---@return boolean
 function M.is_row_name(word) return word:find "^%u%u?$" ~= nil or word:find "^%d%d?%d?$" ~= nil end
 
---- Classifies a line without seats.
+--- Classifies a line of a seating plan in which no seats were recognized.
 ---@param text string trimmed and not empty
----@return "rule"|"total"|"comment"|"row"|"section"|"title" kind "rule" is a drawn line. "row" is a row whose seats
----cannot be read. "section" is a section's name, recognized by a final colon or by a word such as "balcony".
+---@return "rule"|"total"|"comment"|"row"|"section"|"title" kind "rule" is a separator line, such as "-----".
+---"total" is a line such as "Total 120". "comment" is a remark or a caption.
+---"row" is a line that looks like a row of seats, but could not be parsed.
+---"section" is a section's name, recognized by a final colon or by a word such as "balcony".
 ---"title" is any other text, which may be a section's name or only a heading.
 ---@return string name the text without surrounding marks: "Stalls" for "== Stalls ==" or "Stalls:"
 function M.classify(text)
@@ -136,28 +142,31 @@ function M.classify(text)
     if not plain:find "[%w?\128-\255]" then return "rule", text end
     if text:find "^[#(]" or text:find "^//" or #text > 120 then return "comment", text end
     local name = text:match "^[%-=%*_~%[%s]+(.-)[%-=%*_~%]:%s]*$" or text:match "^(.-)%s*:?$"
-    local count, known, first = 0, false, nil -- `known` is true if a word such as "balcony" occurs.
+    local count, has_section_word, first = 0, false, nil -- A section word is a word such as "balcony".
     for word in each_word(name) do
         count = count + 1
         first = first or word
-        if SECTION[word] then known = true end
+        if SECTION[word] then has_section_word = true end
     end
-    local total = M.total_of(name) -- "" for a bare "Total". With other words, as in "Stalls total", it needs a number.
-    if total == "" or total and name:find "%d" then return "total", name end
+    -- "Total" alone is always a total. A line with other words, such as "Stalls total", must also contain a number.
+    local total_subject = M.total_of(name)
+    if total_subject == "" or total_subject and name:find "%d" then return "total", name end
     if text:find ":$" then return "section", name end
     local is_sentence = count > 6 or count > 2 and name:find "[%.!]$"
     if COMMENT[first] or is_sentence then return "comment", name end
-    -- A line with a single word such as "Stage" or "Row" is only a caption. The French word for a row, "Rang", is an
-    -- exception, because in German it names a balcony section.
+    -- A line that consists of one word such as "Stage" or "Row" is a caption. "Rang" is an exception: it means "row" in
+    -- French, but it is the name of a balcony section in German.
     local is_caption = STAGE[first] or M.ROW[first] and first ~= "rang"
     if count == 1 and is_caption and not name:find "%d" then return "comment", name end
     -- The line is a row with unreadable seats if it has a range such as "1-12", a question mark, a spreadsheet error
     -- such as "#REF!", or a date.
     if name:find "%d%s*%-%s*%d" or name:find "?" or name:find "#%u" or M.is_date(name) then return "row", name end
     local starts_as_row = M.is_row_name(name:match "^([^%s:;,]+)[%s:;,]" or "") or M.ROW[first]
-    -- "Balcony A 12" and "A Balcony 12" both have a section's word, but the second is a row. "Rang" can mean either.
+    -- A line that starts like a row and has a number later, such as "A Balcony 12", is a row even if it names a
+    -- section. This does not apply if the first word is "Rang", which means "row" in French but "balcony" in German.
     local is_numbered_row = starts_as_row and name:find "%s.*%d" and first ~= "rang"
-    if known and not is_numbered_row then
+    if has_section_word and not is_numbered_row then
+        -- A section's name has at most three words, and no word of one or two characters in the middle.
         local is_short_name = count <= 3 and not name:find "%s%w%w?%s"
         return is_short_name and "section" or "title", name
     end
