@@ -1,9 +1,9 @@
 --- Starts a reload of the profile or the scripts. A node runs only one reload at a time.
 -- luacheck: read globals sleep
 
---- Waits until no other reload is running, and returns the results of node.reload(step).
+--- Waits until no other reload is running, starts a reload, and returns the results of node.reload(step).
 ---@param node table The functions that C provides to built-in commands.
----@param step "settings"|"read"
+---@param step "settings"|"read" "settings" reloads the profile. "read" is the first step of reloading the scripts.
 ---@return any result
 ---@return string? message
 ---@return string? code

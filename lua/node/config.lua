@@ -1,13 +1,14 @@
 --- Validates the profiles that a configuration file returns and resolves one of them for the node.
 --- Errors are raised as `{ path = , message = }`, where `path` is the full path of the key.
-local keys = require "node.config_keys"
+local profile_keys = require "node.config_keys"
 local types = require "node.config_types"
 
 local fail, sorted_keys = types.fail, types.sorted_keys
 
 local M = {}
 
---- Returns the `env` function that configuration files call.
+--- Returns the `env` function that configuration files call to read an environment variable. If the variable is not
+--- set and has no default, `env` returns a placeholder, which causes an error only if its profile is used.
 ---@param getenv fun(name: string): string?
 ---@return fun(name: string, default?: any): any
 function M.env(getenv)
@@ -48,19 +49,21 @@ local function check_short_profile(name, list)
             fail(name, "mixes a plain list with `%s`; write nodes = { ... }", tostring(key))
         end
     end
-    for _, key in ipairs(keys) do -- Validate the list as the value of the configuration key `nodes`.
+    for _, key in ipairs(profile_keys) do -- Find the declaration of `nodes`, and validate the list against its type.
         local key_name, key_type = key[1], key[2]
         if key_name == "nodes" then return { nodes = key_type.check(name, list) } end
     end
 end
 
--- Validates one profile and merges in the profiles that it extends. `seen` detects cycles.
+-- Validates the profile called `name`, and returns it with the keys that it inherits through `extends`. `seen` is the
+-- set of profile names that were already visited, and is used to detect a cycle.
 local function check_profile(profiles, name, seen)
     local given = types.expect(name, profiles[name], "table")
     if #given > 0 then return check_short_profile(name, given) end
-    local profile = types.check_keys(name, given, keys)
+    local profile = types.check_keys(name, given, profile_keys)
     local base = profile.extends
-    -- The base profile's name comes from an unset environment variable, so the required keys cannot be checked.
+    -- If `extends` refers to an unset environment variable, the base profile is unknown. That profile might supply the
+    -- required keys, so skip the check for them.
     if types.is_unset(base) then return profile end
     if base then
         if seen[base] then fail(name .. ".extends", "`%s` extends itself", base) end
@@ -72,7 +75,7 @@ local function check_profile(profiles, name, seen)
             if profile[key] == nil then profile[key] = value end
         end
     end
-    types.check_required(name, profile, keys)
+    types.check_required(name, profile, profile_keys)
     return profile
 end
 
@@ -101,8 +104,9 @@ local function shift_ports(name, profile, shift)
     if profile.web then profile.web.listen = shifted(profile.web.listen) end
 end
 
---- Changes a profile for `usher demo`: it allows the test payment provider, and stores mails in a mailbox instead of
---- sending them. It also sets defaults for the shop's name and for the share of seats that one guest address can have.
+--- Changes a profile for `usher demo`. It sets two plugin secrets that act as switches: one enables the test payment
+--- provider, and the other makes the mail plugin store mails instead of sending them. It also sets defaults for the
+--- shop's name, and for the share of an event's seats that the guests at one IP address may take without paying.
 local function adapt_for_demo(profile)
     profile.mail, profile.plugins = nil, profile.plugins or {}
     profile.plugins["test-pay"] = { secrets = { { name = "allow", value = "free tickets" } } }
@@ -112,7 +116,8 @@ local function adapt_for_demo(profile)
     if web then web.guests = web.guests or { share = 0.25 } end
 end
 
--- Returns `value` with defaults filled in. A map becomes a list sorted by name, whose entries have a `name`.
+-- Returns a copy of `value` with defaults filled in. A table of the kind "map" is converted to a list that is sorted
+-- by key. Each entry of that list has its former key in the field `name`.
 local function with_defaults(value_type, value)
     if type(value) ~= "table" or not value_type.kind then return value end
     local out = {}
@@ -137,7 +142,8 @@ end
 local to_json
 
 -- Encodes the configuration table `record` as the members of a JSON object, without the braces. The list `record_keys`
--- declares the table's keys in output order, and says which values are hidden or converted for display.
+-- has the declaration of each key, in output order. If a declaration's `show` is false, the key is left out. If `show`
+-- is a function, it converts the value for display.
 local function json_members(record_keys, record, quote)
     local members = {}
     for _, key in ipairs(record_keys) do
@@ -174,7 +180,7 @@ end
 -- different secret.
 local function shared_text(profile, quote)
     local shared = {}
-    for _, key in ipairs(keys) do
+    for _, key in ipairs(profile_keys) do
         if key.shared then shared[#shared + 1] = key end
     end
     local parts = { json_members(shared, profile, quote) }
@@ -204,7 +210,9 @@ local function merge(declared, running, fresh, can_reload, prefix, out)
                 table.insert(out.reloaded, prefix .. name)
             elseif key_type.kind == "record" and running[name] and fresh[name] then
                 merge(key_type.keys, running[name], fresh[name], can_reload, prefix .. name .. ".", out)
-            elseif name ~= "scripts" and name ~= "extends" then -- These two keys never need a restart.
+            elseif name ~= "scripts" and name ~= "extends" then
+                -- `scripts` needs no restart because it has its own reload command. `extends` only supplies the values
+                -- of other keys, and those keys are compared separately.
                 table.insert(out.need_restart, prefix .. name)
             end
         end
@@ -215,19 +223,21 @@ end
 --- is updated: "settings" or "scripts". The function lists the changed keys in `out.reloaded`, and those that need a
 --- restart in `out.need_restart`.
 local function reloaded_profile(fresh, options, out)
-    local running = assert(load("return " .. options.running, "=profile", "t", {}))() -- It is given as Lua source.
+    -- `options.running` is the running profile, written as a Lua expression.
+    local running = assert(load("return " .. options.running, "=profile", "t", {}))()
     local function can_reload(key)
         if options.part == "scripts" then return key[1] == "scripts" end
         return key.reloaded
     end
-    -- A reload must not add or remove `secret` or `users`, because their presence decides whether other machines may
-    -- connect and whether local clients are admin.
+    -- A reload may change the values of `secret` and `users`, but must not add or remove either key. Their presence
+    -- determines whether other machines may connect, and whether local clients have admin access.
     for _, name in ipairs(options.part == "settings" and { "secret", "users" } or {}) do
-        if (next(running[name] or {}) == nil) ~= (next(fresh[name] or {}) == nil) then
+        local was_empty, is_empty = next(running[name] or {}) == nil, next(fresh[name] or {}) == nil
+        if was_empty ~= is_empty then
             fail(options.profile .. "." .. name, "a running node cannot turn this key on or off; restart it")
         end
     end
-    merge(keys, running, fresh, can_reload, "", out)
+    merge(profile_keys, running, fresh, can_reload, "", out)
     return running
 end
 
@@ -257,15 +267,16 @@ function M.resolve(profiles, options)
     -- `shared` holds the settings that must be equal on all nodes. It is computed before adapt_for_demo changes the
     -- profile, so that a manually started node can join the demo's cluster.
     local shared, source = shared_text(profile, quote), source_of(profile)
-    local guests = profile.web and profile.web.guests and source_of(profile.web.guests) or ""
+    local guests_source = profile.web and profile.web.guests and source_of(profile.web.guests) or ""
     if options.demo then adapt_for_demo(profile) end
-    local resolved = with_defaults(types.record(keys), profile)
+    local resolved = with_defaults(types.record(profile_keys), profile)
     resolved.profile, resolved.file = options.profile, options.file
+    -- `source` is the profile as Lua source text. A later reload passes it back in `options.running`.
     resolved.source, resolved.reloaded, resolved.need_restart = source, differences.reloaded, differences.need_restart
     local json = ('{"profile":%s,"file":%s,%s}'):format(quote(options.profile), quote(options.file),
-        json_members(keys, profile, quote))
+        json_members(profile_keys, profile, quote))
     local users = source_of(resolved.users)
-    local limits = source_of(resolved.web and resolved.web.guest_limits) .. guests
+    local limits = source_of(resolved.web and resolved.web.guest_limits) .. guests_source
     return resolved, json, shared, users, limits
 end
 

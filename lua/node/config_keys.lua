@@ -1,8 +1,9 @@
 --- Every key of a configuration profile. Validation, defaults, `config show` and the configuration reference are
 --- derived from this list. A key that C code reads also needs a row in src/script/config_fields.c.
 ---
---- Keys marked `shared` must be equal on all nodes. Nodes, including those of earlier releases, compare a hash of these
---- keys as `config show` prints them. Do not reorder those keys or change how they are shown.
+--- Keys marked `shared` must have the same value on all nodes. To check this, nodes compare a hash of the text that
+--- `config show` prints for these keys. The hash must match that of earlier releases, so do not reorder the shared keys
+--- or change how they are printed.
 local types = require "node.config_types"
 
 local fail = types.fail
@@ -34,8 +35,8 @@ local ip_range = types.text("IP address or range", function(text)
     return is_ipv4 or is_ipv6
 end, "write 10.0.0.7 or 10.0.0.0/24")
 
--- The path or data URL of an image. Other hosts are not accepted, because the shop page's content security policy
--- blocks them.
+-- The path or data URL of an image. An http or https URL is not accepted, because the shop page's content security
+-- policy blocks images from other hosts.
 local image = types.text("image path", function(text) return text:find "^/[^/]" or text:find "^data:image/" end,
     "write /page/logo.svg and put the file into the `web.files` folder")
 
@@ -113,8 +114,8 @@ local shop = types.with_short_form("boolean or table", types.record {
     return value
 end)
 
--- The limits for the shop's guests that share a network address. One IPv4 address may serve a whole company or part of
--- a mobile network, so the defaults allow for about ten buyers.
+-- The limits that apply to all guests of the shop at one IP address together. One IPv4 address may serve a whole
+-- company or part of a mobile network, so the defaults are high enough for about ten buyers per address.
 local guest_limits = types.record {
     { "holds", types.integer(1, 1000), default = 40,
         help = "The maximum number of holds and waiting list entries that the guests at one IP address may have." },
@@ -212,9 +213,9 @@ end)
 local function expand_staff_role(path, value)
     if type(value) ~= "table" or value.staff_role == nil then return value end
     if value.access ~= nil then fail(path, "has both `access` and `staff_role`; remove one of them") end
-    local long = { access = value.staff_role == "door" and "client" or "operator" }
-    for name, item in pairs(value) do long[name] = item end
-    return long
+    local user = { access = value.staff_role == "door" and "client" or "operator" }
+    for name, item in pairs(value) do user[name] = item end
+    return user
 end
 
 local user = types.with_short_form("table", types.record {
@@ -256,8 +257,8 @@ local secret_values = types.map(types.string, function(name) return name:find "^
     'a secret needs a name of letters, digits and `_`: write token = env "SOME_VARIABLE"')
 
 -- The configuration type of a plugin's `secrets`. Validation converts the table to a list of { name, value }. A secret
--- whose environment variable is not set is left out, so that the node still starts and sells tickets, and so that
--- clients can use the profile. `doctor` reports the missing secret.
+-- whose environment variable is not set is left out of the list instead of causing an error. The node can then still
+-- start and sell tickets, and clients can still use the profile. `doctor` reports the missing secret.
 local plugin_secrets = {
     name = "table of named strings",
     check = function(path, value)

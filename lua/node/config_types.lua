@@ -65,9 +65,9 @@ function M.expect(path, value, kind)
 end
 local expect = M.expect
 
--- The metatable of the placeholder that `env "NAME"` returns if the variable is not set, and `file "PATH"` if the file
--- cannot be read. Concatenating text with a placeholder gives the placeholder again. Validation skips placeholders,
--- because a missing value is an error only in the profile that is in use.
+-- The metatable of the placeholders for missing values. `env "NAME"` returns a placeholder if the variable is not set.
+-- `file "PATH"` returns one if the file cannot be read. Concatenating text with a placeholder gives the placeholder
+-- again. Validation skips placeholders, because a missing value is an error only in the profile that is in use.
 local Unset = {}
 
 ---@param problem string The error message if the value is needed.
@@ -96,7 +96,7 @@ M.string = {
     end,
 }
 
---- Returns a type for the strings that match the pattern or predicate `valid`.
+--- Returns a configuration type that accepts a string if it matches `valid`, which is a pattern or a predicate.
 ---@param name string A noun, such as "origin".
 ---@param valid string|fun(text: string): any A Lua pattern or a predicate.
 ---@param advice string Tells the user what to write instead.
@@ -155,6 +155,7 @@ function M.list(item, options)
     return {
         name = "list (" .. item.name .. ")", kind = "list", item = item,
         check = function(path, value)
+            -- A table with more keys than list elements has named keys or gaps.
             if #M.sorted_keys(expect(path, value, "table")) ~= #value then fail(path, "must be a plain list") end
             if options.nonempty and #value == 0 then fail(path, "must have at least one entry") end
             local out, seen = {}, {}
@@ -198,7 +199,7 @@ end
 ---@param keys ConfigKey[]
 function M.check_required(path, record, keys)
     for _, key in ipairs(keys) do
-        local name, example = key[1], key.required -- For a required key, that field holds an example value.
+        local name, example = key[1], key.required -- `key.required` is an example value, or nil for an optional key.
         if example and record[name] == nil then
             fail(path .. "." .. name, "is missing; write %s = %s", name, example)
         end
@@ -239,7 +240,8 @@ end
 --- Returns a configuration type like `base` that also accepts a shorthand, such as a string in place of a table.
 ---@param name string
 ---@param base ConfigType
----@param expand fun(path: string, value: any): any Converts a value for `base`. A result of false is kept as it is.
+---@param expand fun(path: string, value: any): any Converts a shorthand to the form that `base` accepts. If it
+--- returns false, the key's value is false and `base` does not validate it.
 ---@return ConfigType
 function M.with_short_form(name, base, expand)
     return {

@@ -14,13 +14,13 @@ end
 
 --- Returns the `doctor` warning for a webhook that is failing or has stopped, or nil.
 local function webhook_problem(webhook)
-    -- `here` is the webhook's live status on this node, and `noted` is its last stored status.
-    local name, known = webhook.webhook, webhook.here or webhook.noted or {}
-    if known.state == "failing" then
-        return stuck_warning("webhooks", name, "is not accepting messages", known.waiting, known.last,
+    -- Prefer the live status on this node (`webhook.here`) to the status that was last stored (`webhook.noted`).
+    local name, status = webhook.webhook, webhook.here or webhook.noted or {}
+    if status.state == "failing" then
+        return stuck_warning("webhooks", name, "is not accepting messages", status.waiting, status.last,
             ("`webhooks --test %s` shows its response"):format(name))
-    elseif known.state == "ended" then
-        return stuck_warning("webhooks", name, "was stopped by its receiver (410)", known.waiting or 0, nil,
+    elseif status.state == "ended" then
+        return stuck_warning("webhooks", name, "was stopped by its receiver (410)", status.waiting or 0, nil,
             ("`webhooks --retry %s`, or remove it from the profile"):format(name))
     end
 end
@@ -48,8 +48,9 @@ local function queue_problem(queue)
     end
 end
 
---- Appends a row for each job owner (a plugin or the policy) that is near its limit on jobs or bytes. At the limit,
---- transactions that add a job are rejected.
+--- Appends a `doctor` row for each job owner (a plugin or the policy) whose jobs are near the limit on their number or
+--- their total size. At the limit, transactions that add a job are rejected. The row is an error if more than 99% of a
+--- limit is used, and otherwise a warning.
 local function add_full_owners(rows, queues, limits)
     local owners, usage = {}, {}
     for _, queue in ipairs(queues) do

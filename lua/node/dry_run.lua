@@ -1,5 +1,5 @@
---- Turns the VM of a client script into a dry run. Transaction commands run on a copy of the state. Other actions with
---- side effects, such as HTTP requests and mails, are skipped and listed in the output.
+--- Sets up the Lua VM of a client script for a dry run. Transaction commands then run on a copy of the state. Other
+--- actions with side effects, such as HTTP requests and mails, are skipped and listed in the output.
 
 --- The built-in node commands that only read. They run on the node, so they do not see the dry run's changes.
 local READ_ONLY = {}
@@ -16,7 +16,8 @@ local function command_line(...)
     local words = table.pack(...)
     for i = 1, words.n do
         local word = tostring(words[i])
-        if (utf8.len(word) or math.huge) > WORD_CHARACTERS_MAX then
+        local characters = utf8.len(word) -- This is nil if the word is not valid UTF-8.
+        if not characters or characters > WORD_CHARACTERS_MAX then
             word = ("<%d bytes>"):format(#word)
         elseif word == "" or word:find "[%s'\"\\]" then
             word = "'" .. word:gsub("'", [['\'']]) .. "'" -- Quote it as for a shell.
@@ -29,6 +30,8 @@ end
 --- Waits until this node has applied every write that was acknowledged so far, and then returns a copy of the state.
 --- Raises an error on failure.
 local function copy_state(context)
+    -- The two `events` queries serve only to wait. The leader responds to the first one. The second one runs on this
+    -- node, and waits until the node has caught up with the log index of the leader's response.
     local result, message, code, hint = context.host.call("usher:events", "--linearizable")
     if result then result, message, code, hint = context.host.call("usher:events") end
     if result then result, message, code, hint = context.copy_state() end

@@ -1,7 +1,10 @@
 --- Computes tab completions for a console line. It runs inside the console's session, so that it can complete the
---- session's Lua variables and their fields. Command lines are passed to the `complete` command. The arguments are:
----   host     the runtime's C functions      env    the session's globals
----   shared   the globals of all scripts     line   the input up to the cursor
+--- session's Lua variables and their fields. Command lines are passed to the `complete` command.
+--- This chunk receives four arguments:
+---   host     the runtime's C functions
+---   env      the session's globals
+---   shared   the globals that all scripts have
+---   line     the input up to the cursor
 local host, env, shared, line = ...
 
 local KEYWORDS = { "and", "break", "do", "else", "elseif", "end", "false", "for", "function", "goto", "if", "in",
@@ -19,7 +22,8 @@ local function is_command(text)
         found = found or definition.name == word:lower()
         for _, alias in ipairs(definition.aliases or {}) do found = found or alias == word:lower() end
     end
-    -- In Lua code, the name is followed by "=", "(", ".", ":", "," or an index. A "[" that starts a JSON list is fine.
+    -- A command's name must be followed by a space. The text is still Lua code if the next character is "=", "(", ".",
+    -- ":" or ",". A "[" is taken as a Lua index, unless it is followed by `[`, `{` or `"`, as in a JSON list.
     return found and rest:find("^%s") and not rest:find("^%s*[=(%.:,]") and not rest:find('^%s*%[[^%[{"]')
 end
 
@@ -41,8 +45,8 @@ local function describe(value)
     return #text > 40 and text:sub(1, 37) .. "..." or text
 end
 
---- Adds the fields of `value` that start with `prefix`. For `usher` these are the commands, and for a string its
---- methods.
+--- Adds the field names of `value` that start with `prefix` to the completion candidates. If `value` is the `usher`
+--- table, it adds the command names. If `value` is a string, it adds the names of the string methods.
 local function add_fields(value, prefix)
     if value == usher then
         for _, definition in ipairs(definitions) do
@@ -61,8 +65,8 @@ end
 
 --- Adds the Lua globals and keywords that start with `prefix` to the completion candidates.
 local function add_names(prefix)
-    for _, source in ipairs { env, shared } do
-        for key, value in pairs(source) do
+    for _, globals in ipairs { env, shared } do -- The session's own globals, and then those that all scripts have.
+        for key, value in pairs(globals) do
             if type(key) == "string" and key:find("^[%a_][%w_]*$") then add(key, describe(value), true, prefix) end
         end
     end
@@ -77,7 +81,7 @@ local function resolve_path(path)
     for name, index in path:gmatch("([%a_][%w_]*)([%[%]%d]*)[%.:]") do
         if first then
             value = env[name]
-        else -- `usher` is not indexed, because it returns a function for any name.
+        else -- Do not look up fields in the `usher` table, because its metatable returns a function for any name.
             value = type(value) == "table" and value ~= usher and value[name] or nil
         end
         first = false
@@ -94,6 +98,7 @@ local function add_argument_names(text)
     local name, inside = text:match("usher%.([%a_][%w_]*)%s*{([^{}]*)$")
     if not inside then return nil end
     if inside:find("=%s*[^,]*$") then return nil end -- The cursor is at a value, after "=".
+    -- The partly typed name follows a comma or a space, or comes directly after the "{".
     local prefix = inside:match("[,%s]([%a_][%w_]*)$") or inside:match("^([%a_]*)$") or ""
     for _, definition in ipairs(definitions) do
         if definition.name:gsub("-", "_") == name then
@@ -107,7 +112,8 @@ end
 
 local function sort_items() table.sort(items, function(a, b) return a.text < b.text end) end
 
---- Adds the tab completions for the last word of a line of Lua, and returns the offset at which that word starts.
+--- Adds the tab completions for the last word of the Lua code `text`, which is the last line of the console input.
+--- Returns the offset of that word in `line`, which holds the whole input.
 local function complete_lua(text)
     local path = text:match("[%w_%.:%[%]]*$")
     local argument_prefix = add_argument_names(text)
@@ -117,6 +123,7 @@ local function complete_lua(text)
         add_fields(resolve_path(base), prefix)
     else
         prefix = path:match("[%a_][%w_]*$") or ""
+        -- If no part of a name has been typed, offer names only on a line that consists of "=".
         if prefix ~= "" or text:find("^%s*=%s*$") then add_names(prefix) end
     end
     sort_items()

@@ -17,7 +17,8 @@ local function is_attachment(file)
     return has_safe_type and (file.id == nil or tostring(file.id):find "^[%w@._-]+$")
 end
 
---- Raises an error at the line that called `mail` if the request has a field of the wrong kind.
+--- Raises an error at the line that called `mail` if the request is invalid: a field is unknown, missing or of the
+--- wrong type, or an attachment is malformed.
 local function check_request(request)
     if type(request) ~= "table" then error("mail expects a table with `to`, `subject` and `text`", 3) end
     for key, value in pairs(request) do
@@ -37,13 +38,15 @@ local function check_request(request)
     end
 end
 
---- Returns a copy of the request in which each address field is a list of mailboxes, or nil and an error message.
+--- Returns a copy of the request in which each address field, such as `to`, is a list of { name, address } tables.
+--- Returns nil and an error message if an address is invalid.
 local function with_mailboxes(request, default_sender)
     local message = {}
     for key, value in pairs(request) do message[key] = value end
     message.from = message.from or default_sender
     for _, field in ipairs(ADDRESS_FIELDS) do
         local given, mailboxes = message[field], {}
+        -- A table with an `address` or a `name` is a single address. Any other table is a list of addresses.
         local is_list = type(given) == "table" and given.address == nil and given.name == nil
         for i, value in ipairs(is_list and given or { given }) do
             mailboxes[i] = mail_message.mailbox(value)

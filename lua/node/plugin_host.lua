@@ -67,7 +67,7 @@ local function callable_commands(definition)
     end
     for _, name in ipairs(definition.needs.commands) do
         names[name] = name
-        names[name:gsub("^usher:", "")] = name -- The plugin may omit this prefix.
+        names[name:gsub("^usher:", "")] = name -- The plugin may also call the command without "usher:".
     end
     return names
 end
@@ -75,17 +75,19 @@ end
 --- Returns the plugin's `usher` table, which calls only the commands that the plugin has declared. The node enforces
 --- the same restriction. It is checked here too, so that the error names the offending line of the plugin.
 local function new_usher(state, services)
-    local function declared(name) -- Returns the name to send to the node, or raises an error in the plugin's code.
+    -- Returns the command name to send to the node. Raises an error if the plugin has not declared the command. Error
+    -- level 3 makes the message show the line of the plugin that called the command.
+    local function resolve_command(name)
         return state.callable[name] or error(("the plugin %s may not call `%s`; add it to needs.commands")
             :format(state.name, tostring(name)), 3)
     end
     return setmetatable({
-        call = function(name, ...) return services.usher.call(declared(name), ...) end,
-        each = function(name, arguments) return services.usher.each(declared(name), arguments) end,
+        call = function(name, ...) return services.usher.call(resolve_command(name), ...) end,
+        each = function(name, arguments) return services.usher.each(resolve_command(name), arguments) end,
     }, {
         __index = function(_, key)
             local name = tostring(key):gsub("_", "-")
-            return function(...) return services.usher[declared(name)](...) end
+            return function(...) return services.usher[resolve_command(name)](...) end
         end,
         __newindex = function() error("usher is read-only", 2) end,
         __metatable = false,
@@ -128,7 +130,8 @@ end
 --- Adds the methods enqueue, get, set and keys to a plugin's `ctx`. Each method runs one transaction, and raises an
 --- error if the transaction fails.
 local function add_storage(ctx, name, services)
-    -- Runs a built-in command. Error level 3 blames the plugin's line that called the method.
+    -- Runs a built-in command for one of the `ctx` methods below, and returns the response. Error level 3 makes an
+    -- error message show the line of the plugin that called the method.
     local function run(self, command, arguments)
         if type(self) ~= "table" or self.name ~= name then error("use a colon, as in ctx:get(key)", 3) end
         local response, message = services.usher.call("usher:" .. command, arguments)
@@ -139,6 +142,7 @@ local function add_storage(ctx, name, services)
     function ctx:enqueue(job, data, options)
         local arguments = { job, encoded(data) }
         for key, value in pairs(options or {}) do arguments[key] = value end
+        -- A numeric delay is in milliseconds.
         if math.type(arguments.delay) then arguments.delay = arguments.delay .. "ms" end
         local added = run(self, "enqueue", arguments)
         return added.id, not added.already
@@ -148,16 +152,17 @@ local function add_storage(ctx, name, services)
     function ctx:keys(prefix, after) return run(self, "plugin-keys", { name, prefix or "", after = after }).keys end
 end
 
---- Wraps a node command that a plugin defines, so that the first argument of its `run` function also has the members of
---- the plugin's `ctx`, such as `settings` and `secrets`.
-local function with_context(command, ctx)
-    local copy, inherits = {}, { __index = ctx }
+--- Returns a copy of a plugin's node command with a wrapped `run` function. The wrapper makes the command's context
+--- inherit the members of `plugin_ctx`, such as `settings` and `secrets`.
+local function with_context(command, plugin_ctx)
+    local copy, metatable = {}, { __index = plugin_ctx }
     for key, value in pairs(command) do copy[key] = value end
-    copy.run = function(own, req) return command.run(setmetatable(own, inherits), req) end
+    copy.run = function(command_ctx, req) return command.run(setmetatable(command_ctx, metatable), req) end
     return copy
 end
 
---- Runs a plugin's plugin.lua. Raises an error if it fails or its definition is invalid.
+--- Runs a plugin's file plugin.lua, and returns the loaded plugin. Raises an error if the file's code fails, or if the
+--- plugin definition that it returns is invalid.
 ---@param installed { name: string, files: table<string, string>, settings: table }
 ---@param services PluginServices
 ---@return PluginInstance

@@ -5,8 +5,9 @@ local url = require "usher.url"
 local M = {}
 
 ---@class RouteOutput
---- `respond` sends the response's status, header lines and body. If `body` is nil, it starts a streamed response
---- instead, and returns whether a client is reading it.
+--- The functions that send a route's response. `respond` sends the status, the header lines and the body. If `body` is
+--- nil, `respond` starts a streamed response, and returns whether a client is reading the stream. `cached` is true if
+--- the header lines include Cache-Control.
 ---@field respond fun(status: integer, type: string?, lines: string, body: string?, cached: boolean?): boolean
 ---@field write fun(text: string) Sends a part of a stream, and waits while the client is slow.
 
@@ -17,8 +18,9 @@ local M = {}
 local function parse_multipart(body, boundary)
     local first_values, all_values, delimiter = {}, {}, "\r\n--" .. boundary
     body = "\r\n" .. body
-    local _, at = body:find(delimiter, 1, true)
+    local _, at = body:find(delimiter, 1, true) -- `at` is the last byte of the delimiter before the current part.
     while at do
+        -- A part consists of header lines (`head`), an empty line and the content. It ends at the next delimiter.
         local part_end, next_at = body:find(delimiter, at + 1, true)
         local head_end = part_end and body:find("\r\n\r\n", at + 1, true)
         if not head_end or head_end > part_end then break end
@@ -110,16 +112,18 @@ local PAGE_POLICY = "Content-Security-Policy: default-src 'none'; script-src 'se
 local function header_value(name, value)
     if math.type(value) then return tostring(value) end
     if type(value) ~= "string" then invalid("the header %s must be a string or a number", name) end
+    -- Reject all control characters except the tab.
     if value:find "[%z\1-\8\10-\31\127]" then invalid("the header %s contains a control character", name) end
     return value
 end
 
 --- Validates a response's headers. Returns two values: the HTTP header lines (except Content-Type), and a map from
---- lowercase header names to values.
+--- lowercase header names to values. A list of values produces one line per value, and the map keeps the last value.
 local function header_lines(headers)
     if type(headers) ~= "table" then invalid "`headers` must be a table" end
     local lines, given = {}, {}
     for name, values in pairs(headers) do
+        -- The pattern lists the characters that HTTP allows in a header name.
         if type(name) ~= "string" or not name:find "^[%w!#$%%&'*+.^_`|~-]+$" then
             invalid("%q is not a header name", tostring(name))
         end
@@ -133,11 +137,12 @@ local function header_lines(headers)
     return table.concat(lines), given
 end
 
+-- The valid fields of a response. The value is 1 for a field that supplies the body, and otherwise 0.
 local RESPONSE_FIELDS = { status = 0, headers = 0, redirect = 0, body = 1, html = 1, stream = 1 }
 
 --- Returns the body of a response and its default content type. The body of a stream is nil.
 local function encode_body(response)
-    local bodies = 0 -- RESPONSE_FIELDS maps the fields that give a body to 1, and the other valid fields to 0.
+    local bodies = 0 -- Count the fields that supply a body (`body`, `html` and `stream`), and reject unknown fields.
     for key in pairs(response) do
         bodies = bodies + (RESPONSE_FIELDS[key]
             or invalid("unknown field `%s`; use status, headers, body, html, redirect or stream", tostring(key)))
@@ -183,8 +188,9 @@ function M.serve(route, ctx, req, output)
     if content_type and content_type ~= "application/json" and not given["content-security-policy"] then
         lines = lines .. PAGE_POLICY -- The default Content-Security-Policy header.
     end
-    local has_reader = output.respond(status, content_type, lines, body, cache ~= nil)
-    if has_reader and not body then -- Only a streamed response has no body.
+    local has_cache_control = cache ~= nil
+    local client_is_reading = output.respond(status, content_type, lines, body, has_cache_control)
+    if client_is_reading and not body then -- `body` is nil only if the route streams its response.
         response.stream(output.write)
     end
 end

@@ -13,8 +13,9 @@ function plugin(spec) end
 --- The handler of a plugin's job. If it raises an error or returns `nil, message`, the job is attempted again later.
 ---@alias JobHandler fun(ctx: PluginContext, job: RunningJob): any, ...
 
--- A plugin's `command` defines both transaction commands, whose `run` receives a Tx, and node commands, whose `run`
--- receives a Context. The editor cannot tell them apart, so this type has the members of both.
+-- A plugin uses the function `command` for two kinds of commands. The `run` function of a transaction command receives
+-- a Tx, and that of a node command receives a Context. An editor cannot tell which kind is being defined, so Context
+-- is declared here with the members of Tx too.
 ---@class (partial) Context: PluginContext, Tx
 
 --- The context that a plugin's routes, jobs, timers and node commands receive as `ctx`. Each method call runs one
@@ -48,7 +49,7 @@ function PluginContext:get(key) end
 ---@param value any A value that can be encoded as JSON, or nil to delete the key.
 function PluginContext:set(key, value) end
 
---- Lists up to 1,000 of the plugin's own keys in order.
+--- Returns a sorted list of up to 1,000 keys from the plugin's key-value data.
 ---@param prefix? string List only keys that start with this text.
 ---@param after? string Continue after this key.
 ---@return string[] keys The keys.
@@ -62,10 +63,10 @@ function PluginContext:keys(prefix, after) end
 ---@field access? string `public`, `guest`, `client`, `operator` or `admin`. The default is `operator`.
 ---@field staff_role? "door"|"cashier"|"manager"|"none" The lowest staff role that may use the route.
 ---@field timeout? string How long the route may take, or how long its stream may be silent. The default is `"30s"`.
----@field max_body? integer The largest request body in bytes, at most 1 MiB. The default for `public` and `guest` is
---- 64 KiB.
----@field rate? integer The requests per minute from one address. The default is 600 for `public` and `guest`, and
---- otherwise unlimited.
+---@field max_body? integer The largest request body in bytes, at most 1 MiB. The default is 64 KiB if `access` is
+--- `public` or `guest`, and otherwise 1 MiB.
+---@field rate? integer The maximum number of requests per minute from one IP address. The default is 600 if `access`
+--- is `public` or `guest`. Other routes have no limit by default.
 ---@field priority? boolean Whether an [overloaded node](../guides/overload.md) serves the route to everyone, and not
 --- only to buyers and staff. The default is false, except in a payment plugin.
 
@@ -77,8 +78,8 @@ function PluginContext:keys(prefix, after) end
 ---@field query table<string, string> The first value of each name in the query.
 ---@field query_all table<string, string[]> All values of each name in the query.
 ---@field raw_query string The text after `?`.
----@field headers table<string, string> The headers by lowercase name. Repeated ones are joined. Staff logins and the
---- shop's cookies are left out.
+---@field headers table<string, string> The headers by lowercase name. The values of a repeated header are joined into
+--- one string. The shop's cookies are left out, and so is an `Authorization` header with a staff user's credentials.
 ---@field body string The exact bytes of the body.
 ---@field json? any The decoded body, or nil if it is not JSON.
 ---@field form table<string, any> The first value of each field of a URL-encoded or multipart form. A file is a table

@@ -1,14 +1,16 @@
 --- The checks of `doctor` that compare the members' profiles and secrets.
 local M = {}
 
---- The hashes by which `doctor` compares the members' profiles, the most specific first. Older versions of Usher report
---- only `profile_hash`.
+--- The hashes that `doctor` compares to find cluster members with different profiles. The first difference is reported,
+--- so the hashes of single settings come before the general `profile_hash`. Older versions of Usher report only
+--- `profile_hash`.
 local PARTS = {
     { key = "users_hash", what = "users or passwords", action = "run `reload` on it" },
     { key = "limits_hash", what = "limits for guests", action = "run `reload` on it" },
     { key = "profile_hash", action = "run `reload` on it; restart it if that lists a key in `need_restart`" },
 }
 
+--- Builds one row of the `doctor` report.
 local function row(check, status, text, advice)
     return { check = check, status = status, text = text, advice = advice or "" }
 end
@@ -41,7 +43,8 @@ local function check_profiles(members)
 end
 
 --- Returns the `doctor` row about the progress of replacing the cluster secret. `total` is the number of all members,
---- including those that have not reported their status.
+--- including those that have not reported their status. During a replacement, each node has both the old and the new
+--- secret.
 local function check_secrets(members, total)
     local reporting, with_two = 0, {}
     for _, member in ipairs(members) do
@@ -65,16 +68,19 @@ local function check_secrets(members, total)
     return row("secret", "warn", text, "finish this step of the rotation on every node (docs/guides/rotate.md)")
 end
 
+--- Returns a true value if the "host:port" address can be reached only from this machine.
 local function is_loopback(address)
     return address:find "^localhost:" or address:find "^127%." or address:find "^%[::1%]"
 end
 
---- Returns the `doctor` row about the limits against hoarding, or nil if the shop is closed. A missing limit is a
---- warning only if the profile suggests that the shop is public.
+--- Returns the `doctor` row about `web.guests`, which limits the seats that one IP address can take without paying.
+--- Returns nil if the shop is disabled. A missing limit is a warning only if the shop appears to be public: the profile
+--- sets a URL, proxies or host names, or the HTTP listener is not on a loopback address.
 local function check_guests(profile)
     local web = profile.web
     if not web or web.shop == false then return nil end
-    if web.shop == nil and next(profile.users or {}) then return nil end -- With users, the shop is closed by default.
+    -- If the profile defines users, the shop is disabled by default.
+    if web.shop == nil and next(profile.users or {}) then return nil end
     if web.guests then
         return row("guests", "ok", ("one address can have %g%% of an event without paying, or %d seats if that is more")
             :format(web.guests.share * 100, web.guests.seats))
@@ -84,8 +90,8 @@ local function check_guests(profile)
         "before the shop is public, set web.guests = { share = 0.25 } (docs/guides/hoarding.md)")
 end
 
---- Appends the row `profile` to the `doctor` report. It also appends `secret` if the profile has a cluster secret, and
---- `guests` if the shop is open.
+--- Appends up to three rows to the `doctor` report. The row `profile` is always added. The row `secret` is added if the
+--- profile has a cluster secret, and the row `guests` if the web shop is enabled.
 ---@param node table The functions that C provides to built-in commands.
 ---@param members table[] The members that have recently reported their status.
 ---@param total integer The number of all members.

@@ -17,7 +17,8 @@ end
 --- indices from the command line.
 local parts = {}
 
---- Returns the range of the log that is needed to replay the entries after `index`.
+--- Tells the client what to download in order to replay the log entries after `index`. In the result, `start` is the
+--- index of the snapshot to start from, and `commit` is the index of the last committed entry.
 function parts.window(node, _, index)
     -- Catch up with all acknowledged writes. If that fails for lack of a quorum, continue with this node's log.
     node.read()
@@ -26,36 +27,32 @@ function parts.window(node, _, index)
     return window
 end
 
---- Sends the log entries after the index `after`, up to `last`.
+--- Sends the log entries with the indices `after + 1` to `last`, inclusive.
 function parts.log(node, ctx, after, last)
     while after < last do
-        local bytes, reached, code, hint = node.replay.log(after, last)
-        if not bytes then
-            local message = reached -- On failure, the second result is an error message instead of a log index.
-            return nil, message, code, hint
-        end
-        if reached == after then return nil, ("this node does not have entry %d yet"):format(last), "NOTFOUND" end
+        local bytes, index_or_message, code, hint = node.replay.log(after, last)
+        if not bytes then return nil, index_or_message, code, hint end
+        local last_copied = index_or_message
+        if last_copied == after then return nil, ("this node does not have entry %d yet"):format(last), "NOTFOUND" end
         send(ctx, bytes)
-        after = reached
+        after = last_copied
     end
     return {}
 end
 
---- Sends the rejected requests that the nodes have recorded outside the log.
+--- Sends the rejected requests that the nodes have recorded outside the log. In the result, `nodes_missing` is the
+--- number of nodes that did not respond.
 function parts.rejections(node, ctx)
-    local bytes, missing, code, hint = node.replay.rejections()
-    if not bytes then
-        local message = missing -- On failure, the second result is an error message.
-        return nil, message, code, hint
-    end
+    local bytes, count_or_message, code, hint = node.replay.rejections()
+    if not bytes then return nil, count_or_message, code, hint end
     send(ctx, bytes)
-    return { nodes_missing = missing }
+    return { nodes_missing = count_or_message }
 end
 
 --- Sends the snapshot that was taken at the log index `index`. Index 0 is the empty state, for which nothing is sent.
 function parts.snapshot(node, ctx, index)
     local read <close> = node.replay.snapshot(index)
-    while index > 0 do
+    while index > 0 do -- `index` never changes. The loop is skipped for index 0, and otherwise ends at the `break`.
         local bytes, message, code = read()
         if not bytes then return nil, message, code, "a new snapshot may have replaced it; try again" end
         if bytes == "" then break end -- The end of the snapshot.

@@ -1,12 +1,13 @@
 --- Implements the globals of node scripts, console statements and node commands. script_types.lua documents them for
---- users. They are built on these functions, which C provides in `host`:
+--- users. The globals are built on the following functions, which C provides in `host`. The results of a function come
+--- after "->". A "|" separates its results on success from its results on failure.
 ---   host.call(arg, ...)              runs a command and yields -> response | nil, message, code, hint
----   host.ask(arg, ...)               the same -> response as JSON, response | nil, message, code, hint
+---   host.ask(arg, ...)               is like host.call -> JSON text, decoded response | nil, message, code, hint
 ---   host.emit(kind, text, columns)   sends output to the client, and yields while the client is slow
 ---   host.define(name)                -> the command's definition, or nil
 ---   host.sleep(ms), host.exit(status), host.now(), host.log(level, text)
 ---   host.on(name, f, options), host.every(ms, f, options), host.check(name, f)
----   host.next()                      -> a handler's next payload as JSON, the number dropped before it
+---   host.next()                      -> a handler's next event as JSON, the number of events dropped before it
 ---   host.guard(f, ...)               -> true, ... | false, the error value or {message, traceback}
 ---   host.failed(message)             counts and logs an error in a handler
 ---   host.append(file, text)          -> true | nil, message, code
@@ -26,6 +27,7 @@ local time_zone = require "engine.time_zone"
 
 local M = {}
 
+--- Raises the failure of a command as an error. The error value is the table { code, message, hint }.
 local function raise_rejection(message, code, hint)
     error({ code = code or "INTERNAL", message = message, hint = hint }, 0)
 end
@@ -61,7 +63,8 @@ local function command_line(name, options, values)
     return table.move(values, 1, #values, #line + 1, line)
 end
 
---- Converts a table of positional and named arguments to a command's argument list.
+--- Converts a table of positional and named arguments to the argument list of the command `name`. Raises an error if
+--- the table has an entry that the command does not accept.
 local function table_arguments(name, arguments)
     local definition = host.define(name)
     local words = {}
@@ -69,22 +72,23 @@ local function table_arguments(name, arguments)
         for _, value in ipairs(arguments) do words[#words + 1] = to_argument(value) end
         return command_line(name, {}, words)
     end
-    local given = {} -- A copy of `arguments`. Each entry is removed when it is used, so that unknown ones remain.
+    -- Copy `arguments`, and remove each entry when it is used. Any entry left at the end is an unknown argument.
+    local given = {}
     for key, value in pairs(arguments) do given[key] = value end
     local options = {}
-    local function add(list, value)
+    local function append_values(list, value) -- Appends `value`, or each of its items if it is a list.
         if is_list(value) then
             for _, item in ipairs(value) do list[#list + 1] = to_argument(item) end
         else
             list[#list + 1] = to_argument(value)
         end
     end
-    local at = 1
+    local next_unnamed = 1 -- The index in `given` of the next value that was passed without a name.
     for _, argument in ipairs(definition.args) do
         local key = argument.name:gsub("-", "_")
         local value = join_if_list(argument, given[key])
         given[key] = nil
-        if argument.option then
+        if argument.option then -- Write "--name VALUE" for each value. A boolean option is written as "--name" alone.
             if value ~= nil and value ~= false then
                 for _, item in ipairs(argument.many and type(value) == "table" and value or { value }) do
                     options[#options + 1] = "--" .. argument.name
@@ -93,21 +97,22 @@ local function table_arguments(name, arguments)
             end
         elseif value ~= nil then -- A positional argument that was given by name.
             if argument.type == "json" and type(value) == "table" then value = json.encode(value) end
-            add(words, value)
+            append_values(words, value)
         else -- Use the next unnamed value, or all that remain if the argument accepts several.
-            while given[at] ~= nil do
-                local one = join_if_list(argument, given[at])
+            while given[next_unnamed] ~= nil do
+                local unnamed_value = join_if_list(argument, given[next_unnamed])
                 if argument.many and argument.type ~= "json" then
-                    add(words, one)
+                    append_values(words, unnamed_value)
                 else
-                    words[#words + 1] = to_argument(one)
+                    words[#words + 1] = to_argument(unnamed_value)
                 end
-                given[at] = nil
-                at = at + 1
+                given[next_unnamed] = nil
+                next_unnamed = next_unnamed + 1
                 if not argument.many then break end
             end
         end
     end
+    -- Add the options that all commands accept.
     for _, common in ipairs { "request", "dry_run", "min_index", "local", "linearizable" } do
         local value = given[common]
         given[common] = nil
@@ -124,7 +129,8 @@ local function table_arguments(name, arguments)
 end
 
 --- Converts the arguments of a call such as `usher.hold(...)` to a list of strings that starts with the command's name.
---- The call to table_arguments must remain a tail call, so that argument errors point at the user's script.
+--- table_arguments raises errors at a fixed stack level, which is meant to be the user's script. It must therefore be
+--- called as a tail call, which adds no stack level.
 local function call_arguments(name, first, ...)
     if type(first) == "table" and select("#", ...) == 0 then return table_arguments(name, first) end -- usher.hold{...}
     if first == nil then return { name } end
@@ -153,8 +159,8 @@ local function has_option(name, option)
     return false
 end
 
---- Returns `page`, a command's response, if it is a list. Raises an error if the command failed or returned anything
---- else.
+--- Checks the results of the command `name`, and returns its response `page`. Raises an error if the command failed or
+--- if the response is not a list.
 local function checked_page(name, page, message, code, hint)
     if page == nil then raise_rejection(message, code, hint) end
     if type(page) ~= "table" or not json.is_list(page) then
@@ -164,15 +170,17 @@ local function checked_page(name, page, message, code, hint)
     return page
 end
 
---- Fetches the next page, given the previous page's last row, such as { more = true, next = "orders --after 7H2K" }.
-local function next_page(name, arguments, last)
-    local after = last.next:match "^.* %-%-after (.*)$"
-    if after then
+--- Fetches the next page of the list that the command `name` returns. `marker` is the last row of the previous page,
+--- such as { more = true, next = "orders --after 7H2K" }.
+local function next_page(name, arguments, marker)
+    local after = marker.next:match "^.* %-%-after (.*)$"
+    if after then -- Repeat the original command with the new cursor. Remove any quotes around the cursor.
         arguments.after = after:match "^'(.*)'$" or after
         return checked_page(name, host.call(table.unpack(table_arguments(name, arguments))))
     end
-    local words = {} -- Here `last.next` is a complete command line, such as "log 101..200".
-    for one in last.next:gmatch "%S+" do words[#words + 1] = one end
+    -- `marker.next` has no --after option, as in "log 101..200". Run that command line unchanged.
+    local words = {}
+    for word in marker.next:gmatch "%S+" do words[#words + 1] = word end
     return checked_page(name, host.call(table.unpack(words)))
 end
 
@@ -211,12 +219,12 @@ local function call_all_pages(words)
         local after, next_words = last.next:match "^.* %-%-after (.*)$", {}
         if after then -- Repeat the original command with this cursor, which may be in quotes.
             next_words = with_cursor(words, after:match "^'(.*)'$" or after)
-        else -- Run the given command as it is, for example "log 101..200".
+        else -- `last.next` has no --after option, as in "log 101..200". Run that command line unchanged.
             for word in last.next:gmatch "%S+" do next_words[#next_words + 1] = word end
         end
         local page, message, code, hint = host.call(table.unpack(next_words))
         if page == nil then return nil, message, code, hint end
-        list[#list] = nil -- Replace the marker row with the next page.
+        list[#list] = nil -- Remove the marker row at the end of the list, and then append the new page.
         table.move(page, 1, #page, #list + 1, list)
         last = list[#list]
     end
@@ -236,7 +244,9 @@ local function each(name, arguments)
     for key, value in pairs(arguments or {}) do given[key] = value end
     local rows_left = math.tointeger(tonumber(given.limit)) or math.huge
     local accepts_limit = has_option(name, "limit")
-    local function set_page_limit() -- Requests no more rows than are still needed.
+    -- If the caller gave a `limit`, this lowers it to the number of rows that the next page needs to have. If the
+    -- command has no --limit option, the limit is not sent, and only the iterator enforces it.
+    local function set_page_limit()
         if given.limit then given.limit = accepts_limit and math.min(rows_left, PAGE_MAX) or nil end
     end
     set_page_limit()
@@ -258,7 +268,7 @@ local function each(name, arguments)
 end
 
 --- Handles `usher.NAME(...)` for an unknown command. A misspelled name is a bug in the script, so this raises an error.
---- In contrast, usher.call returns NOTFOUND, because its name may come from data.
+--- In contrast, usher.call returns NOTFOUND, because the command name that is passed to it may come from input data.
 local function call_unknown(name, ...)
     local results = table.pack(call(name, ...))
     local response, message, code, hint = results[1], results[2], results[3], results[4]
@@ -296,15 +306,17 @@ end
 function M.show(value, options)
     local columns = options and options.columns
     local is_json, text = pcall(json.encode, value)
+    -- A value that cannot be encoded as JSON is printed as text.
     if not is_json then return host.emit("out", require "engine.inspect"(value) .. "\n") end
     host.emit("value", text, columns and json.encode(json.list(columns)) or "")
 end
 
 local UNITS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
 
---- Converts seconds, or text such as "500ms" or "15m", to milliseconds. If the value is invalid, it raises an error at
---- stack level `level`, with a message that starts with the name `what`.
-local function milliseconds(duration, what, level)
+--- Converts a duration to milliseconds. The duration is a number of seconds, or text such as "500ms" or "15m".
+--- An invalid duration raises an error whose message starts with `caller_name`. `level` is the stack level for that
+--- error, as the caller of this function would pass it to error().
+local function milliseconds(duration, caller_name, level)
     local ms
     if type(duration) == "number" then
         ms = duration * 1000
@@ -314,7 +326,7 @@ local function milliseconds(duration, what, level)
         if factor then ms = tonumber(number) * (factor + 0.0) end -- Use a float to avoid overflow.
     end
     if not ms or ms < 0 or ms ~= ms or ms > 1e15 then -- `ms ~= ms` detects NaN.
-        error(what .. " takes seconds or \"500ms\", \"15m\", \"2h\"", level + 1)
+        error(caller_name .. " takes seconds or \"500ms\", \"15m\", \"2h\"", level + 1)
     end
     return math.tointeger(ms // 1)
 end
@@ -339,13 +351,14 @@ function M.on(name, f, options) return (host.on(name, f, options)) end
 function M.every(duration, f, options)
     local period, hour, minute, rest = tostring(duration):match "^(%w+) at (%d%d?):(%d%d)(.*)$"
     if not period then return (host.every(milliseconds(duration, "every", 2), f, options)) end
+    -- The duration has the form "PERIOD at HH:MM [ZONE]". The only valid period is 24 hours.
     local ms, time_of_day_ms = milliseconds(period, "every", 2), (tonumber(hour) * 60 + tonumber(minute)) * 60000
     local zone = rest == "" and "UTC" or rest:match "^ +(%S+)$"
     if ms ~= 24 * 3600000 or tonumber(hour) > 23 or tonumber(minute) > 59 or not zone then
         error('every takes a time of day as "24h at 03:00" (UTC) or "24h at 03:00 Europe/Berlin"', 2)
     end
-    local known, message, _, hint = time_zone.check(zone)
-    if not known then error("every: " .. message .. (hint and "; " .. hint or ""), 2) end
+    local is_known_zone, message, _, hint = time_zone.check(zone)
+    if not is_known_zone then error("every: " .. message .. (hint and "; " .. hint or ""), 2) end
     return (host.every(ms, f, options, time_of_day_ms, zone))
 end
 
@@ -445,20 +458,19 @@ function M.script(chunk) show_results(table.pack(chunk())) end
 --- Runs a command that was typed in the console, and displays the response. `remember` stores the response in the
 --- console variable `_`.
 function M.command(remember, ...)
-    local text, response, code, hint = host.ask(...)
-    if text == nil then
-        local message = response -- On failure, the second result is an error message.
-        raise_rejection(message, code, hint)
-    end
-    host.emit("value", text, "")
-    remember(response)
+    local json_text, response_or_message, code, hint = host.ask(...)
+    if json_text == nil then raise_rejection(response_or_message, code, hint) end
+    host.emit("value", json_text, "")
+    remember(response_or_message)
 end
 
 --- Returns the message of an error value, and its traceback if it has one.
 local function error_message(failure)
     if type(failure) ~= "table" then return tostring(failure) end
-    if failure[1] then return failure[1], failure[2] end -- { message, traceback }, from host.guard.
-    return tostring(failure.message or "rejected") -- A rejection, which has `code`, `message` and `hint`.
+    -- host.guard reports a Lua error as the list { message, traceback }.
+    if failure[1] then return failure[1], failure[2] end
+    -- Any other table describes a rejected command, and has the fields `code`, `message` and `hint`.
+    return tostring(failure.message or "rejected")
 end
 
 --- Runs the event loop of a handler that a script has registered with on() or every(). It calls `f` for each event. An
@@ -476,12 +488,13 @@ function M.handler(f)
     end
 end
 
---- Runs one attempt of a job that is given as JSON, and reports any outcome other than success to job_handlers.c.
+--- Calls the handler `f` for one attempt of a job. `text` is the job as JSON. If the attempt fails, or if the handler
+--- asks to repeat the job, this is reported to job_handlers.c. Nothing is reported for a plain success.
 function M.run_job(f, text)
     local job = json.decode(text)
     local outcome = require "engine.job_attempt"(f,
         { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.failures + 1 })
-    if outcome.error then -- `last` is set if the handler has called job:give_up().
+    if outcome.error then -- `outcome.last` is true if the handler has called job:give_up() to prevent a retry.
         host.emit(outcome.last and "gave up" or "failed", outcome.error, "")
     elseif outcome.repeat_ms then
         host.emit("repeats", tostring(outcome.repeat_ms), "")
@@ -491,8 +504,8 @@ end
 --- Loads any built-in module. Built-in commands get it as `node.require`.
 M.require_builtin = require
 
---- Loads a built-in module for a plugin. A plugin's source also runs in the policy VM, so it may require any `usher.*`
---- module, including those for rules.
+--- Loads a built-in module for a plugin. All `usher.*` modules are allowed, even those that are meant for booking
+--- rules. A plugin needs them here because the same source files are loaded in this VM and in the policy VM.
 local function require_for_plugin(name)
     if name:find "^usher%." or name == "engine.cjson" or name == "engine.cjson.safe" then return require(name) end
     error(("module '%s' is not available to plugins"):format(name), 0)
@@ -500,9 +513,10 @@ end
 
 --- Returns a function that loads a plugin into this VM and registers its jobs and timers.
 ---@param installed table The plugin's record, with its files.
----@param native table From src/script/plugins/plugin_host.c.
+---@param native table The functions and values that src/script/plugins/plugin_host.c provides for this plugin.
 function M.plugin_loader(installed, native)
     return function()
+        -- The plugin's source also runs in the policy VM, so it may use the policy's globals `rule` and `deny`.
         for _, name in ipairs { "rule", "deny" } do native.set_global(name, require("engine.policy")[name]) end
         local instance = require("node.plugin_host").load(installed, {
             usher = M.usher, http = M.http, mail = M.mail, now = M.now, sleep = M.sleep, time = M.time, date = M.date,
@@ -543,8 +557,8 @@ function M.complete_run(f, prefix, ctx)
     host.emit("value", json.encode(words), "")
 end
 
---- Returns the Lua functions in a script's command definition: `run`, and the tab completion function of each argument
---- by name. The C code stores the definition's other fields.
+--- Extracts the Lua functions from a script's command definition, and returns them as { run, complete }. `complete`
+--- maps the name of an argument or option to its tab completion function. C code stores the rest of the definition.
 function M.functions(definition)
     local complete = {}
     -- An argument's name is its key in the table or, if the arguments are a list, its first element.
@@ -590,12 +604,12 @@ function M.node_command(run, ctx, req)
     function ctx.row(_, value) host.emit("row", json.encode(value), "") end
     function ctx.columns(_, list) host.emit("columns", json.encode(json.list(list)), "") end
     function ctx.frame(_, kind, text) host.emit(kind, text, "") end
-    -- Sends the command line with which the client can continue a stream such as `watch` on another node. The client
-    -- also treats it as a heartbeat, so a streaming command must call this at least every 5 s.
+    -- Sends a command line that the client can run on another node to continue this stream. The message also serves as
+    -- a heartbeat, so a streaming command such as `watch` must call ctx:resume at least every 5 s.
     function ctx.resume(_, ...) host.emit("resume", table.concat({ ... }, "\n"), "") end
     ctx.streams = host.listens()
     local value, message, code, hint = run(ctx, req)
-    -- After a response, the second result is not an error message. It may be the table { columns = { ... } }.
+    -- If `run` succeeded, `message` holds its optional second result, which is the table { columns = { ... } }.
     local columns = value ~= nil and type(message) == "table" and message.columns
     if columns and ctx.streams then ctx:columns(columns) end
     if value == nil and type(message) == "string" and type(code) == "string" then

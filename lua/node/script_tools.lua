@@ -1,6 +1,8 @@
 --- Implements the module `usher.script` for client scripts. script_types.lua documents it for users.
 local BATCH_COMMANDS = 500 -- The maximum number of commands that are sent at once.
 local RETRY_MS = 30000
+local RETRY_PAUSE_MS = 50
+local HEADER_SEARCH_ROWS = 20 -- The header must be among this many rows at the start of a CSV file.
 local SPACE = (" "):byte()
 local BAR_WIDTH = 30
 local TEMPORARY = { UNKNOWN = true, NOQUORUM = true, NOTREADY = true, BUSY = true }
@@ -20,7 +22,7 @@ local EXPECTED = { int = "a whole number", file = "the text of a file; write @FI
 --- Returns how a script's argument or option appears in its usage line, such as "@FILE" or "--limit N".
 local function label(argument, is_option)
     local name, value_type = argument[1], argument[2]
-    local placeholder = argument.meta or name:upper()
+    local placeholder = argument.meta or name:upper() -- `meta` lets the script choose the placeholder, such as "N".
     if not is_option then return value_type == "file" and "@" .. placeholder or placeholder end
     return "--" .. name .. (value_type == "bool" and "" or " " .. placeholder)
 end
@@ -45,7 +47,7 @@ end
 --- with defaults filled in. Invalid input raises BADARG with `usage` as the hint.
 local function parse_arguments(words, declaration, usage)
     -- Each declared argument or option is { name, type, ... }.
-    local values, options, positions, position, i = {}, {}, declaration.args or {}, 0, 1
+    local values, options, positional_args, position, i = {}, {}, declaration.args or {}, 0, 1
     for _, option in ipairs(declaration.options or {}) do options["--" .. option[1]] = option end
     while words[i] do
         local word = words[i]
@@ -58,7 +60,7 @@ local function parse_arguments(words, declaration, usage)
             reject(usage, "the script has no option %s", name)
         elseif not name then
             position, text = position + 1, word
-            argument = positions[position] or reject(usage, "the script got too many arguments")
+            argument = positional_args[position] or reject(usage, "the script got too many arguments")
         elseif argument[2] == "bool" then
             if text then reject(usage, "%s takes no value", name) end
         elseif not text then
@@ -88,7 +90,8 @@ end
 --- Returns the text without the white space and NUL bytes that pad it, or nil if nothing is left.
 local function trim(text)
     local first_byte = text:byte(1)
-    if first_byte and first_byte > SPACE and text:byte(-1) > SPACE then return text end -- Usually nothing to trim.
+    -- Fast path: a byte greater than the space character is neither white space nor NUL.
+    if first_byte and first_byte > SPACE and text:byte(-1) > SPACE then return text end
     local first = text:find "[^%s\0]"
     return first and text:match("^.*[^%s\0]", first)
 end
@@ -116,21 +119,23 @@ end
 ---@return integer header
 ---@return table<string, integer> columns
 local function find_header(text, required)
-    local problem
+    local decode_error
     for _, separator in ipairs { false, ",", ";", "\t" } do -- False lets the decoder detect the separator.
         local rows, message = require("usher.csv").decode(text, { separator = separator or nil })
-        problem = problem or not separator and message -- Only the error of that first attempt is reported.
+        -- Keep only the error from the attempt in which the decoder detects the separator itself.
+        decode_error = decode_error or not separator and message
         rows = rows or {}
-        for i = 1, math.min(#rows, 20) do
+        for i = 1, math.min(#rows, HEADER_SEARCH_ROWS) do
             local columns = header_of(rows[i], required)
             if columns then return rows, i, columns end
         end
     end
-    reject(nil, "%s", problem or ("the file needs a header row with the columns " .. table.concat(required, ", ")))
+    reject(nil, "%s",
+        decode_error or ("the file needs a header row with the columns " .. table.concat(required, ", ")))
 end
 
 --- Implements script.rows: parses CSV text into one table per row, keyed by column name. It raises BADARG if a cell in
---- one of the `required` columns is empty.
+--- one of the `required` columns is empty, or if a row has text beyond the header's last column.
 local function read_rows(text, required)
     local rows, header, columns = find_header(text, required)
     local records, width = {}, #rows[header]
@@ -154,13 +159,13 @@ end
 
 --- Converts a time of day such as "7:30 PM" to the form "19:30". Returns any other text unchanged.
 local function iso_clock(text)
-    local hour, rest, half = text:match "^(%d%d?)(:[%d:]+) ?([AaPp]?)[Mm]?$"
+    local hour, rest, am_or_pm = text:match "^(%d%d?)(:[%d:]+) ?([AaPp]?)[Mm]?$"
     hour = tonumber(hour)
     if not hour then return text end
-    if half ~= "" then -- The time has AM or PM.
+    if am_or_pm ~= "" then -- The time uses the 12-hour clock.
         if hour < 1 or hour > 12 then return text end
         hour = hour % 12
-        if half:lower() == "p" then hour = hour + 12 end
+        if am_or_pm:lower() == "p" then hour = hour + 12 end
     end
     return ("%02d%s"):format(hour, rest)
 end
@@ -171,13 +176,16 @@ local function iso_date(text, order)
     if order ~= nil and order ~= "dmy" and order ~= "mdy" then
         reject(nil, "the order of dates must be dmy or mdy, not `%s`", order)
     end
+    -- An ISO 8601 date and time, such as "2027-05-01T19:30Z", needs no conversion.
     if text:find "^%d%d%d%d%-%d%d%-%d%d[ T]%d%d:[%d:.Z+-]*$" then return text end
+    -- Match three numbers with the same separator between them, followed by an optional time of day. The first or the
+    -- third number must be a four-digit year.
     local first, separator, second, third, clock = text:match "^(%d+)([./-])(%d%d?)%2(%d+)[ ,Tt]*(.*)$"
     local year, month, day = first, second, third
     if not first or #first ~= 4 and #third ~= 4 then
         return nil, ("`%s` is not a date; write it like 2027-05-01 19:30"):format(text:sub(1, 64))
     elseif #first ~= 4 then
-        if not order and separator == "." then order = "dmy" end -- Dates with dots always start with the day.
+        if not order and separator == "." then order = "dmy" end -- By default, "1.5.2027" starts with the day.
         if not order then
             return nil, ("`%s` may start with the day or the month; use --date-order dmy or mdy")
                 :format(text:sub(1, 64))
@@ -194,13 +202,16 @@ end
 
 -- ---- Batches ----
 
---- Returns a command's arguments as strings. If `id` is given, it becomes the request ID unless the command has one.
+--- Returns a command's name and arguments as a list of strings. If `id` is given, it inserts `--request ID` after the
+--- name, unless the command already has a --request option.
 local function command_words(command, id)
     local words, offset = { command[1] }, 0
-    for i = 2, id and #command or 0 do -- Look for a --request option of the command's own.
-        local word = command[i]
-        if word == "--" then break end
-        if type(word) == "string" and (word == "--request" or word:sub(1, 10) == "--request=") then id = nil end
+    if id then
+        for i = 2, #command do -- Discard `id` if the command already has a --request option.
+            local word = command[i]
+            if word == "--" then break end
+            if type(word) == "string" and (word == "--request" or word:sub(1, 10) == "--request=") then id = nil end
+        end
     end
     if id then words[2], words[3], offset = "--request", id, 2 end
     for i = 2, #command do
@@ -219,22 +230,26 @@ end
 --- for example during an election, are sent again with the same request IDs for up to RETRY_MS.
 local function send_writes(context, writes)
     local outcomes, deadline = {}, context.host.now() + RETRY_MS
-    local positions = {} -- During a retry, the original position of each command in `writes`.
+    -- A retry sends only some of the commands. This table maps a command's index in the retry to its original index.
+    local positions = {}
     while #writes > 0 do
         local responses, message, code = context.send_batch(writes)
         for _, outcome in ipairs(responses or error({ code = code, message = message }, 0)) do
             local at = positions[outcome.position] or outcome.position
-            -- UNKNOWN means that the command may have been applied. A later temporary error must not hide that.
+            -- UNKNOWN means that the command may have been applied. Keep that outcome if the retry fails with a
+            -- temporary error, because the new error could suggest that the command had no effect.
             local was_unknown = outcomes[at] and outcomes[at].code == "UNKNOWN"
             if not (was_unknown and TEMPORARY[outcome.code]) then outcomes[at] = outcome end
         end
         local again, again_positions = {}, {}
-        for i = 1, context.host.now() < deadline and #writes or 0 do
-            local at = positions[i] or i
-            if TEMPORARY[outcomes[at].code] then again[#again + 1], again_positions[#again + 1] = writes[i], at end
+        if context.host.now() < deadline then -- Collect the commands to retry.
+            for i = 1, #writes do
+                local at = positions[i] or i
+                if TEMPORARY[outcomes[at].code] then again[#again + 1], again_positions[#again + 1] = writes[i], at end
+            end
         end
         writes, positions = again, again_positions
-        if #writes > 0 then context.host.sleep(50) end
+        if #writes > 0 then context.host.sleep(RETRY_PAUSE_MS) end
     end
     return outcomes
 end
@@ -248,12 +263,13 @@ local function run_batch(context, commands, on_result)
     while first <= #commands do
         -- Consecutive writes are sent together. Other commands, and all commands of a dry run, are sent one by one.
         local writes, kinds = {}, {}
-        local last = context.dry_run and 0 or math.min(first + BATCH_COMMANDS - 1, #commands) -- 0 skips the loop.
-        for i = first, last do
-            local name = commands[i][1]
-            kinds[name] = kinds[name] or context.command_kind(name)
-            if kinds[name] ~= "write" then break end
-            writes[#writes + 1] = command_words(commands[i], prefix .. i)
+        if not context.dry_run then
+            for i = first, math.min(first + BATCH_COMMANDS - 1, #commands) do
+                local name = commands[i][1]
+                kinds[name] = kinds[name] or context.command_kind(name)
+                if kinds[name] ~= "write" then break end
+                writes[#writes + 1] = command_words(commands[i], prefix .. i)
+            end
         end
         local outcomes = #writes > 0 and send_writes(context, writes)
             or { to_outcome(context.host.call(table.unpack(command_words(commands[first])))) } -- A single command.

@@ -23,8 +23,8 @@ usher, log = {}, {}
 ---@return string? hint Advice on how to fix the error.
 function usher.COMMAND(...) end
 
---- Runs a command once. An unknown command name is returned as the error `NOTFOUND`. A truncated list ends with a row
---- that has the fields `more` and `next`.
+--- Runs the command called `name`. If there is no such command, it returns the error `NOTFOUND`. It fetches only one
+--- page of a list. If there are more pages, the list ends with a row that has the fields `more` and `next`.
 ---@param name string The command's name.
 ---@param ... any The command's arguments, in order or in one table.
 ---@return any response The decoded response, or nil if the command failed.
@@ -124,7 +124,7 @@ function check(name, f) end
 ---@field code? string The error code, if the request was rejected and its result was stored.
 ---@field emits { name: string, data: any }[] The notifications that the policy sent with `tx:emit`.
 
---- A status change of one seat, or of some places in a standing area.
+--- A status change of one seat, or of a number of tickets in a standing area.
 ---@class Change
 ---@field event string The event's ID.
 ---@field seat? string The seat's label.
@@ -143,10 +143,10 @@ function check(name, f) end
 ---@return table command The command.
 function command(spec) end
 
---- The definition of a node command. It also has the other fields of a [CommandSpec](lua-api.md#commandspec).
+--- The definition of a node command. Apart from `run`, it has the fields of a [CommandSpec](lua-api.md#commandspec).
 ---@class NodeCommandSpec: CommandSpec
----@field run fun(ctx: Context, req: Request): any, ... Runs the command. It returns the response, optionally followed
---- by `{ columns = { ... } }`, or `nil, message, code, hint`.
+---@field run fun(ctx: Context, req: Request): any, ... Runs the command. On success, it returns the response,
+--- optionally followed by `{ columns = { ... } }`. On failure, it returns `nil, message, code, hint`.
 
 --- The context that a node script's command receives as `ctx`.
 ---@class Context
@@ -163,7 +163,7 @@ function Context:print(...) end
 ---@param text string The text. If it ends with a newline, it stays on the screen.
 function Context:progress(text) end
 
---- Sends one row to the client immediately. Check `ctx.streams` first.
+--- Sends one row to the client immediately. Call this method only if `ctx.streams` is true.
 ---@param value table The row.
 function Context:row(value) end
 
@@ -302,8 +302,8 @@ function sleep(duration) end
 
 --- Converts a date and time to a timestamp. Fields that are out of range carry over, so day 32 of May is June 1. A
 --- time that daylight saving skips is an error, and a time that occurs twice means the first occurrence.
----@param date string|Date Text such as `"2026-05-01 10:00"`, which may end with an offset or a zone name, or a table
---- like the one that `date` returns.
+---@param date string|Date Text such as `"2026-05-01 10:00"`, or a table like the result of the function `date()`.
+--- The text may end with a UTC offset or the name of a time zone.
 ---@param zone? string A time zone, such as `"Europe/Helsinki"`. The default is UTC.
 ---@return integer ms Milliseconds since 1970.
 function time(date, zone) end
@@ -339,7 +339,8 @@ function exit(status) end
 -- ---- Tools for client scripts ----
 
 --- One argument or option of a script, such as `{ "limit", "int", default = 10 }`. The first element is its name. The
---- second is its type: `string`, `int`, `bool` for an option without a value, or `file` for `@FILE`.
+--- second is its type: `string`, `int`, `bool` or `file`. A `bool` option takes no value. A `file` argument is written
+--- as `@FILE` on the command line, and the script receives the file's text.
 ---@class ScriptArgument
 ---@field help? string The description that `--help` shows.
 ---@field meta? string The placeholder that `--help` shows. The default is the name in capitals.
@@ -387,15 +388,15 @@ function script.progress(done, total, text) end
 --- file is malformed, or if a required cell is missing.
 ---@param text string The contents of the file.
 ---@param required string[] The columns that every row must fill in.
----@return table<string, string>[] rows The cells by column name, in lower case and with `_` in place of spaces and
---- hyphens. Empty cells and rows are left out.
+---@return table<string, string>[] rows One table per row, which maps column names to cells. The column names are in
+--- lower case, with `_` in place of spaces and hyphens. Empty cells and empty rows are left out.
 function script.rows(text, required) end
 
 --- Converts a date as spreadsheets write it, such as `1.5.2027 19:30` or `5/1/2027 7:30 PM`, to the form that `time`
 --- and commands accept. It does not check that the date exists.
 ---@param text string A numeric date with a four-digit year, and optionally a time of day.
----@param order? "dmy"|"mdy" Whether the day or the month comes first. It is needed if the year comes last, unless the
---- date has dots.
+---@param order? "dmy"|"mdy" Whether the day or the month comes first. It is required if the year comes last. The
+--- exception is a date with dots as separators, such as `1.5.2027`, for which the default is `"dmy"`.
 ---@return string|nil date Text such as `"2027-05-01 19:30"`, or nil if the form is unknown or ambiguous.
 ---@return string? message The error message.
 function script.iso_date(text, order) end

@@ -11,6 +11,7 @@ local function split(line)
         elseif not quote and can_open_quote then
             quote, word = c, word or {}
         elseif not quote and c == " " then
+            -- A space ends the current word. After repeated spaces `word` is nil, so nothing is appended.
             words[#words + 1], word = word and table.concat(word), nil
         else
             word = word or {}
@@ -34,7 +35,8 @@ end
 -- argument's values, as JSON texts. Returns nil if the command line does not fit the definition.
 local function values_of(definition, words)
     local options, values = {}, {}
-    local next_word, position = 2, 1 -- Word 1 is the command's name. `position` is the next positional argument.
+    -- Start at word 2, after the command's name. `position` is the index of the next positional argument to fill.
+    local next_word, position = 2, 1
     for _, argument in ipairs(definition.args) do
         values[argument] = {}
         if argument.option then options["--" .. argument.name] = argument end

@@ -24,7 +24,8 @@ local COMMON_OPTIONS = [[
 ---@field linearizable? boolean Check with the leader that the data is current.
 ]]
 
---- Converts a type expression of schema.lua to LuaCATS.
+--- Converts a type expression (see schema.lua) to LuaCATS. A word that is listed in RESPONSE_WORDS is replaced, such as
+--- "money" by "integer". A capitalized name gets a prefix, so "Order" becomes "usher.Order".
 local function lua_type(expression)
     return (expression:gsub("('?)([%w_ .-]+)", function(quote, word)
         if quote ~= "" then return nil end -- A quoted literal stays unchanged.
@@ -40,13 +41,15 @@ local function one_line(text) return ((text or ""):gsub("%s+", " ")) end
 --- Returns a LuaCATS `@field` line. The line always includes the keyword `public`. Otherwise a field name such as
 --- `private` would be read as a keyword.
 local function field(name, kind, description)
-    local plain, optional = name:match "^(.-)(%??)$"
-    -- A name that is not a Lua identifier is written as ["name"]. "[string]" stands for any key and stays unchanged.
+    local plain, optional = name:match "^(.-)(%??)$" -- `optional` is the "?" at the end of the name, or "".
+    -- LuaCATS needs the form ["name"] for a name that is not a Lua identifier. The special name "[string]" stays
+    -- unchanged, because it is the LuaCATS notation for any string key.
     if not plain:find "^[%a_][%w_]*$" and plain ~= "[string]" then name = ("[%q]%s"):format(plain, optional) end
     return ("---@field public %s %s # %s"):format(name, kind, one_line(description))
 end
 
---- Appends the class or alias of a response type.
+--- Appends the LuaCATS declaration of a response type to `lines`. The declaration is an alias if `declaration.is` holds
+--- a type expression, and otherwise a class.
 ---@param lines string[]
 ---@param declaration ApiType
 local function add_response(lines, declaration)
@@ -58,7 +61,7 @@ local function add_response(lines, declaration)
     lines[#lines + 1] = "---@class usher." .. declaration.name
     for _, one in ipairs(schema.fields(declaration)) do
         local name, expression, description = one[1], one[2], one[3]
-        if name:find "%*$" then -- The name is a prefix, which LuaCATS cannot express.
+        if name:find "%*$" then -- LuaCATS cannot match field names by prefix ("PREFIX*"), so allow any key.
             lines[#lines + 1] = field("[string]", "any", description)
         else
             lines[#lines + 1] = field(name, lua_type(expression), description)
@@ -67,11 +70,13 @@ local function add_response(lines, declaration)
     lines[#lines + 1] = ""
 end
 
---- Returns the LuaCATS type of a command's argument. An argument with several values also accepts a list.
+--- Returns the LuaCATS type of a command's argument. If the argument can take several values, the type allows either
+--- one value or a list of values.
 local function argument_type(argument)
     local kind = ARGUMENT_TYPES[argument.type] or "string|integer"
     if argument.choices then kind = '"' .. table.concat(argument.choices, '"|"') .. '"' end
-    local is_list = argument.many or argument.value:find("[,", 1, true) -- The usage text shows a comma-separated list.
+    -- `argument.value` is the argument's usage text. For a comma-separated list, it has the form "NAME[,NAME...]".
+    local is_list = argument.many or argument.value:find("[,", 1, true)
     return is_list and kind ~= "any" and ("%s|(%s)[]"):format(kind, kind) or kind
 end
 
@@ -85,7 +90,7 @@ local function add_command(lines, command)
         lines[#lines + 1] = field(argument.name:gsub("-", "_") .. "?", argument_type(argument), argument.help)
     end
     for _, name in ipairs { command.name, table.unpack(command.aliases or {}) } do
-        -- A name that cannot become a Lua identifier gets no function.
+        -- Declare a function only if the name is a Lua identifier once its hyphens are replaced by underscores.
         lines[#lines + 1] = name:find "^%a[%w_-]*$" and ([[
 
 --- %s

@@ -23,18 +23,18 @@ for _, declaration in ipairs(types) do declared[declaration.name] = declaration 
 -- because client generators handle those better than `anyOf`.
 local function union_of(choices)
     if #choices == 1 then return choices[1] end
-    local values, names = {}, {}
+    local enum_values, type_names = {}, {}
     for _, choice in ipairs(choices) do
         if choice.enum then
-            table.move(choice.enum, 1, #choice.enum, #values + 1, values)
+            table.move(choice.enum, 1, #choice.enum, #enum_values + 1, enum_values)
         elseif type(choice.type) == "string" and next(choice, next(choice)) == nil then -- `type` is its only field.
-            names[#names + 1] = choice.type
+            type_names[#type_names + 1] = choice.type
         else
             return { anyOf = choices }
         end
     end
-    if #names == 0 then return { type = "string", enum = values } end
-    return #values == 0 and { type = names } or { anyOf = choices }
+    if #type_names == 0 then return { type = "string", enum = enum_values } end
+    return #enum_values == 0 and { type = type_names } or { anyOf = choices }
 end
 
 --- Returns the JSON Schema of a type expression. Raises an error if it is malformed or names an unknown type.
@@ -53,6 +53,7 @@ function M.of(expression)
     end
 
     local read_until
+    -- Parses one type, without any "[]" or "|" that follows it, and returns its schema.
     local function read_single()
         if accept "%(" then return read_until "%)" end
         if accept "table<string," then return { type = "object", additionalProperties = read_until ">" } end
@@ -65,7 +66,9 @@ function M.of(expression)
         if not declared[name] then error(("there is no type '%s'"):format(name), 0) end
         return { ["$ref"] = "#/components/schemas/" .. name }
     end
-    function read_until(closing) -- Parses a union such as "a|b[]", followed by the pattern `closing`.
+    -- Parses one or more types separated by "|", such as "a|b[]", and returns their schema. The text after the last
+    -- type must match the pattern `closing`.
+    function read_until(closing)
         local choices = {}
         repeat
             local schema = read_single()
@@ -86,13 +89,14 @@ function M.fields(declaration)
     return table.move(declaration.fields, 1, #declaration.fields, #all + 1, all)
 end
 
---- Returns the JSON Schema of an object. Other fields are allowed, because later versions may add some.
----@param fields string[][] As in ApiType.
+--- Returns the JSON Schema of an object with the given fields. The schema also allows fields that are not listed,
+--- because later versions of Usher may add fields.
+---@param fields string[][] Each field is { name, type expression, description }.
 ---@return table
 function M.object(fields)
     local schema, required = { type = "object", properties = {} }, {}
     for _, field in ipairs(fields) do
-        -- The mark "?" means that the field is optional, and "*" means all fields that start with the name.
+        -- A name of the form "NAME?" declares an optional field. "PREFIX*" declares all fields that start with PREFIX.
         local name, mark = field[1]:match "^(.-)([?*]?)$"
         local expression, meaning = field[2], field[3]
         local property = M.of(expression)
@@ -104,7 +108,7 @@ function M.object(fields)
             required[#required + 1] = mark == "" and name or nil
         end
     end
-    schema.required = required[1] and required
+    schema.required = required[1] and required -- An empty list is left out.
     return schema
 end
 
@@ -116,6 +120,7 @@ function M.all(error_codes)
         ErrorCode = { type = "string", enum = error_codes, description = "An error code. The codes never change." },
     }
     for _, declaration in ipairs(types) do
+        -- An alias has a type expression in its field `is`. Any other declaration describes an object.
         local schema = declaration.is and M.of(declaration.is) or M.object(M.fields(declaration))
         schema.description = declaration.description
         schemas[declaration.name] = schema

@@ -1,4 +1,5 @@
---- The response types for scripts, sessions, batches, the shop, webhooks and the classic commands.
+--- The response types for scripts, sessions, batches, the shop and webhooks, and for the commands that
+--- lua/scripts/classic-console.lua defines.
 local declare = require "node.api.declare"
 local section, alias, object = declare.section, declare.alias, declare.object
 local INDEX = declare.INDEX
