@@ -1,5 +1,5 @@
 --- The module `usher.codes` reads and stores vouchers, passes, gift cards and access codes. A policy declares codes in
---- its key `codes`, and Usher then applies them and counts their uses. The policy needs this module only to create
+--- its `codes` field, and Usher then applies them and counts their uses. The policy needs this module only to create
 --- codes in its own commands, or to look for a code in its own rules.
 ---
 ---     local codes = require "usher.codes"
@@ -15,8 +15,8 @@ local M = {}
 --- free. A gift card pays for orders until it is empty. An access code changes no price, but its uses are counted.
 ---@field amount? integer The discount of a voucher, or the value of a gift card, in minor units.
 ---@field percent? number The discount of a voucher, as a percentage of the tickets.
----@field per? "order"|"ticket" What one use is, and what `amount` applies to. The default is `"order"`. For a pass, it
---- is always `"ticket"`.
+---@field per? "order"|"ticket" Whether uses are counted, and `amount` is applied, per order or per ticket. The default
+--- is `"order"`. A pass always counts per ticket.
 ---@field uses? integer How often the code can be used. The default is 1. A gift card has no such limit.
 ---@field unlimited? boolean True if the code can be used any number of times.
 ---@field per_customer? integer How often one customer can use the code.
@@ -46,7 +46,7 @@ function M.normalize(text) return code_data.normalize(text) end
 ---@return boolean found True if the code was given.
 function M.has(ask, code) return code_data.has(ask, code) end
 
---- Returns a declared or stored code.
+--- Looks up a code, such as a voucher. The code may be declared in the policy or stored with `codes.set`.
 ---@param tx Tx The transaction.
 ---@param code string The code.
 ---@return Code|nil code The code, or nil if it does not exist.
@@ -54,7 +54,8 @@ function M.get(tx, code) return code_data.describe(tx, code_data.normalize(code)
 
 --- Stores a code, or replaces its definition. Orders that already use the code keep their terms, and still count toward
 --- the code's usage limits. The function rejects the request if the definition is invalid, or if the policy itself
---- declares the code. It also rejects the request if no price list exists and the policy has no key `codes`.
+--- declares the code. It also rejects the request if no event accepts codes, which is the case when no price list
+--- exists and the policy has no `codes` field.
 ---@param tx Tx The transaction.
 ---@param code string The code, up to 40 bytes.
 ---@param spec CodeSpec Its definition.

@@ -19,6 +19,7 @@ function M.cell(value)
     local text = value == nil and "" or tostring(value)
     -- A negative number starts with "-", but is not a formula.
     local is_number = type(value) == "number" or text:find "^%-%d+$" or text:find "^%-%d+[.,]%d+$"
+    -- A formula starts with =, +, @ or -. Spaces and apostrophes before that character are ignored.
     if not is_number and text:find "^['%s]*[=+@-]" then text = "'" .. text end
     return text:find '[",;\t\r\n]' and syntax.quote(text) or text
 end
@@ -37,7 +38,8 @@ function M.encode(rows, options)
     options = options or {}
     local columns, separator, lines = options.columns, options.separator or ",", {}
     if not separator:find "^[,;\t]$" then error("csv.encode: the separator must be `,`, `;` or a tab", 2) end
-    -- Takes the cells from the fields `names` of `row`, or without `names` from its list elements.
+    -- Appends one CSV line to `lines`. `names` lists the keys of `row` to write. If `names` is nil, `row` is a list of
+    -- values.
     local function add_line(row, names)
         local cells = {}
         for i = 1, #(names or row) do cells[i] = M.cell(row[names and names[i] or i]) end
@@ -50,8 +52,8 @@ function M.encode(rows, options)
     return (options.bom and BYTE_ORDER_MARK or "") .. table.concat(lines)
 end
 
---- Returns the separator (comma, semicolon or tab) that occurs most often in the first line. Returns nil if two
---- separators are tied.
+--- Returns the separator (comma, semicolon or tab) that occurs most often in the first line, or a comma if none
+--- occurs. Returns nil if two separators are tied. Only the first 64 KiB of the text are examined.
 local function detect_separator(text)
     -- Ignore quoted text, because separators in it do not count.
     local first_line = text:sub(1, 65536):gsub('"[^"]*"', ""):match "[^\r\n]+" or ""
@@ -81,7 +83,8 @@ local function split_plain(line, separator)
     local cells, count, at = {}, 1, 1
     local stop = line:find(separator, 1, true)
     while stop do
-        cells[count], count, at = line:sub(at, stop - 1), count + 1, stop + 1
+        cells[count] = line:sub(at, stop - 1)
+        count, at = count + 1, stop + 1
         stop = line:find(separator, at, true)
     end
     cells[count] = line:sub(at)
@@ -93,20 +96,22 @@ end
 local function read_row(text, at, separator)
     -- If the row ends before any quote or apostrophe appears, it can simply be split.
     local line, stop, next_row = text:match("^([^\r\n\"']*)()\r?\n?()", at)
+    -- The match ends at `stop`. That is the end of the row if a line break was skipped there, or if the text is over.
     if next_row > stop or stop > #text then return split_plain(line, separator), next_row end
     local cells = {}
     while true do
         local cell, after = read_cell(text, at, separator)
         if not cell then return nil, #cells + 1 end
-        cells[#cells + 1], at = syntax.unprotect(cell), after + 1
+        cells[#cells + 1] = syntax.unprotect(cell) -- Removes the apostrophe that csv.cell puts before a formula.
+        at = after + 1
         if text:sub(after, after) ~= separator then return cells, text:match("^\r?\n?()", after) end
     end
 end
 
 local function reject(row, message, ...) return nil, ("row %d: " .. message):format(row, ...), "BADARG" end
 
---- Returns the column names of a header row, without surrounding spaces. If a name occurs twice, returns nil and that
---- name.
+--- Returns the column names of a header row, without surrounding spaces. If a non-empty name occurs twice, returns nil
+--- and that name.
 local function column_names(cells)
     local names, seen = {}, {}
     for i, cell in ipairs(cells) do
@@ -134,35 +139,37 @@ function M.decode(text, options)
     options = options or {}
     text = codecs.text(text)
     if not text then return nil, 'the file is not UTF-8 text; save it as "CSV UTF-8"', "BADARG" end
-    local declared, at = text:match "^sep=([,;\t|])\r?\n?()"
-    local separator = options.separator or declared or detect_separator(text)
+    local declared_separator, at = text:match "^sep=([,;\t|])\r?\n?()"
+    local separator = options.separator or declared_separator or detect_separator(text)
     if not separator then return reject(1, "the separator is ambiguous; set the option `separator`") end
     if not separator:find "^[,;\t|]$" then error("csv.decode: the separator must be `,`, `;`, `|` or a tab", 2) end
-    local rows, names, number = {}, nil, 0
+    local rows, row_number = {}, 0
+    local names -- The column names, once the header has been read.
     at = at or 1
     while at <= #text do
-        local blank = text:find("^[\r\n]", at)
+        local is_empty_line = text:find("^[\r\n]", at)
         local cells, next_row_or_bad_column = read_row(text, at, separator)
-        number, at = number + 1, next_row_or_bad_column
+        row_number, at = row_number + 1, next_row_or_bad_column
         if not cells then
-            return reject(number, 'cell %d must end with a quote; write "" for a quote inside it',
+            return reject(row_number, 'cell %d must end with a quote; write "" for a quote inside it',
                 next_row_or_bad_column)
         elseif not options.header then
-            rows[#rows + 1] = not blank and cells or nil
-        elseif table.concat(cells):find "%S" and names then -- A data row.
+            rows[#rows + 1] = not is_empty_line and cells or nil
+        elseif table.concat(cells):find "%S" and names then -- A row after the header that is not blank.
             local row = {}
             for i = 1, math.max(#names, #cells) do
                 if (names[i] or "") ~= "" then
                     row[names[i]] = cells[i] or ""
                 elseif (cells[i] or "") ~= "" then
-                    return reject(number, "cell %d has no column name; put quotes around text with `%s`", i, separator)
+                    return reject(row_number, "cell %d has no column name; put quotes around text with `%s`",
+                        i, separator)
                 end
             end
             rows[#rows + 1] = row
         elseif table.concat(cells):find "%S" then -- The first row that is not blank is the header.
             local repeated
             names, repeated = column_names(cells)
-            if not names then return reject(number, "two columns are named `%s`; rename one of them", repeated) end
+            if not names then return reject(row_number, "two columns are named `%s`; rename one of them", repeated) end
         end
     end
     return rows

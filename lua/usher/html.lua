@@ -32,6 +32,7 @@ function M.raw(markup) return setmetatable({ markup = markup }, Raw) end
 
 -- ---- Finding out where in the document a value is ----
 
+--- Converts a string of space-separated words to a set.
 local function set_of(words)
     local set = {}
     for word in words:gmatch "%S+" do set[word] = true end
@@ -46,31 +47,37 @@ local SAFE_SCHEMES = set_of "http https mailto tel cid"
 -- and updates the table `parser`. It returns the offset at which to continue, or nil at the end of the text.
 local states = {}
 
---- Scans plain text from offset `at` to the next tag or comment. Returns the next offset, or nil. `text` is a
---- part of a template that ends at a placeholder or at the template's end.
+--- Scans plain text from offset `at` to the next "<", which may start a tag or a comment. Returns the offset at which
+--- to continue, or nil if there is no "<". `text` is a literal piece of a template, which ends at a `{{...}}`
+--- placeholder or at the template's end.
 function states.text(parser, text, at)
+    -- `name` is the word after "<", such as "div", "/div" or "!--". It may be empty.
     local start, name, after = text:match("()<(/?[%w!:-]*)()", at)
     if name and name:find "^!%-%-" then
         parser.state = "comment"
-        return start + #"<!" -- The dashes are scanned again, because "<!-->" is a complete comment.
-    elseif name and (name ~= "" or after > #text) then -- After a final `<`, a placeholder may name the tag.
+        -- Continue at the opening dashes. In the empty comment "<!-->", they are also part of the closing "-->".
+        return start + #"<!"
+    elseif name and (name ~= "" or after > #text) then
+        -- A "<" at the very end of `text` also starts a tag, because a placeholder could follow, as in "<{{name}}>".
         parser.state, parser.element = "tag", name:lower()
     end
     return after
 end
 
---- Scans to the end of an HTML comment. Returns the next offset, or nil.
+--- Scans to the end of an HTML comment. Returns the offset after "-->", or nil if the comment does not end in `text`.
 function states.comment(parser, text, at)
     local after = text:match("%-%->()", at)
     if after then parser.state = "text" end
     return after
 end
 
---- Scans the next attribute or the end of a tag. Returns the next offset, or nil.
+--- Scans the next part of an HTML tag: an attribute up to its opening quote, an attribute without quotes, or the final
+--- ">". Returns the offset after that part, or nil if `text` has no more parts.
 function states.tag(parser, text, at)
     local name, quote, after = text:match("^[%s/]*([^%s/>=]+)%s*=%s*([\"'])()", at) -- name=" or name='
     if name then
-        parser.state, parser.attribute, parser.quote, parser.prefix = "attribute", name:lower(), quote, ""
+        parser.state, parser.attribute, parser.quote = "attribute", name:lower(), quote
+        parser.prefix = "" -- The text of the attribute's value so far.
         return after
     end
     after = text:match("^[%s/]*>()", at) -- the end of the tag
@@ -87,25 +94,30 @@ function states.attribute(parser, text, at)
     return after
 end
 
---- Scans to the closing tag of a script or style element. Returns the next offset, or nil.
+--- Scans to the closing tag of a script or style element. Returns the offset after "</script" or "</style", or nil if
+--- the element does not end in `text`.
 function states.code(parser, text, at)
     local after = text:lower():match("</" .. parser.element .. "()", at)
-    -- Replace the element's name with "/", so that the `>` of the closing tag does not start another script or style.
+    -- states.tag reads the ">" next, and would return to this state if parser.element were still "script" or "style".
+    -- The dummy name "/" prevents that.
     if after then parser.state, parser.element = "tag", "/" end
     return after
 end
 
---- Returns the context of a `{{name}}` tag at the parser's position: "text", "attribute", or "url" if the value could
---- set a URL's scheme. Returns nil if escaping cannot make a value safe there.
+--- Classifies the position in the HTML at which a `{{name}}` placeholder would insert a value. Returns "text" between
+--- tags, "url" where the value could set the scheme of a URL, and "attribute" elsewhere in a quoted attribute. Returns
+--- nil if escaping cannot make a value safe at that position.
 local function value_context(parser)
     if parser.state == "text" then return "text" end
     local name = parser.attribute
-    -- Within a tag, only quoted attribute values are safe, and only if they hold no code (as `onclick` and `style` do).
+    -- Apart from text, only quoted attribute values are safe. Attributes that hold code, such as `onclick` and `style`,
+    -- are unsafe even in quotes, and so are all attributes of a script element.
     if parser.state ~= "attribute" or name:find "^on" or CODE_ATTRIBUTES[name] or parser.element == "script" then
         return nil
     end
     if not URL_ATTRIBUTES[name] then return "attribute" end
-    -- `prefix` is the part of the URL before the value. The scheme is still open until one of :/?# appears.
+    -- `parser.prefix` is the part of the URL before the placeholder. If it has none of the characters :/?#, then
+    -- `delimiter` is empty, and the inserted value can still determine the URL's scheme.
     local scheme, delimiter = parser.prefix:match "^([^:/?#]*)(.?)"
     local safe = SAFE_SCHEMES[scheme:lower()] or parser.prefix:find "^data:image/"
     if delimiter == ":" and not safe then return nil end
@@ -117,21 +129,27 @@ end
 --- Parses a template into a list of nodes. A node is a string of HTML, a value, or a section with nodes of its own.
 local function compile(source)
     -- `sections` is the stack of open sections. Its first element stands for the whole template.
-    local sections, parser, line, at = { { line = 1 } }, { state = "text" }, 1, 1
+    local sections = { { line = 1 } }
+    local parser, line, at = { state = "text" }, 1, 1
+    -- Stack level 4 is the caller of html.template.
     local function fail(message, ...) error(("html.template: line %d: " .. message):format(line, ...), 4) end
     while true do
+        -- Add the literal HTML up to the next "{{" to the innermost open section.
         local start = source:find("{{", at, true)
         local literal, nodes = source:sub(at, (start or 0) - 1), sections[#sections]
         local _, newlines = literal:gsub("\n", "")
         nodes[#nodes + 1], line = literal, line + newlines
+        -- Run the HTML tokenizer over the literal, so that `parser` describes the position of the "{{".
         local offset = 1
         while offset do offset = states[parser.state](parser, literal, offset) end
         if not start then break end
         local stop = source:find("}}", start, true) or fail "`{{` is not closed"
         local tag = source:sub(start + 2, stop - 1)
-        -- `kind` is "" for a value, "#" or "^" for the start of a section, "/" for its end, and otherwise nil.
+        -- Split the tag into a leading symbol (`kind`), a name and a trailing "?". `kind` is "" for a value, "#" or "^"
+        -- for the start of a section, and "/" for the end of one. It is nil for a comment or a malformed tag.
         local kind, name, optional = tag:match "^%s*([#^/]?) ?([%w_.]+)(%??)%s*$"
-        local place = parser.state .. (parser.state == "attribute" and parser.attribute or "")
+        -- A section must start and end in the same tokenizer state and, if inside an attribute, in the same attribute.
+        local html_state = parser.state .. (parser.state == "attribute" and parser.attribute or "")
         at, line = stop + 2, line + select(2, tag:gsub("\n", ""))
         if kind == "" then
             local context = value_context(parser)
@@ -139,13 +157,17 @@ local function compile(source)
             nodes[#nodes + 1] = { name = name, line = line, context = context, optional = optional == "?" }
         elseif kind == "/" then
             if nodes.name ~= name then fail("{{/%s}} does not close an open section", name) end
-            if nodes.place ~= place then fail("the section %s must end in the part of a tag where it starts", name) end
-            sections[#sections], parser.prefix = nil, nodes.prefix or parser.prefix
+            if nodes.place ~= html_state then
+                fail("the section %s must end in the part of a tag where it starts", name)
+            end
+            sections[#sections] = nil
+            -- The section may render nothing, so reset the attribute text seen so far to what it was at the start.
+            parser.prefix = nodes.prefix or parser.prefix
         elseif kind then
-            sections[#sections + 1] = { name = name, line = line, inverted = kind == "^", place = place,
+            sections[#sections + 1] = { name = name, line = line, inverted = kind == "^", place = html_state,
                 prefix = parser.prefix }
             nodes[#nodes + 1] = sections[#sections]
-        elseif not tag:find "^!" then
+        elseif not tag:find "^!" then -- {{! text }} is a comment, and adds no node.
             fail("{{%s}} is not a valid tag; to insert HTML, pass html.raw(text) to {{name}}", tag)
         end
     end
@@ -171,7 +193,8 @@ local function look_up(scopes, name)
     return value
 end
 
---- Returns the HTML for the value of a `{{name}}` node.
+--- Returns the escaped HTML for the value of a `{{name}}` node. A value from html.raw is not escaped between tags, but
+--- is escaped in an attribute. Raises an error if a required value is missing, or if the value is not printable.
 local function render_value(node, value)
     if value == nil and node.optional then return "" end
     if getmetatable(value) == Raw then return node.context == "text" and value.markup or M.escape(value.markup) end
@@ -186,8 +209,8 @@ local function render_value(node, value)
     return M.escape(text)
 end
 
---- Returns the items over which a `{{#name}}` section repeats. A list is returned unchanged. nil, false and "" render
---- nothing, and any other value renders once.
+--- Returns the items over which a `{{#name}}` section repeats. A list is returned unchanged. For nil, false and "",
+--- the result is an empty list. Any other value is returned as a list of one item.
 local function section_items(value)
     local is_list = type(value) == "table" and (value[1] ~= nil or next(value) == nil)
     if is_list then return value end
@@ -195,7 +218,8 @@ local function section_items(value)
     return { value }
 end
 
---- Appends the HTML of the nodes to the list `out`.
+--- Appends the HTML of the template nodes to the list `out`, and returns `out`. `scopes` is the stack of values in
+--- which names are looked up: the template's values, and then the current item of each enclosing section.
 local function render(nodes, scopes, out)
     for _, node in ipairs(nodes) do
         if type(node) == "string" then

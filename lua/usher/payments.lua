@@ -32,13 +32,14 @@ local M = {}
 ---@field ping? fun(ctx: table) Sends any harmless request. After an outage begins, `doctor` warns until this succeeds.
 ---@field cancel? fun(ctx: table, attempt: table) Closes the checkout, if the provider allows that.
 ---@field webhook? fun(ctx: table, req: table): string|false|nil Returns the reference of the checkout or payment that a
---- webhook is about. It returns false if the request is not authentic, and nil if the event does not matter.
----@field refund? fun(ctx: table, refund: RefundRequest): ProviderReturn Starts a refund. Without this function, refunds
---- stay owed until staff record them.
+--- webhook is about. It returns false if the request is not authentic, and nil if the notification can be ignored.
+---@field refund? fun(ctx: table, refund: RefundRequest): ProviderReturn Starts a refund. Without this function, staff
+--- must pay each refund themselves and record it. Until then, the amount remains owed to the buyer.
 ---@field refunds? fun(ctx: table, reference: string): ProviderReturn[] Lists a payment's refunds. `refund` requires it.
 ---@field chargebacks? fun(ctx: table, reference: string): ProviderReturn[] Lists a payment's chargebacks.
 ---@field each_payment? fun(ctx: table, from: integer, visit: fun(payment: ProviderPayment)) Calls `visit` for each
---- successful payment of this venue that was created at or after the time `from`. `reconcile` requires it.
+--- successful payment of this venue that was created at or after the time `from`. The `reconcile` command exists only
+--- if the provider has this function.
 
 --- What a provider needs to create a checkout.
 ---@class CheckoutDetails
@@ -99,9 +100,9 @@ local function concatenated(...)
     return all
 end
 
---- Sets `priority` on each route that does not set it, so that an overloaded node still serves the route. The node
---- cannot recognize these requests as a buyer's: payment notifications carry no guest cookie, and neither does the
---- request of a buyer who returns in another browser.
+--- Makes `priority` default to true for each route, so that an overloaded node serves the route to everyone. Otherwise
+--- the node would serve only staff, and buyers whom it recognizes by their cookie. The provider's webhook requests have
+--- no such cookie, and neither does a buyer who returns from the checkout in another browser.
 local function with_priority(routes)
     for _, route in ipairs(routes) do
         if type(route) == "table" and route.priority == nil then route.priority = true end
@@ -125,6 +126,7 @@ end
 ---@param provider PaymentProvider The provider.
 ---@return table definition The plugin's definition.
 function M.definition(provider)
+    -- `start` and `fetch` are always required. A provider that can start refunds must also be able to list them.
     for _, name in ipairs { "start", "fetch", provider.refund and "refunds" } do
         if type(provider[name]) ~= "function" then error(("the provider needs a function `%s`"):format(name), 2) end
     end
@@ -134,18 +136,18 @@ function M.definition(provider)
         poll = { "duration", default = "1m", help = "how often to ask the provider about an open payment or refund" },
     }
     for name, setting in pairs(provider.settings or {}) do settings[name] = setting end
-    local commands = {}
-    for i, name in ipairs(COMMANDS) do commands[i] = "usher:" .. name end
+    local needed_commands = {} -- The built-in commands that the plugin calls.
+    for i, name in ipairs(COMMANDS) do needed_commands[i] = "usher:" .. name end
     return {
         name = provider.name, version = provider.version, summary = provider.summary,
         settings = settings, secrets = provider.secrets,
-        needs = { commands = commands, tx = { "pay", "refund" }, http = provider.http },
+        needs = { commands = needed_commands, tx = { "pay", "refund" }, http = provider.http },
         shop = { payment = describe_method },
         hooks = { booked = reject_unpaid_guest, refund = provider.refund and refunds.hook(provider) },
         jobs = { poll = sync.job(provider), refund = provider.refund and refunds.job(provider),
             outage = provider.ping and function(ctx) provider.ping(ctx) end },
         timers = { poll = { every = "10m", run = sync.poll_all_open } },
-        -- `or false` keeps a nil from ending the list of arguments.
+        -- `concatenated` stops at the first nil argument, so a missing list is passed as false.
         routes = with_priority(concatenated(checkout.routes(provider), provider.routes or false)),
         commands = concatenated({ refunds.command(provider), provider.each_payment and reconcile.command(provider) },
             provider.commands or false),

@@ -1,5 +1,6 @@
---- The module `usher.price_lists` has the functions that price the events of productions from their price lists. A
---- policy needs the module only if the policy's `productions` field adjusts those prices or charges.
+--- The module `usher.price_lists` looks up prices and charges in the price list of a production (a show with one or
+--- more dates). Usher applies price lists automatically. A policy needs this module only to adjust the listed prices or
+--- charges, which it does in its `productions` field.
 ---
 ---     local price_lists = require "usher.price_lists"
 ---     local function price(tx, ask, place)
@@ -9,9 +10,9 @@ local lists = require "engine.price_lists"
 
 local M = {}
 
---- Returns the price of one seat or standing place from its production's price list. The function rejects the request
---- if the price list has no price for that category and ticket type, or if a guest asks for a type that is for staff
---- only.
+--- Returns the price of one seat or standing place, from the price list of the event's production. The function rejects
+--- the request if the list has no price for the place's category and ticket type. It also rejects a guest's request for
+--- a ticket type that only staff may sell.
 ---@param tx Tx The transaction.
 ---@param ask Ask The request.
 ---@param place Place One of the request's places.

@@ -26,7 +26,7 @@ local rooms = require "engine.room.data"
 
 local M = {}
 
-local AHEAD_MAX, STEP, MINUTE_MS = 1000, 100, 60000
+local AHEAD_MAX, ADMISSIONS_PER_CALL_MAX, MINUTE_MS = 1000, 100, 60000
 
 local function key_prefix(event) return ("queue:%s:"):format(event.id) end
 local function customer_key(event, customer) return key_prefix(event) .. "c:" .. customer end
@@ -34,7 +34,7 @@ local function line_prefix(event) return key_prefix(event) .. "l:" end
 -- Returns the key that stores how many more customers may be admitted in the current minute.
 local function quota_key(event) return ("queue:%s"):format(event.id) end
 
---- Defines a client command of the waiting room, whose arguments are an event and a customer.
+--- Defines one of the queue's commands. The command takes an event and a customer, and any client may run it.
 local function queue_command(name, summary, run)
     return command { name = name, group = "orders", kind = "transaction", access = "client",
         summary = summary, example = name .. " 1 ann",
@@ -42,7 +42,7 @@ local function queue_command(name, summary, run)
 end
 
 -- Returns the start of the current minute and how many more customers may be admitted in it. Minutes are counted from
--- the first admission rather than from the opening, because the opening moves if the event's start time changes.
+-- the first admission. The queue's opening time would not do, because it changes if the event is rescheduled.
 local function current_minute(tx, event, spec)
     local minute = tx:get(quota_key(event))
     if not (minute and minute.since) then return { since = tx.now, left = spec.rate } end
@@ -56,7 +56,7 @@ end
 local function advance(tx, event, spec)
     if tx.now < spec.opens(event) then return end
     local quota = current_minute(tx, event, spec)
-    local keys = tx:keys(line_prefix(event), nil, math.min(quota.left, STEP))
+    local keys = tx:keys(line_prefix(event), nil, math.min(quota.left, ADMISSIONS_PER_CALL_MAX))
     for _, key in ipairs(keys) do
         local customer = tx:get(key)
         tx:set(key, nil)
@@ -69,7 +69,12 @@ local function advance(tx, event, spec)
     end
 end
 
--- Returns the response that describes a customer's status in the queue.
+-- Returns the response that describes a customer's status in the queue:
+--   absent    The customer has not joined.
+--   joined    The customer has joined, but the queue has not opened yet.
+--   waiting   The queue is open. `ahead` counts the customers in front, up to AHEAD_MAX.
+--   admitted  The customer may buy until the time `until_ms`.
+--   over      The customer was admitted, but their time has run out.
 local function status_response(tx, event, customer, spec)
     local entry = tx:get(customer_key(event, customer))
     local out = { event = event.id, customer = customer }
@@ -101,8 +106,11 @@ local function join(tx, req, spec)
         -- Keys sort in queue order. Customers who joined before the opening come first, in random order. The others
         -- follow in order of arrival. The loop repeats if the key already exists.
         repeat
-            key = line_prefix(req.event) .. (early and ("0:%015d"):format(tx:random(0, 999999999999999))
-                or ("1:%015d:%06d"):format(tx.now, tx:random(0, 999999)))
+            if early then
+                key = line_prefix(req.event) .. ("0:%015d"):format(tx:random(0, 999999999999999))
+            else -- The random suffix separates customers who join in the same millisecond.
+                key = line_prefix(req.event) .. ("1:%015d:%06d"):format(tx.now, tx:random(0, 999999))
+            end
         until not tx:get(key)
         tx:set(key, req.customer)
         tx:set(customer_key(req.event, req.customer), { key = key })
@@ -111,7 +119,8 @@ local function join(tx, req, spec)
     return status_response(tx, req.event, req.customer, spec)
 end
 
---- Deletes an event's queue and its waiting room. A long queue needs several transactions.
+--- Deletes an event's queue, and also the event's waiting room (a separate feature). One transaction may delete only
+--- part of a long queue. The function then returns false, and must be called again in a new transaction.
 ---@return boolean done Whether the whole queue has been deleted.
 function M.clear(tx, event)
     rooms.remove(tx, event.id)
@@ -126,14 +135,14 @@ function M.forget(tx, customer)
     helpers.each_event(tx, function(event)
         local entry = tx:get(customer_key(event, customer))
         if not entry then return end
-        if entry.key then tx:set(entry.key, nil) end
+        if entry.key then tx:set(entry.key, nil) end -- This key holds the position of a customer who is still waiting.
         tx:set(customer_key(event, customer), nil)
         found = true
     end)
     return found
 end
 
---- Creates a virtual waiting room, and returns its rule and commands.
+--- Creates a queue for buyers, and returns the rule and the commands that implement it.
 ---@param spec { opens: integer|string, rate: integer, window?: integer|string, exempt?: string[] } `opens` is the time
 --- when admission starts, such as `"-30d"`. `rate` is the number of customers admitted per minute. `window` is how long
 --- an admitted customer may buy, and defaults to `"15m"`.
@@ -147,7 +156,8 @@ function M.new(spec)
             name = "queue", exempt = given.exempt, on = { "take", "reseat", "wait" },
             check = function(tx, ask)
                 local entry = tx:get(customer_key(ask.event, ask.customer))
-                -- An admitted customer may buy until `until_ms`.
+                -- An admitted customer may buy until the time `entry.until_ms`. For a customer on the waiting list, the
+                -- time that counts is when they joined that list (`ask.waiting`).
                 if entry and entry.until_ms and entry.until_ms > (ask.waiting or tx.now) then return true end
                 if not entry then
                     return nil, { message = "buyers queue for this event",

@@ -14,13 +14,16 @@ local M = {}
 ---@return table<integer, integer> used The time of each check-in, by the ticket's position in `order.tickets`.
 function M.used(tx, order)
     local used = {}
-    for position, entry in pairs(scans.entries(tx, order, admissions.read(tx, order))) do used[position] = entry.at end
+    local check_ins = admissions.read(tx, order)
+    for position, entry in pairs(scans.entries(tx, order, check_ins)) do used[position] = entry.at end
     return used
 end
 
---- Removes the name of a section or a row from the start of a label, unless that would split a number.
+--- Removes `name`, the name of a section or a row, from the start of a seat label. Returns the label unchanged if it
+--- does not start with the name, if nothing would remain, or if the cut would fall between two digits (row "1", label
+--- "12").
 local function without_prefix(label, name)
-    local prefix = name:gsub("[%s:*=/,]", "_") -- Labels have "_" in place of these characters.
+    local prefix = name:gsub("[%s:*=/,]", "_") -- In a seat label, "_" replaces whitespace and any of :*=/,
     local rest = label:sub(#prefix + 1)
     if rest == "" or label:sub(1, #prefix) ~= prefix then return label end
     local splits_number = prefix:find "%d$" and rest:find "^%d"
@@ -30,8 +33,8 @@ end
 
 --- Returns the parts of a seat's name. For the label `Stalls-A13`, they are "Stalls", "A" and "13".
 ---@param seat Seat The seat.
----@return { section?: string, row: string, number: string, table?: string } name The section is absent if the seating
---- plan did not name it.
+---@return { section?: string, row: string, number: string, table?: string } name `section` is nil for the default
+--- section `main`, which has the seats for which the seating plan names no section.
 function M.describe(seat)
     return { section = seat.section ~= "main" and seat.section or nil, row = seat.row.name, table = seat.table,
         number = without_prefix(without_prefix(seat.label, seat.section), seat.row.name) }

@@ -12,12 +12,13 @@ local ms_of, date_of = dates.new { time = "time.ms", date = "time.date", depth =
 
 --- Converts a date and time to a timestamp. Fields that are out of range carry over, so day 32 of May is June 1. A time
 --- that daylight saving skips is an error, and a time that occurs twice means the first occurrence.
----@param date string|table Text such as `"2026-05-01 10:00"`, which may end with an offset or a zone name. Or a table
---- with `year`, `month` and `day`, and optionally `hour`, `minute` and `second`.
+---@param date string|table Text such as `"2026-05-01 10:00"`, which may end with an offset or a zone name. The date
+--- can also be a table with `year`, `month` and `day`, and optionally `hour`, `minute` and `second`.
 ---@param zone? string A time zone, such as `"Europe/Helsinki"`. The default is UTC.
 ---@return integer ms Milliseconds since 1970.
 function M.ms(date, zone)
-    local ms = ms_of(date, zone) -- Not a tail call, so that an error points at the caller's line.
+    -- Avoid a tail call. It would drop this stack frame, and errors would then name the wrong line of the caller.
+    local ms = ms_of(date, zone)
     return ms
 end
 
@@ -26,7 +27,8 @@ end
 ---@param zone? string A time zone, such as `"Europe/Helsinki"`. The default is UTC.
 ---@return Date date The date and time in that zone.
 function M.date(ms, zone)
-    local date = date_of(ms, zone) -- Not a tail call, so that an error points at the caller's line.
+    -- Avoid a tail call. It would drop this stack frame, and errors would then name the wrong line of the caller.
+    local date = date_of(ms, zone)
     return date
 end
 

@@ -20,8 +20,9 @@ function M.decode(text) return (string.gsub(text, "%%(%x%x)", unescape_byte)) en
 
 local NESTING_MAX = 16
 
---- Appends `name=value` to `pairs_out`. A table adds one pair for each of its values, with the key in brackets. List
---- items are numbered from 0. `depth` counts the recursive calls, so that an error points at the caller of url.query.
+--- Appends the encoded text `name=value` to the list `pairs_out`. If `value` is a table, the function appends
+--- `name[key]=item` for each item, and numbers list items from 0. For the outermost table, `name` is "" and the keys
+--- get no brackets. `depth` is the nesting depth of `value`, starting at 0.
 local function add_pairs(pairs_out, name, value, depth)
     local kind = type(value)
     if kind == "string" or kind == "number" or kind == "boolean" then
@@ -29,6 +30,7 @@ local function add_pairs(pairs_out, name, value, depth)
         return
     end
     if kind ~= "table" or depth > NESTING_MAX then
+        -- The stack level of the error depends on `depth`, in order to skip the recursive calls of this function.
         error(("url.query: `%s` must be a string, a number, a boolean or a table of those"):format(name), depth + 2)
     end
     for i, item in ipairs(value) do add_pairs(pairs_out, ("%s[%d]"):format(name, i - 1), item, depth + 1) end
@@ -87,9 +89,11 @@ local DEFAULT_PORTS = { http = 80, https = 443 }
 ---@return string? message The error message.
 ---@return string? code `BADARG`.
 function M.parse(text)
+    -- `authority` is the host with an optional ":port". `rest` is the path, the query and the fragment.
     local scheme, authority, rest = text:match "^(%a+)://([^/?#]*)(.*)$"
     local host, after_host = (authority or ""):match "^(%[[%x:.]+%])(.*)$" -- An IPv6 address in brackets.
     if not host then host, after_host = (authority or ""):match "^([%w._-]+)(.*)$" end
+    -- `port` stays nil if the host or the scheme is invalid, or if anything but a port follows the host.
     local default_port = host and DEFAULT_PORTS[scheme:lower()]
     local port
     if default_port and after_host == "" then

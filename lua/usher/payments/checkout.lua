@@ -9,7 +9,8 @@ local ORDERS_MAX = 50
 -- The maximum number of payment attempts for one order. Each attempt extends the hold, so this limits how long a guest
 -- can block seats.
 local GUEST_ATTEMPTS_MAX = 6
-local OUTAGE_ATTEMPTS = 1000 -- The maximum number of retries of the job `outage`. Together they last about a week.
+-- How many times the background job `outage` tries to ping an unreachable provider. The tries span about a week.
+local OUTAGE_ATTEMPTS = 1000
 local HTTP_STATUSES = { BADARG = 400, DENIED = 403, NOTFOUND = 404, CONFLICT = 409, LIMIT = 409, TAKEN = 409,
     EXPIRED = 410 }
 
@@ -18,9 +19,9 @@ local function problem(code, detail)
     return { status = HTTP_STATUSES[code] or 503, body = { code = code, detail = detail } }
 end
 
---- Handles an unreachable payment provider: logs the reason and returns the error response for the buyer. It also adds
---- the job `outage`, which pings the provider and fails until it responds again. `doctor` reports that failing job on
---- every node.
+--- Handles an unreachable payment provider: logs the reason and returns the error response for the buyer. If the
+--- provider has a `ping` function, the background job `outage` is enqueued too. That job keeps failing until the
+--- provider responds to a ping, so the `doctor` command reports the outage on every node.
 local function provider_unavailable(provider, ctx, why)
     ctx.log.warn("the provider is unavailable: " .. tostring(why))
     if provider.ping then pcall(ctx.enqueue, ctx, "outage", nil, { key = "outage", attempts = OUTAGE_ATTEMPTS }) end
@@ -36,8 +37,9 @@ local function guest_view(attempt)
         instructions = details.instructions }
 end
 
---- Returns the HTTP response for a failed lookup of a payment. An unknown or malformed ID gives NOTFOUND. Any other
---- error, such as a missing leader, is temporary and gives NOTREADY.
+--- Returns the HTTP response for a failed lookup of a payment. An unknown or malformed ID gives NOTFOUND. So does a nil
+--- `code`, which means that the payment exists but belongs to someone else. Any other error is temporary and gives
+--- NOTREADY, for example when the cluster has no leader.
 local function lookup_failed(message, code)
     if code and code ~= "NOTFOUND" and code ~= "BADARG" then return problem("NOTREADY", message) end
     return problem("NOTFOUND", "there is no such payment")
@@ -76,7 +78,8 @@ local function payable_orders(ctx, req)
         if not (order.contact or {}).email then
             return nil, problem("BADARG", "enter your name and e-mail address first")
         end
-        if order.status == "held" then -- Do not take money for an order that the rules would not book.
+        if order.status == "held" then
+            -- Do a dry run of `confirm`, so that the buyer does not pay for a hold that cannot be booked.
             local _, rejection, rejection_code = ctx.usher.confirm { order.order, unpaid = true, dry_run = true }
             if rejection then return nil, problem(rejection_code, rejection) end
         end
@@ -85,7 +88,8 @@ local function payable_orders(ctx, req)
     return orders
 end
 
---- Returns whether an attempt is an open checkout for exactly these orders and this amount.
+--- Returns whether a payment attempt has an open, unexpired checkout at this provider, for the same amount and the same
+--- list of orders.
 local function is_reusable(ctx, attempt, orders, amount)
     local matches = attempt.provider == ctx.name and attempt.status == "open" and attempt.reference
         and attempt.expires_at > ctx.now() and attempt.amount == amount and #attempt.parts == #orders
@@ -105,6 +109,7 @@ local function checkout_details(ctx, req, attempt, orders)
             ---@type any
             local starts_at = not seen[seat.event] and assert(ctx.usher.event { seat.event }).starts_at
             seen[seat.event] = true -- Each event is looked up once.
+            -- `starts_at` is not a number if the event was already seen or has no start time.
             if math.type(starts_at) then details.starts_at = math.min(details.starts_at or starts_at, starts_at) end
         end
     end
@@ -112,10 +117,11 @@ local function checkout_details(ctx, req, attempt, orders)
 end
 
 --- Asks the provider to create a checkout for a new payment attempt, and returns the HTTP response for the buyer. If
---- that fails, the attempt is closed, so that the buyer can try again at once. If the provider was unreachable, the
---- attempt is also discarded, so that it does not count toward any limit.
+--- no checkout is created, the attempt is closed, so that the buyer can try again at once. If the provider was
+--- unreachable, the attempt is also deleted, so that it does not count toward the limit on attempts.
 local function create_checkout(provider, ctx, attempt, details)
-    -- `start` raises an error if the provider is unreachable, and returns nil and a message to reject the payment.
+    -- If the provider is unreachable, `start` raises an error, so `reached` is false. If the provider rejects the
+    -- payment, `start` returns nil and a message.
     local reached, checkout_or_error, refusal = pcall(provider.start, ctx, attempt, details)
     if not (reached and checkout_or_error) then
         assert(ctx.usher.expire_payment { attempt.payment, failed = true, discard = not reached })
@@ -129,7 +135,8 @@ local function create_checkout(provider, ctx, attempt, details)
     return { body = guest_view(attempt) }
 end
 
---- Handles a guest's request to pay: reuses a matching open attempt, or starts a new one with the provider.
+--- Handles a guest's request to pay: reuses a matching open attempt, or starts a new one with the provider. No new
+--- attempt is started if the first order already has GUEST_ATTEMPTS_MAX attempts.
 local function pay(provider, ctx, req)
     local orders, rejection = payable_orders(ctx, req)
     if not orders then return rejection end
@@ -156,13 +163,15 @@ local function show_status(_, ctx, req)
     return attempt and { body = guest_view(attempt) } or rejection
 end
 
---- Handles a guest's request to abandon a payment attempt. It closes the attempt unless the provider reports that it
---- was paid. If the provider cannot close the checkout, the polling job keeps watching for a payment.
+--- Handles a guest's request to abandon a payment attempt. The attempt is closed unless the provider reports that the
+--- guest has already paid. Errors from the provider are ignored, because the background job that polls the provider
+--- still notices a later payment.
 local function cancel(provider, ctx, req)
     local attempt, rejection = guests_attempt(ctx, req)
     if not attempt then return rejection end
     if attempt.status ~= "open" then return { body = guest_view(attempt) } end
     if provider.cancel and attempt.reference then pcall(provider.cancel, ctx, attempt) end
+    -- Record a payment that has just arrived. `expire_payment` then leaves the paid attempt unchanged.
     pcall(sync.attempt, provider, ctx, attempt)
     return { body = guest_view(assert(ctx.usher.expire_payment { attempt.payment, failed = true })) }
 end
@@ -176,12 +185,14 @@ local function buyer_returns(provider, ctx, req)
     end
     if not attempt then return { status = 404, body = "There is no such payment." } end
     local synced, why = pcall(sync.attempt, provider, ctx, attempt)
+    -- Log the outage, but ignore the error response. The buyer is redirected in either case.
     if not synced then provider_unavailable(provider, ctx, why) end
     return { redirect = ("%s/?%s"):format(req.site, url.query { payment = attempt.payment, provider = ctx.name }) }
 end
 
---- Handles the provider's webhook. It takes only the payment's reference from the request, and fetches the status from
---- the provider. After a failure, status 503 makes the provider send the webhook again.
+--- Handles the provider's webhook. The handler reads only the payment's reference from the request, and then asks the
+--- provider for the payment's status. After a temporary failure, the handler responds with HTTP 503, so that the
+--- provider sends the webhook again.
 local function webhook(provider, ctx, req)
     local reference = provider.webhook(ctx, req)
     if reference == false then return { status = 400, body = "The signature is invalid or too old." } end
@@ -197,6 +208,7 @@ end
 ---@param provider PaymentProvider
 ---@return table[]
 function M.routes(provider)
+    -- Builds a route whose handler `run` also receives the provider. `rate` is an optional rate limit.
     local function route(method, path, access, run, rate)
         return { method, path, access = access, rate = rate,
             run = function(ctx, req) return run(provider, ctx, req) end }

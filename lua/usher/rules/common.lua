@@ -4,12 +4,14 @@ local policy = require "engine.policy"
 
 local M = {}
 
+local DAY_MS <const> = 86400000
+
 -- ---- Parameters -------------------------------------------------------------------
 
 local function misuse(level, text, ...) error(text:format(...), level + 1) end
 
--- Returns nil if `list` is a list of non-empty strings. Otherwise returns the part of an error message that follows the
--- parameter's name.
+-- Checks that `list` is a list of non-empty strings, and returns nil if it is. Otherwise returns a text such as
+-- "[2] is an empty string", which the caller appends to the parameter's name to form an error message.
 local function string_list_error(list)
     local fault = policy.list_fault(list)
     if fault then return fault end
@@ -51,12 +53,13 @@ local KINDS = {
 }
 KINDS.roles = { "a list of roles", KINDS.texts[2] }
 
--- Returns `value` parsed as a parameter of the given kind. Raises an error at stack level `level` if it is invalid.
+-- Parses `value` with the parser in KINDS[kind], and returns the result. If the value is invalid, raises an error that
+-- names the rule and the parameter. `level` is the stack level that the caller would pass to `error`.
 local function parse_parameter(level, rule, name, kind, value)
     local description, parse = KINDS[kind][1], KINDS[kind][2]
-    local out, fault = parse(value)
-    if out ~= nil then return out end
-    if fault then misuse(level + 1, "%s: %s%s", rule, name, fault) end
+    local parsed, error_detail = parse(value)
+    if parsed ~= nil then return parsed end
+    if error_detail then misuse(level + 1, "%s: %s%s", rule, name, error_detail) end
     misuse(level + 1, "%s: %s must be %s", rule, name, description)
 end
 
@@ -91,23 +94,24 @@ function M.read(rule, spec, kinds, level)
     return out
 end
 
---- Validates and parses one required parameter.
+--- Validates and parses `value`, a required parameter of a rule. `kind` is a key of KINDS. `rule` and `name` are the
+--- names of the rule and the parameter, for error messages.
 ---@return any
 function M.need(rule, name, kind, value)
-    -- Not a tail call, so that an error points at the right line.
-    local error_level = 3
-    local read = parse_parameter(error_level, rule, name, kind, value)
-    return read
+    local error_level = 3 -- The line of the policy that creates the rule.
+    -- Avoid a tail call. It would drop this stack frame, and `error_level` would then refer to the wrong line.
+    local parsed = parse_parameter(error_level, rule, name, kind, value)
+    return parsed
 end
 
 M.misuse = misuse
 
---- The kinds of request (`ask.verb`) that rules about a party's size or makeup check: new orders, moves and
---- confirmations. Confirmations are included because the customer may have released seats from the hold, and no rule
---- checks a release.
+--- Rules about a party's size or makeup apply to these kinds of request (`ask.verb`): new orders, moves and
+--- confirmations. Confirmations are included because the customer may have released some of the held seats, and rules
+--- do not run on a release.
 M.PARTY = { "take", "reseat", "confirm" }
 
---- The kinds of request (`ask.verb`) that per-customer limits check: new orders, moves and transfers. Transfers
+--- Per-customer limits apply to these kinds of request (`ask.verb`): new orders, moves and transfers. Transfers
 --- (`give`) are included because the order then counts for its new customer.
 M.GETS = { "take", "reseat", "give" }
 
@@ -117,8 +121,8 @@ M.GETS = { "take", "reseat", "give" }
 ---@return boolean
 function M.has_order(ask) return ask.order ~= nil and ask.verb ~= "take" and ask.verb ~= "give" end
 
---- Returns the hint for a request that breaks a rule about a party's size or makeup. For `confirm`, the hint first
---- tells the customer to release the hold.
+--- Returns the hint to show when a rule about a party's size or makeup rejects the request `ask`. The hint is `text`,
+--- with "release the hold, then" in front if the request is a `confirm`.
 ---@param ask Ask
 ---@param text string The hint for a new order or a move.
 ---@return string
@@ -152,7 +156,7 @@ function M.adds_nothing(ask, count)
     return ask.verb == "reseat" and count(ask.gains, ask.event) <= count(ask.leaves, ask.event)
 end
 
---- Returns whether the request `ask` moves an order to other places without changing how many it has at the event.
+--- Returns whether the request `ask` is a move that keeps the order's number of seats and standing places at the event.
 ---@param ask Ask
 ---@return boolean
 function M.keeps_size(ask)
@@ -170,9 +174,10 @@ function M.seats(places)
     return out
 end
 
---- Returns the seats' labels as a JSON list.
+--- Returns the seats' labels as a JSON list. Each item of `seats` is a seat, or a string that is already a label.
 function M.labels(seats)
-    local out = json and json.list {} or {} -- The global `json` is missing outside Usher's VMs.
+    -- The global `json` exists only when Usher runs this code. In plain Lua, use an ordinary table.
+    local out = json and json.list {} or {}
     for i, seat in ipairs(seats) do out[i] = type(seat) == "string" and seat or seat.label end
     return out
 end
@@ -204,7 +209,8 @@ local function deny_zone(event, message)
 end
 
 --- Returns when the event starts, from its attribute `start`. A local time is read in the time zone that the attribute
---- `zone` names. UTC is used if that attribute is missing or names an unknown zone.
+--- `zone` names. UTC is used if `zone` is missing or names an unknown zone. Rejects the request if the event has no
+--- valid start time, or if this node fails to load the zone.
 ---@param event Event
 ---@return integer ms
 function M.start_of(event)
@@ -227,12 +233,12 @@ end
 --- Returns the time that is `days` calendar days after the event's start, at the same local time of day.
 local function days_from_start(event, days)
     local start, zone = M.start_of(event), event.time_zone
-    -- The event has no usable time zone. Find out why.
     if not zone then
-        local named = event.attributes.zone
-        if type(named) ~= "string" then named = time_zone.venue() or "UTC" end
-        -- Use UTC if the zone is unknown, but not if this node merely failed to load it.
-        local _, message, code = time_zone.check(named)
+        -- Either no such zone exists, or this node failed to load it (INTERNAL). Fall back to UTC in the first case,
+        -- and reject the request in the second.
+        local zone_name = event.attributes.zone
+        if type(zone_name) ~= "string" then zone_name = time_zone.venue() or "UTC" end
+        local _, message, code = time_zone.check(zone_name)
         if code == "INTERNAL" then deny_zone(event, message) end
     end
     return time_zone.add_days(zone or "UTC", start, days)
@@ -250,12 +256,13 @@ function M.moment(value)
     local sign, text = tostring(value):match("^([+-])(.+)$")
     local ms = sign and policy.duration(text)
     if not ms then
+        -- The value is neither a valid time nor an offset. Parse it again to learn why. BADARG means malformed text.
+        -- Any other code means a problem with the time zone, and only then is the message returned.
         local _, message, code = time_zone.resolve(tostring(value))
-        -- The value is neither a time nor an offset. Pass on the error only if it is about the time zone.
         return nil, code ~= "BADARG" and message or nil
     end
     if sign == "-" then ms = -ms end
-    if text:sub(-1) == "d" then return function(event) return days_from_start(event, ms // 86400000) end end
+    if text:sub(-1) == "d" then return function(event) return days_from_start(event, ms // DAY_MS) end end
     return function(event) return M.start_of(event) + ms end
 end
 

@@ -18,12 +18,13 @@ local function each_order(tx, ask, since, visit)
     until #page < PAGE
 end
 
--- Returns the places that the request `ask` would hold: the newly added ones (`ask.gains`) for a new hold, or all of
--- the order's places for an extension.
+-- Returns the seats and standing places that the request `ask` wants to hold. If the request extends a hold, these are
+-- all of the order's places (`ask.seats`). Otherwise they are the places that the request adds (`ask.gains`).
 local function requested_places(ask) return ask.verb == "extend" and ask.seats or ask.gains end
 
---- Returns the customer's expired and released holds of the requested seats. The result maps each label to a list of
---- periods with `from` and `to` in milliseconds, with the most recently ended hold first.
+--- Returns the customer's holds of the requested seats that have expired or were released since the time `since`. The
+--- result maps each seat label to a list of { from, to } times in milliseconds, with the most recently ended hold
+--- first. Standing places are ignored.
 local function ended_holds(tx, ask, since)
     local out = {}
     for _, place in ipairs(requested_places(ask)) do
@@ -33,24 +34,26 @@ local function ended_holds(tx, ask, since)
     each_order(tx, ask, since, function(order)
         if order.status ~= "expired" and order.status ~= "released" then return end
         for _, place in ipairs(order.seats) do
-            local list = place.seat and place.event == ask.event and out[place.label]
-            if list then list[#list + 1] = { from = order.first_held_at, to = order.changed_at } end
+            -- `out` has a list only for the requested seats.
+            local holds = place.seat and place.event == ask.event and out[place.label]
+            if holds then holds[#holds + 1] = { from = order.first_held_at, to = order.changed_at } end
         end
     end)
     for _, list in pairs(out) do table.sort(list, function(a, b) return a.to > b.to end) end
     return out
 end
 
---- Returns when the customer began an unbroken series of holds on a seat, or nil if their last hold ended at least
---- `cooldown` before `now`. `list` has the customer's ended holds of that seat, most recent first. A gap of at least
---- `cooldown` breaks a series.
-local function series_start(list, now, cooldown)
-    local first
-    for _, hold in ipairs(list) do
-        if (first or now) - hold.to >= cooldown then return first end
-        first = math.min(first or hold.from, hold.from)
+--- Walks backward in time from `now` through `holds`, which are a customer's ended holds of one seat, most recent
+--- first. Holds form a series as long as each gap between them is shorter than `cooldown`. Returns the time at which
+--- the latest series began, or nil if no hold ended less than `cooldown` before `now`.
+local function series_start(holds, now, cooldown)
+    local earliest_start
+    for _, hold in ipairs(holds) do
+        local gap = (earliest_start or now) - hold.to
+        if gap >= cooldown then return earliest_start end
+        earliest_start = math.min(earliest_start or hold.from, hold.from)
     end
-    return first
+    return earliest_start
 end
 
 --- Stops a customer from holding the same seat repeatedly. After a hold expires or is released, the customer must wait
@@ -59,8 +62,8 @@ end
 --- The rule looks at holds that expired or were released, completely or in part. The rule does not notice seats that
 --- were given up with `move` or `cancel`, so clients that may use those commands can evade it.
 ---@param spec { cooldown: integer|string, lifetime?: integer|string, exempt?: string[] } Both values are durations.
---- With `lifetime`, the customer may hold the seat again at once, but only until that long after the first hold began,
---- including extensions. After that, the cooldown applies.
+--- If `lifetime` is given, the customer may hold the seat again without waiting. All those holds and their extensions
+--- must end within `lifetime` of the start of the first hold. After that, the customer must wait for `cooldown`.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.rehold(spec)
     local given = common.read("rehold", spec, { cooldown = "duration", lifetime = "duration" })
@@ -70,11 +73,13 @@ function M.rehold(spec)
         name = "rehold", code = "LIMIT", exempt = given.exempt, on = { "take", "extend" },
         check = function(tx, ask)
             if ask.after == "booked" then return true end
-            -- For an extension, use the time when the hold began.
+            -- `held_since` is when the requested hold begins. A hold that is being extended began in the past.
             local held_since = ask.order and ask.order.first_held_at or tx.now
-            local ended = ended_holds(tx, ask, math.max(held_since - cooldown - (lifetime or 0), 0))
+            local oldest_relevant_time = math.max(held_since - cooldown - (lifetime or 0), 0)
+            local ended = ended_holds(tx, ask, oldest_relevant_time)
             for _, place in ipairs(requested_places(ask)) do
-                -- If the customer held this seat within the cooldown, `since` is when the first of those holds began.
+                -- `since` is when the customer began to hold this seat without any break as long as `cooldown`. It is
+                -- nil if the customer has not held the seat recently.
                 local since = place.seat and series_start(ended[place.label], held_since, cooldown)
                 if since and not lifetime then
                     return nil, { seat = place.seat, message = "you recently held SEAT and cannot hold it again yet",

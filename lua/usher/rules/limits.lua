@@ -27,7 +27,8 @@ function M.max_per_customer(n, spec)
         end
         return sum
     end
-    -- Without a category, a shortcut lets the engine accept a request within the limit without calling `check`.
+    -- Give the engine the limit as data, so that it can accept a new order within the limit without calling `check`.
+    -- This optimization is not available if the limit applies to only one category.
     return shortcuts.allows(not category and { customer_max = n } or nil, rule {
         name = "max_per_customer", code = "LIMIT", exempt = given.exempt, on = common.GETS,
         check = function(tx, ask)
@@ -35,6 +36,7 @@ function M.max_per_customer(n, spec)
             if is_change and common.adds_nothing(ask, count) then return true end
             local event = ask.event
             local held, booked = tx:count(event, ask.customer, category)
+            -- `has` counts the customer's places in other orders. `wants` counts the places that this order would have.
             local has = held + booked
             if is_change and common.has_order(ask) then has = has - count(ask.order.seats, event) end
             local wants = category and count(ask.seats, event) or ask.size
@@ -63,14 +65,15 @@ function M.party(spec)
     local min, max, step = given.min or 1, given.max, given.step or 1
     if max and max < min then common.misuse(2, "party: max is less than min") end
     if given.at and given.at ~= "confirm" then common.misuse(2, 'party: at must be "confirm"') end
-    -- Without a step, a shortcut lets the engine accept a request within the limits without calling `check`.
+    -- Give the engine `min` and `max` as data, so that it can accept a new order within them without calling `check`.
+    -- This optimization is not available if the size must also be a multiple of `step`.
     return shortcuts.allows(step == 1 and { size_min = min, size_max = max } or nil, rule {
         name = "party", exempt = given.exempt,
         on = common.PARTY,
         check = function(_, ask)
             -- With `at = "confirm"`, a request that leaves the order as a hold is not limited.
             if given.at and ask.verb ~= "confirm" and ask.after == "held" then return true end
-            if common.keeps_size(ask) then return true end
+            if common.keeps_size(ask) then return true end -- A move that does not change the party's size.
             local n = ask.size
             if n < min then
                 return nil, { message = ("a party of %d is too small"):format(n),
@@ -89,11 +92,11 @@ end
 
 --- Limits the total number of held and booked places at an event.
 ---@param spec { seats?: integer, percent?: number, exempt?: string[] } Give either `seats`, a number of places, or
---- `percent`, a percentage of all seats and standing places, which is rounded down.
+--- `percent`, a percentage of all seats and standing places. The resulting number of places is rounded down.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.occupancy(spec)
     local given = common.read("occupancy", spec, { seats = "count", percent = "percent" })
-    if (given.seats == nil) == (given.percent == nil) then
+    if (given.seats == nil) == (given.percent == nil) then -- Both or neither are given.
         common.misuse(2, "occupancy: give either seats or percent")
     end
     return rule {
@@ -121,8 +124,8 @@ function M.occupancy(spec)
     }
 end
 
--- Returns whether any place has one of the ticket types. Most requests have none of them, so the `quota` rule checks
--- this first.
+-- Returns whether any of the places has a ticket type that is a key of `types`. The `quota` rule calls this function
+-- first, so that most requests skip the counting.
 local function has_any_type(places, types)
     for i = 1, #places do
         if types[places[i].type] then return true end
@@ -154,24 +157,27 @@ function M.quota(types, spec)
         names[#names + 1], limit[kind] = kind, common.need("quota", kind, "count", n)
     end
     table.sort(names)
-    -- The shortcut lets the engine skip `check` for a request that has no ticket types.
+    -- As an optimization, tell the engine that it need not call `check` for a new order that has no ticket types.
     return shortcuts.allows({ untyped = true }, rule {
         name = "quota", code = "LIMIT", exempt = common.read("quota", spec, {}).exempt,
         check = function(tx, ask)
             if not has_any_type(ask.seats, limit) then return true end
             for _, kind in ipairs(names) do
-                local more = count_tickets(ask.seats, ask.event, kind)
-                if more > 0 and ask.order and ask.verb ~= "take" then
-                    -- Count only the tickets that the change adds. For a swap (`ask.exchange`), `ask.order` already has
-                    -- its new seats, so compare the places gained and given up instead.
-                    more = ask.exchange
-                        and count_tickets(ask.gains, ask.event, kind) - count_tickets(ask.leaves, ask.event, kind)
-                        or more - count_tickets(ask.order.seats, ask.event, kind)
+                local added = count_tickets(ask.seats, ask.event, kind)
+                -- If the request changes an existing order, count only the tickets that the change adds.
+                if added > 0 and ask.order and ask.verb ~= "take" then
+                    if ask.exchange then
+                        -- A swap is applied before the rules run, so `ask.order` no longer has its old seats.
+                        added = count_tickets(ask.gains, ask.event, kind) - count_tickets(ask.leaves, ask.event, kind)
+                    else
+                        added = added - count_tickets(ask.order.seats, ask.event, kind)
+                    end
                 end
-                if more > 0 then
+                if added > 0 then
                     local held, booked = tx:tickets(ask.event, kind)
-                    local taken = held + booked - (ask.exchange and more or 0) -- A swap has already been counted.
-                    if taken + more > limit[kind] then
+                    -- `taken` is the count before this request. For a swap, the totals already include `added`.
+                    local taken = held + booked - (ask.exchange and added or 0)
+                    if taken + added > limit[kind] then
                         local left = math.max(limit[kind] - taken, 0)
                         return nil, {
                             message = ("this event is limited to %d %s tickets, and %s taken"):format(limit[kind],
@@ -194,12 +200,13 @@ end
 function M.hold_cap(n, spec)
     n = common.need("hold_cap", "the cap", "count", n)
     local given = common.read("hold_cap", spec, {})
-    -- The shortcut lets the engine accept a request that is within the limit without calling `check`.
+    -- Give the engine the limit as data, so that it can accept a new order within the limit without calling `check`.
     return shortcuts.allows({ held_max = n }, rule {
         name = "hold_cap", code = "LIMIT", exempt = given.exempt, on = common.GETS,
         check = function(tx, ask)
             if ask.after == "booked" or common.adds_nothing(ask) then return true end
             local held = tx:count(ask.event, ask.customer)
+            -- If the request changes one of the customer's holds, count that hold only once, with its new size.
             if common.has_order(ask) then held = held - heads(ask.order.seats, ask.event) end
             local wants = ask.size
             if held + wants <= n then return true end
@@ -214,7 +221,8 @@ end
 
 --- Raises an error if the rule `overbook` was given a list of exempt roles.
 local function reject_exempt(roles)
-    if type(roles) == "table" then -- A number would be the percentage for an area named "exempt", which is valid.
+    -- Only a table is an error. `overbook { exempt = 110 }` is valid, and applies to an area that is named "exempt".
+    if type(roles) == "table" then
         common.misuse(3, "overbook does not accept exempt, because an exempt role would have no limit at all")
     end
 end
@@ -246,12 +254,12 @@ local function added_per_area(ask, area_by_category)
         for _, place in ipairs(places) do
             local area = place.event == ask.event and (place.area or area_by_category[place.category])
             ---@type table|false|nil
-            local sum = area and by_area[area.name]
-            if area and not sum then
-                sum = { area = area, count = 0 }
-                list[#list + 1], by_area[area.name] = sum, sum
+            local entry = area and by_area[area.name]
+            if area and not entry then
+                entry = { area = area, count = 0 }
+                list[#list + 1], by_area[area.name] = entry, entry
             end
-            if sum then sum.count = sum.count + sign * place.count end
+            if entry then entry.count = entry.count + sign * place.count end
         end
     end
     add(ask.seats, 1)
@@ -275,9 +283,10 @@ end
 --- percent of the area FLOOR, rounded down. Numbered seats are never sold twice. This rule does not accept `exempt`,
 --- because an exempt role could sell without any limit.
 ---@param areas table<string, number> The percentage for each area, from 100 to 1000. The key `default` applies to all
---- other areas. Without it, they are limited to their capacity.
----@param spec? { seats?: boolean } With `seats = true`, an occupied numbered seat counts as a place in the area of its
---- category. Use this for airline cabins, so that a place is not sold again when its passenger is assigned a seat.
+--- other areas. If there is no `default`, the other areas cannot be overbooked.
+---@param spec? { seats?: boolean } With `seats = true`, each occupied numbered seat also counts toward the limit of
+--- the standing area that has the same category. Use this for airline cabins, so that a place is not sold again when
+--- its passenger is assigned a seat.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.overbook(areas, spec)
     reject_exempt(type(areas) == "table" and areas.exempt)
@@ -288,7 +297,8 @@ function M.overbook(areas, spec)
         name = "overbook", code = "LIMIT",
         check = function(_, ask)
             if ask.exchange then return true end -- Swapping places between orders does not change the totals.
-            for _, added in ipairs(added_per_area(ask, given.seats and areas_by_category(ask.event) or {})) do
+            local area_by_category = given.seats and areas_by_category(ask.event) or {}
+            for _, added in ipairs(added_per_area(ask, area_by_category)) do
                 local area = added.area
                 local limit = math.floor(area.capacity * (areas[area.name] or areas.default or 100) / 100)
                 local taken = area.held + area.booked

@@ -38,6 +38,7 @@ function M.adjacent(spec)
         check = function(_, ask)
             local blocks = adjacent_blocks(common.seats(ask.seats))
             if #blocks <= split then return true end
+            -- The engine replaces the word SEAT in the message with the label of `seat`.
             return nil, {
                 message = split == 1 and "the seats are not next to each other: SEAT is separate"
                     or ("the seats are in more than %d blocks: SEAT is separate"):format(split),
@@ -60,11 +61,12 @@ local FEASIBLE = { event = true, block = true }
 
 --- Rejects a request that would leave a single free seat with no free neighbor. Aisles and row ends do not count as
 --- neighbors, and seats that were already isolated are ignored. For a move, both the new and the vacated seats are
---- checked. Releases are not evaluated, so a customer can still hold three seats and release the middle one.
+--- checked. The rule does not run when seats are released, so a customer can still hold three seats and release the
+--- middle one.
 ---@param spec? { aisles?: boolean, feasible?: "event"|"block", exempt?: string[] } `aisles = true` allows leaving an
---- isolated seat next to an aisle or at the end of a row. `feasible` allows leaving one if every other choice of as
---- many adjacent seats in the same category would leave one too. Its value says where to look for other choices:
---- `"event"` means the whole event, and `"block"` means the same section.
+--- isolated seat next to an aisle or at the end of a row. If `feasible` is set, the rule rejects a request only if
+--- the buyer has an alternative: the same number of adjacent seats, in the same category, that would leave no isolated
+--- seat. `feasible = "event"` looks for alternatives in the whole event, and `"block"` looks in the same section.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.no_orphans(spec)
     local given = common.read("no_orphans", spec, { aisles = "boolean", feasible = "text" })
@@ -72,15 +74,19 @@ function M.no_orphans(spec)
     if feasible and not FEASIBLE[feasible] then
         common.misuse(2, 'no_orphans: feasible must be "event" or "block"')
     end
+    -- Where suggested seats may leave an isolated seat: next to aisles and row ends, or nowhere.
     local singles = aisles and "ends" or "never"
 
-    -- Returns false only if `feasible` is set and every other block of this size would also leave a single seat.
+    -- Returns whether the buyer could choose other adjacent seats that leave no isolated seat. If `feasible` is not
+    -- set, the function assumes so without searching.
     local function avoidable(tx, ask)
         if not feasible then return true end
         local seats = common.seats(ask.gains)
         if #seats == 0 then return true end
-        return #tx:near(seats[1], #seats, { most = 1, singles = singles, far = true,
-            section = feasible == "block", leaves = ask.leaves }) > 0
+        -- One result is enough (`most`), at any distance (`far`). Seats that the order gives up count as free.
+        local alternatives = tx:near(seats[1], #seats, { most = 1, singles = singles, far = true,
+            section = feasible == "block", leaves = ask.leaves })
+        return #alternatives > 0
     end
 
     return rule {
@@ -89,6 +95,7 @@ function M.no_orphans(spec)
             if ask.verb ~= "take" and ask.exchange then return true end -- A swap frees no seat and takes no free one.
             local orphan = tx:single(ask, aisles)
             if not orphan or not avoidable(tx, ask) then return true end
+            -- The buyer sees this advice only if the engine finds no other seats to suggest.
             local advice = vacates(ask, orphan) and "keep %s, or sit elsewhere" or "take %s too, or sit elsewhere"
             return nil, { message = "this would leave SEAT alone", seat = orphan, singles = singles,
                 otherwise = advice:format(orphan.label) }

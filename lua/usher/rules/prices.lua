@@ -7,7 +7,8 @@ local deny = policy.deny
 ---@class (partial) Rules
 local M = {}
 
--- Returns the sorted ticket types of all categories.
+-- Returns a sorted list of the distinct ticket types in the price list `zones`. A ticket type is a string key in a
+-- category's table of prices.
 local function types_in(zones)
     local set, out = {}, {}
     for _, price in pairs(zones) do
@@ -19,6 +20,7 @@ local function types_in(zones)
     return out
 end
 
+-- Raises an error unless `amount` is a non-negative integer. `name` identifies the price in the error message.
 local function check_price(name, amount)
     if math.type(amount) ~= "integer" or amount < 0 then
         common.misuse(3, "price_zones: the price of %s must be a whole number of minor units, 0 or more", name)
@@ -35,7 +37,7 @@ function M.price_zones(zones)
     if type(zones) ~= "table" then common.misuse(2, "price_zones: a table is expected") end
     for category, price in pairs(zones) do
         if type(price) == "table" then
-            for kind, amount in pairs(price) do check_price(category .. "=" .. tostring(kind), amount) end
+            for ticket_type, amount in pairs(price) do check_price(category .. "=" .. tostring(ticket_type), amount) end
         else
             check_price(tostring(category), price)
         end
@@ -57,8 +59,10 @@ function M.price_zones(zones)
         end
         return price
     end
-    -- Register the function, so that the engine can list its ticket types and warn about categories without a price.
-    policy.ticket_types[price_of], price_warnings.zones[price_of] = types_in(zones), zones
+    -- Tell the engine which ticket types and categories this price function covers. The engine lists the types, and
+    -- warns about categories that have no price.
+    policy.ticket_types[price_of] = types_in(zones)
+    price_warnings.zones[price_of] = zones
     return price_of
 end
 

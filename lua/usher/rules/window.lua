@@ -13,7 +13,9 @@ local M = {}
 -- times maps each code to a function, which returns the time from which the code is valid for an event.
 local function parse_codes(codes)
     if codes == nil then return nil end
-    local out, is_valid, list = {}, false, {}
+    local out = {}
+    local is_valid = false -- Stays false if `codes` is empty or is not a table.
+    local list = {} -- The entries with integer keys, which are checked for gaps below.
     if type(codes) == "table" then
         for key, value in pairs(codes) do
             is_valid = true
@@ -44,19 +46,20 @@ local function has_code(codes, ask, event, now)
     return false
 end
 
---- Returns when the general sale and the presale of a `window` rule start and end for an event. `given` and `codes` are
---- the rule's parsed parameters.
+--- Computes the sale dates that a `window` rule sets for an event: the start of the presale, and the start and end of
+--- the general sale. `given` (with `from` and `to`) and `codes` are the rule's parsed parameters.
 ---@return SalePeriod
 local function period_of(given, codes, event)
     local from, to = given.from and given.from(event), given.to and given.to(event)
     if not codes then return { opens_at = from, closes_at = to } end
-    -- With codes, `from` to `to` is the presale, and the general sale starts at `to`. The presale cannot start before
-    -- the first code is valid. `true` means that a code has no start time of its own.
-    local first_code = math.maxinteger
+    -- The rule has presale codes. The presale runs from `from` until `to`, but cannot start before any code is valid.
+    local earliest_code_start = math.maxinteger
     for _, valid_from in pairs(codes) do
-        first_code = math.min(first_code, valid_from == true and 0 or valid_from(event))
+        -- `valid_from` is `true` instead of a function if the code has no start time of its own.
+        earliest_code_start = math.min(earliest_code_start, valid_from == true and 0 or valid_from(event))
     end
-    return { opens_at = to or math.maxinteger, presale_at = math.max(from or 0, first_code),
+    -- The general sale starts at `to`. If `to` is not given, it never starts.
+    return { opens_at = to or math.maxinteger, presale_at = math.max(from or 0, earliest_code_start),
         accepts = function(ask, now) return has_code(codes, ask, event, now) end }
 end
 
@@ -73,13 +76,14 @@ end
 ---@param spec WindowSpec The rule's parameters.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.window(spec)
-    local codes, copy = parse_codes(spec and spec.codes), {}
+    local codes, spec_without_codes = parse_codes(spec and spec.codes), {}
     for key, value in pairs(spec or {}) do
-        if key ~= "codes" then copy[key] = value end
+        if key ~= "codes" then spec_without_codes[key] = value end
     end
-    local given = common.read("window", copy, { from = "moment", to = "moment" })
+    local given = common.read("window", spec_without_codes, { from = "moment", to = "moment" })
     if not (given.from or given.to or codes) then common.misuse(2, "window: from, to or codes is required") end
-    local fixed_from, fixed_to = common.time(copy.from), common.time(copy.to)
+    -- Only absolute times can be compared now. common.time returns nil for a time that is relative to the event.
+    local fixed_from, fixed_to = common.time(spec_without_codes.from), common.time(spec_without_codes.to)
     if fixed_from and fixed_to and fixed_to <= fixed_from then common.misuse(2, "window: it ends before it begins") end
 
     local window = rule {
@@ -94,12 +98,13 @@ function M.window(spec)
                 if to and tx.now >= to then return nil, { message = "the sale has ended" } end
                 return true
             end
-            -- With codes, `to` ends the presale, and everyone may buy after it.
+            -- The rule has presale codes. A buyer needs one until the time `to`, and after that everyone may buy.
             if (to and tx.now >= to) or has_code(codes, ask, ask.event, tx.now) then return true end
             return nil, { message = "this is a presale, which requires a code",
                 hint = "enter it with --code" }
         end,
     }
+    -- Register the rule's sale dates, so that the engine can report when an event is on sale.
     sale_dates.periods[window.check] = function(event) return period_of(given, codes, event) end
     return window
 end
@@ -111,15 +116,16 @@ end
 function M.online(inner)
     local online = rule(inner)
     if online.overbook then common.misuse(2, "online: a rule that limits overbooking must apply to everyone") end
-    for _, member in ipairs { "check", "seat" } do
-        local evaluate = online[member]
+    -- A rule can have two callbacks: `check` for the whole request, and `seat` for each seat. Wrap both.
+    for _, callback_name in ipairs { "check", "seat" } do
+        local evaluate = online[callback_name]
         if evaluate then
-            online[member] = function(tx, ask, ...)
+            online[callback_name] = function(tx, ask, ...)
                 if sale_dates.is_box_office(ask.user) then return true end
                 return evaluate(tx, ask, ...)
             end
-            -- If the inner rule defines when the sale is open, the shop must find those times under the wrapper too.
-            sale_dates.periods[online[member]] = sale_dates.periods[evaluate]
+            -- A rule's sale dates are registered with its callback as the key. Register them for the new callback too.
+            sale_dates.periods[online[callback_name]] = sale_dates.periods[evaluate]
         end
     end
     return online

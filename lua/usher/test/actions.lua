@@ -16,17 +16,18 @@ local function pick_seat(crowd, event)
     return seat
 end
 
---- Returns up to `count` consecutive seats of a row that include `seat`.
+--- Returns up to `count` consecutive seats: `seat` and the seats after it in its row. If the row ends too soon, seats
+--- before `seat` are added.
 local function neighbours(seat, count)
-    local out, at = {}, seat
-    while at and #out < count do
-        out[#out + 1] = at
-        at = at.row[at.position + 1]
+    local out, current = {}, seat
+    while current and #out < count do
+        out[#out + 1] = current
+        current = current.row[current.position + 1]
     end
-    at = seat.row[seat.position - 1]
-    while at and #out < count do
-        table.insert(out, 1, at)
-        at = at.row[at.position - 1]
+    current = seat.row[seat.position - 1]
+    while current and #out < count do
+        table.insert(out, 1, current)
+        current = current.row[current.position - 1]
     end
     return out
 end
@@ -58,6 +59,7 @@ local function add_places(crowd, line, event)
             if seat.status == "free" or random:chance(10) then chosen[seat] = true end
         end
     end
+    -- Append the chosen seats in chart order, because the order of `pairs(chosen)` would differ between runs.
     for _, seat in ipairs(event.seats) do
         if chosen[seat] then line[#line + 1] = with_type(crowd, place_argument(crowd, event.id, seat.label)) end
     end
@@ -93,8 +95,8 @@ local function in_area(crowd, place)
     return crowd.house:event(place.event).by_label[place.seat].capacity ~= nil
 end
 
--- Returns the command argument for one of an order's seats or standing places, with the ticket type `kind` if given.
--- `count` applies only to standing places.
+-- Formats one of an order's places as a command argument: "A1" for a seat, or "FLOOR*2" for `count` standing places.
+-- If the ticket type `kind` is given, it is appended, as in "A1=student".
 local function order_place_argument(crowd, place, count, kind)
     local word = place_argument(crowd, place.event, place.seat)
     if in_area(crowd, place) then word = ("%s*%d"):format(word, count) end
@@ -105,7 +107,7 @@ end
 -- order or the chosen one has no places.
 local function pick_order(crowd)
     local ref = crowd:order()
-    local order = ref and crowd.house:order(ref:sub(2)) -- The order's name is the reference without "$".
+    local order = ref and crowd.house:order(ref:sub(2)) -- The fixture knows the order "$17" by the name "17".
     if not order or #order.seats == 0 then return nil end
     return ref, order.seats
 end
@@ -147,7 +149,8 @@ local function add_category(crowd, line, event)
     end
 end
 
---- Generates a `best` command with a random event, customer and party size.
+--- Generates a `best` command with a random event, customer and party size. Sometimes the command names two events.
+--- Returns nil if the chosen event has no numbered seats.
 local function best(crowd)
     local random = crowd.random
     local event = random:pick(crowd.events)
@@ -178,7 +181,7 @@ local function on_order(verb)
     end
 end
 
--- Returns an action that runs the command `verb` on a random, non-empty subset of an order's places.
+-- Returns an action that generates the command `verb` for a random, non-empty subset of an order's places.
 local function on_part(verb)
     return function(crowd)
         local ref, places = pick_order(crowd)
@@ -218,7 +221,8 @@ local function move_far(crowd)
     if not ref then return nil end
     local event = crowd.random:pick(crowd.events)
     local to
-    -- Move to an area if the event has no seats or several people move, and otherwise in 60 percent of the cases.
+    -- If the event has standing areas, move to one in 60 percent of the cases. Always do so if the event has no seats,
+    -- or if more than one person moves.
     if #event.areas > 0 and (#event.seats == 0 or count > 1 or crowd.random:chance(60)) then
         to = ("%s*%d"):format(place_argument(crowd, event.id, crowd.random:pick(event.areas).label), count)
     elseif #event.seats > 0 then

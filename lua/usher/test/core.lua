@@ -1,5 +1,7 @@
---- Returns the loader of the test helpers' C module "usher.house" (src/policy/trial/house.h) from usher_house.so, which
---- is built next to the binary. Only plain busted needs this, because the usher binary has the module built in.
+--- Finds the library usher_house.so, and returns the function that loads its C module "usher.house" (see
+--- src/policy/trial/house.h). The search covers $USHER_HOUSE, the folder of the binary $USHER, package.cpath and the
+--- build folders, in that order. The library is needed only when busted runs the tests directly, because the usher
+--- binary has the module built in.
 local function find_loader()
     local candidates = {}
     local function add(path) candidates[#candidates + 1] = path end

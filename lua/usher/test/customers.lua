@@ -1,5 +1,6 @@
 --- Generates the commands of random customers, one step at a time. A command refers to an order by the number of the
---- step that created it ("$17"), so that shrinking can remove a step and still replay the others.
+--- step that created it ("$17"). When a test fails, steps are removed to find a minimal example, and these references
+--- let the remaining steps be replayed.
 local actions = require "usher.test.actions"
 local words = require "usher.test.words"
 
@@ -29,9 +30,11 @@ local WEIGHT = total_weight(actions.list)
 --- Creates the random customers for one test fixture.
 ---@param options table The options of test.property.
 function M.new(house, random, options)
+    -- `ref_of` maps an order's ID to its reference, such as "$17". `count` is the number of customers so far.
     local self = setmetatable({ house = house, random = random, orders = {}, ref_of = {}, count = 0,
-        party = options.party or 6, types = options.types, codes = options.codes, roles = options.roles,
-        user = options.user, more = options.actions or {} }, Customers)
+        party = options.party or 6, -- The largest party size.
+        more = options.actions or {}, -- The test's own command generators.
+        types = options.types, codes = options.codes, roles = options.roles, user = options.user }, Customers)
     self.events = {}
     for i, id in ipairs(house.order_of_events) do self.events[i] = house:event(id) end
     return self
@@ -49,7 +52,8 @@ end
 ---@return string|nil
 function Customers:order() return #self.orders > 0 and self.random:pick(self.orders).ref or nil end
 
--- Picks the user for a command. It is usually a plain client, and sometimes a client with one of the given roles.
+-- Picks the user who sends a command. If the test's options name a user, that user is always returned. Otherwise the
+-- user is a client, who sometimes has one of the roles in `self.roles`.
 local function pick_user(self)
     if self.user then return self.user end
     if not self.roles or not self.random:chance(15) then return CLIENT end
@@ -58,11 +62,11 @@ end
 
 --- Runs an action that is chosen at random by weight, and returns the command that it generates.
 local function pick_action(self)
-    local at = self.random:int(1, WEIGHT)
+    local remaining_weight = self.random:int(1, WEIGHT) -- WEIGHT is the sum of all weights.
     for _, action in ipairs(actions.list) do
         local weight, generate = action[1], action[2]
-        at = at - weight
-        if at <= 0 then return generate(self) end
+        remaining_weight = remaining_weight - weight
+        if remaining_weight <= 0 then return generate(self) end
     end
 end
 
@@ -81,7 +85,7 @@ function Customers:step()
             end
         end
         line = line or pick_action(self)
-    until line
+    until line -- An action returns nil if it is not possible at the moment.
     return line, pick_user(self)
 end
 
@@ -101,7 +105,8 @@ local function forget_if_ended(self, ref)
     end
 end
 
---- Records the outcome of step `number`, so that later steps can refer to its order.
+--- Records the outcome of step `number`, so that later steps can refer to its order. `line` is the step's command as a
+--- list of arguments, and `ok` is whether the command succeeded.
 ---@param order string|nil The ID of the order that the step created or changed.
 function Customers:done(number, line, ok, order)
     local verb = line[1]

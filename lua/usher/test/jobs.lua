@@ -1,10 +1,12 @@
---- The methods with which a test fixture lists and runs durable jobs. They use the same commands as the leader.
+--- The test fixture's methods for listing and running durable background jobs. They use the same commands as the leader
+--- node of a real cluster.
 local json = require("usher.test.core").json
 local attempt_job = require "engine.job_attempt"
 local script_side = require "usher.test.script_side"
 
 local ADMIN = { user = { name = "test", access = "admin" } }
---- House:run_jobs stops after this many rounds, because handlers that keep enqueuing due jobs would never finish.
+--- House:run_jobs repeatedly runs all jobs that are due. It raises an error after this many passes, because handlers
+--- that keep enqueuing new jobs would make it loop forever.
 local ROUNDS_MAX = 100
 
 ---@class (partial) House
@@ -17,23 +19,24 @@ local function run(self, line)
     return response
 end
 
---- Appends the jobs of one queue that are in `state` to `list`, with their data.
+--- Appends to `list` the full record of each job in `queue` that has the given state. Reads all pages of `jobs list`.
 local function add_jobs(self, list, queue, state)
     local line = { "usher:jobs", "list", queue, "--state", state }
     repeat
         local after
         for _, row in ipairs(run(self, line)) do
             if row.more then
-                after = row.next:match "%S+$" -- The command for the next page ends with the value of --after.
+                -- This row is not a job. `row.next` is the command for the next page, and its last word is the cursor.
+                after = row.next:match "%S+$"
             else
                 list[#list + 1] = run(self, { "usher:jobs", "show", row.id })
             end
         end
-        line[6], line[7] = "--after", after
+        line[6], line[7] = "--after", after -- Put the cursor after the command's five fixed arguments.
     until not after
 end
 
---- Returns the stored jobs, in the order in which they were first due.
+--- Returns the stored jobs, sorted by the time for which they were originally scheduled.
 ---@param filter? { due: boolean } With `due = true`, only jobs that the leader would start now.
 ---@return table[] jobs Each has `id`, `queue`, `name`, `data`, `state`, `attempt` and the other fields of `jobs show`.
 function House:jobs(filter)
@@ -44,16 +47,18 @@ function House:jobs(filter)
         end
     end
     for _, job in ipairs(all) do
-        job.attempt, job.index = job.failures + 1, nil
+        job.attempt = job.failures + 1 -- The number of the next attempt.
+        job.index = nil -- The log index is part of the command's response, not of the job.
         if not due or job.due_at and job.due_at <= self.now then list[#list + 1] = job end
     end
-    table.sort(list, function(a, b) return a.id < b.id end)
+    table.sort(list, function(a, b) return a.id < b.id end) -- An ID starts with the job's originally scheduled time.
     return list
 end
 
---- Records the outcome of an attempt to run a job, as the leader does.
+--- Records the outcome of an attempt to run a job. In a real cluster, the leader node does this after each attempt.
 ---@param job table A job from `house:jobs`.
----@param outcome? { error?: string, last?: boolean, repeat_ms?: integer } The default is success.
+---@param outcome? { error?: string, last?: boolean, repeat_ms?: integer } The default is success. `error` marks
+--- the attempt as failed, and `last` prevents further retries. `repeat_ms` runs the job again after that delay.
 function House:finish_job(job, outcome)
     outcome = outcome or {}
     run(self, { "usher:finish-jobs", json.encode { { queue = job.queue, id = job.id, attempt = job.attempt,
@@ -62,12 +67,12 @@ end
 
 --- Runs every job that is due, including those that the handler enqueues, and records the outcomes.
 ---@param handler? fun(job: table) The function that runs a job. An error makes the attempt fail. By default, each
---- job goes to the handler of its plugin or node script, and a job without one waits.
+--- job is run by the handler that its plugin or node script defines. A job that has no handler stays in its queue.
 ---@return table[] attempts The jobs that were run. Each has `error` if this attempt failed.
 function House:run_jobs(handler)
     local attempts = {}
     for _ = 1, ROUNDS_MAX do
-        local before = #attempts
+        local earlier_attempts = #attempts
         for _, job in ipairs(self:jobs { due = true }) do
             local run_job = handler or script_side.of(self):job_handler(job.queue)
             if run_job then
@@ -78,7 +83,7 @@ function House:run_jobs(handler)
                 attempts[#attempts + 1] = job
             end
         end
-        if #attempts == before then return attempts end
+        if #attempts == earlier_attempts then return attempts end
     end
     error(("jobs are still due after %d rounds"):format(ROUNDS_MAX), 2)
 end

@@ -11,6 +11,7 @@ local FLAGS = { w = "accessible", c = "companion", r = "restricted" }
 ---@return table row The row in the format of `add-chart`.
 ---@return string[] marks The character that was given for each seat.
 function M.row(text)
+    -- In "A stalls: ..|..", `head` is the row's name and category, and `picture` has one character per seat or aisle.
     local head, picture = text:match("^%s*(.-)%s*:%s*(.-)%s*$")
     if not head or head == "" then
         error(('a row must look like "NAME CATEGORY: ....|..", not %q'):format(text), 0)
@@ -35,7 +36,8 @@ function M.row(text)
     return row, marks
 end
 
---- Builds a chart from rows and areas, and lists the seats that are marked as booked or blocked.
+--- Builds a seating chart from rows in text notation and from standing areas. Also returns the labels of the seats that
+--- the rows mark as booked ("x") or blocked ("#").
 ---@param rows string[]
 ---@param areas table|nil { FLOOR = 100 } or { { name=, category=, capacity= }, ... }
 ---@param json table
@@ -43,16 +45,16 @@ end
 ---@return string[][] taken The labels of each run of adjacent booked seats.
 ---@return string[] blocked
 function M.chart(rows, areas, json)
-    local taken, blocked, list = {}, {}, json.list {}
+    local taken, blocked, chart_rows = {}, {}, json.list {}
     for i, text in ipairs(rows or {}) do
         local row, marks = M.row(text)
         json.list(row.seats) -- Marks the table as a JSON list.
-        list[i] = row
-        local run
+        chart_rows[i] = row
+        local run -- The labels of the current run of adjacent booked seats, or nil.
         for k, mark in ipairs(marks) do
             local label = row.seats[k].label
             if mark == "#" then blocked[#blocked + 1] = label end
-            if mark ~= "x" then -- "x" is a booked seat, and "#" a blocked one.
+            if mark ~= "x" then -- A seat that is not booked ends the run.
                 run = nil
             elseif run then
                 run[#run + 1] = label
@@ -63,11 +65,12 @@ function M.chart(rows, areas, json)
             if row.seats[k].aisle_after then run = nil end
         end
     end
-    local chart = { rows = list, areas = M.areas(areas, json) }
+    local chart = { rows = chart_rows, areas = M.areas(areas, json) }
     return json.encode(chart), taken, blocked
 end
 
---- Converts a test's standing areas, given as a list or by name, to the list that `add-chart` takes.
+--- Converts a test's standing areas to the list that `add-chart` takes. List items of `areas` are used as they are.
+--- A string key is an area's name, and its value is the capacity or a table with `capacity` and `category`.
 function M.areas(areas, json)
     local out, names = json.list {}, {}
     for key, value in pairs(areas or {}) do
@@ -88,15 +91,15 @@ end
 
 local SIGN = { free = ".", held = "h", booked = "X", blocked = "#" }
 
---- Draws an event's seat map as text, with a legend. Seats in `asked` have a caret below them.
+--- Draws an event's seat map as text, with a legend. A caret is drawn below each seat whose label is in `asked`.
 ---@param event table The event, as House:event returns it.
 ---@param asked table<string, true>|nil The labels of the seats to mark.
 ---@return string
 function M.picture(event, asked)
     local width, lines = 1, {}
     for _, row in ipairs(event.rows) do width = math.max(width, #row.name) end
-    local form = "  %-" .. width .. "s %s"
-    local marked
+    local line_format = "  %-" .. width .. "s %s" -- The padded row name, and then the seats.
+    local has_carets
     for _, row in ipairs(event.rows) do
         local signs, carets = {}, {}
         local row_has_marks = false
@@ -109,17 +112,17 @@ function M.picture(event, asked)
             row_has_marks = row_has_marks or is_asked == true
             carets[#carets + 1] = (is_asked and "^" or " ") .. (" "):rep(#gap)
         end
-        lines[#lines + 1] = form:format(row.name, table.concat(signs)):gsub("%s+$", "")
+        lines[#lines + 1] = line_format:format(row.name, table.concat(signs)):gsub("%s+$", "")
         if row_has_marks then
-            marked = true
-            lines[#lines + 1] = form:format("", table.concat(carets)):gsub("%s+$", "")
+            has_carets = true
+            lines[#lines + 1] = line_format:format("", table.concat(carets)):gsub("%s+$", "")
         end
     end
     for _, area in ipairs(event.areas) do
         local held, booked = area:use()
         lines[#lines + 1] = ("  %s: %d held, %d booked of %d"):format(area.label, held, booked, area.capacity)
     end
-    local legend = "  . free  h held  X booked  # blocked" .. (marked and "  ^ requested" or "")
+    local legend = "  . free  h held  X booked  # blocked" .. (has_carets and "  ^ requested" or "")
     lines[#lines + 1] = legend
     return table.concat(lines, "\n")
 end

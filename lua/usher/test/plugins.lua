@@ -8,19 +8,22 @@ local json = core.json
 ---@class (partial) House
 local House = {}
 
---- Returns the files of the plugin in the folder `path`, by name, or nil if the folder has no plugin. A relative path
---- is looked up next to the spec first.
+--- Reads the plugin in the folder `path`, and returns a table that maps file names to contents. Returns nil if the
+--- folder has no plugin. A relative path is tried first from the folder of the calling test file.
 local function read_folder(path)
-    local _, spec = words.caller()
-    local near = spec and path:sub(1, 1) ~= "/" and (spec:match "^(.*)/[^/]*$" or ".") .. "/" .. path
-    local bundle = near and core.plugin_bundle(near) or core.plugin_bundle(path)
+    local _, spec_file = words.caller()
+    local beside_spec = spec_file and path:sub(1, 1) ~= "/" and (spec_file:match "^(.*)/[^/]*$" or ".") .. "/" .. path
+    -- The bundle is one string, in which file names and file contents alternate.
+    local bundle = beside_spec and core.plugin_bundle(beside_spec) or core.plugin_bundle(path)
     if not bundle then return nil end
     local files, at = {}, 1
     local function next_text() -- Reads the bundle's next string, which is prefixed with its length as a varint.
         local length, shift = 0, 0
         repeat
             local byte = bundle:byte(at)
-            length, shift, at = length | (byte & 127) << shift, shift + 7, at + 1
+            -- Each byte has 7 bits of the length, lowest first. The top bit is set if another byte follows.
+            length = length | (byte & 127) << shift
+            shift, at = shift + 7, at + 1
         until byte < 128
         at = at + length
         return bundle:sub(at - length, at - 1)
@@ -43,6 +46,7 @@ local function source_of(plugin)
     end
     local out = {}
     for path, text in pairs(files) do
+        -- JSON strings must be valid UTF-8, so any other file is encoded in base64.
         out[path] = utf8.len(text) and text or { base64 = core.codecs.crypto.base64(text) }
     end
     return json.encode(out)
@@ -50,9 +54,9 @@ end
 
 --- Installs or upgrades a plugin, and fails the test if that is rejected. Use `change-plugin` for other changes.
 ---@param plugin string|table The path of a folder, the name of a shipped plugin, the source of plugin.lua, or a table
---- that maps paths to their contents. A relative path is looked up next to the spec first.
+--- that maps paths to their contents. A relative folder path is tried first from the folder of the test file.
 ---@param settings? table The values of the plugin's settings.
----@param secrets? table<string, string> The values of the plugin's secrets, as a profile would give them.
+---@param secrets? table<string, string> The values of the plugin's secrets, which a real node reads from its profile.
 ---@return table response The response of `install-plugin`.
 function House:install(plugin, settings, secrets)
     local line = { "usher:install-plugin", source_of(plugin), "--yes" }
@@ -63,10 +67,10 @@ function House:install(plugin, settings, secrets)
     local response, rejection = self:run(line, { user = { name = "test" } })
     if rejection then words.fail(("the plugin was not installed: %s %s"):format(rejection.code, rejection.message)) end
     ---@cast response -nil
-    local side = script_side.of(self)
-    side.secrets[response.name] = secrets or side.secrets[response.name]
-    side.plugins[response.name] = nil
-    local loaded, problem = pcall(side.refresh, side)
+    local scripts = script_side.of(self) -- Runs the plugins' jobs and routes for this fixture.
+    scripts.secrets[response.name] = secrets or scripts.secrets[response.name]
+    scripts.plugins[response.name] = nil -- Discard any loaded copy, so that `refresh` loads the plugin again.
+    local loaded, problem = pcall(scripts.refresh, scripts)
     if not loaded then words.fail("the plugin does not load in the script VM: " .. script_side.message(problem)) end
     return response
 end
@@ -76,6 +80,7 @@ end
 ---@param key string The key.
 ---@return any value The value.
 function House:plugin_data(name, key)
+    -- Usher stores each plugin's keys under this internal prefix, which starts with the byte 1.
     local text = self.store:value(("\1plugin-data/%s/%s"):format(name, key))
     return text and json.decode(text)
 end

@@ -16,7 +16,7 @@ end
 
 --- Returns a random integer from `low` to `high`, inclusive.
 function Random:int(low, high)
-    -- The shift clears the sign bit.
+    -- The right shift makes the 64 random bits a non-negative integer.
     return low + math.tointeger((self:bits() >> 1) % (high - low + 1))
 end
 

@@ -2,13 +2,14 @@
 --- *_spec.lua files inside the usher process. Like busted, it exits the process if a test fails.
 local path, kind = ... -- `kind` is "folder" or "file".
 
+--- Prints an error message and exits with status 1.
 local function fail(text)
     io.stderr:write("usher: ", text, "\n")
     os.exit(1, true)
 end
 
--- If a spec called os.exit, the run could look successful. os.exit is therefore disabled below, and only busted keeps
--- the real function.
+-- A test that called os.exit could end the run early with a success status. os.exit is therefore disabled below, and
+-- only the test framework busted keeps the real function.
 local exit = os.exit
 local has_compatibility, compatibility = pcall(require, "busted.compatibility")
 if has_compatibility then compatibility.exit = function(code) exit(code == 0, true) end end
@@ -26,7 +27,8 @@ if kind == "file" then
     if not root:find("_spec%.lua$") then root = "." end
 end
 
---- Removes `--name N` or `--name=N` from the arguments, and applies the value to every property test.
+--- Handles the numeric option called `name`, such as `--seed 5` or `--seed=5`. Removes the option from the command line
+--- in `arg`, and stores the number so that it overrides the option of that name in every property test.
 local function take_number(name)
     for i, word in ipairs(arg) do
         local value = word == "--" .. name and arg[i + 1] or word:match("^%-%-" .. name .. "=(.*)$")

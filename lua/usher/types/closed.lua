@@ -1,9 +1,10 @@
 ---@meta
---- The language server accepts any key in a table constructor. A class that inherits from `Closed` gives all undeclared
---- keys a type that no value has, so that a misspelled key is reported.
+--- Makes the Lua language server report misspelled keys in table constructors, where it normally accepts any key. In a
+--- class that inherits from `Closed`, every undeclared key has the type `UnknownKey`. No real value has that type, so
+--- using such a key is a type error.
 
---- The type of undeclared keys. Its required field makes the language server reject table values too, which would
---- otherwise match any class.
+--- The type that `Closed` gives to undeclared keys. No value should match this type. The class has a required dummy
+--- field, because the language server would accept any table for a class without one.
 ---@class UnknownKey
 ---@field check_the_spelling_of_this_key true
 

@@ -2,14 +2,14 @@
 --- LuaCATS annotations for events, seats and standing areas.
 --- Editors read them, and docs/reference/lua-api.md is generated from them.
 
---- The number of an event's numbered seats in each status.
+--- How many of an event's numbered seats are free, held, booked and blocked.
 ---@class Counts
 ---@field free integer Seats that are available.
 ---@field held integer Seats in holds.
 ---@field booked integer Seats in bookings.
 ---@field blocked integer Seats that an operator has withdrawn from sale.
 
---- One thing that tickets are sold for, such as a performance or one leg of a train journey.
+--- An event for which tickets are sold, such as a performance or one leg of a train journey.
 ---@class Event
 ---@field id string The event's ID.
 ---@field status "open"|"closed" Whether the event is on sale.
