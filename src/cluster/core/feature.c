@@ -1,8 +1,8 @@
 /* Reads the cluster's feature level, and rejects data and peers that are incompatible with it.
  *
  * Each node announces its binary's level in the handshake. Once all members are connected and
- * support a higher level, the leader logs it in the cluster record "feature-level" (see
- * log/feature_raise.c). Later entries carry the new level in their header.
+ * support a higher level, the leader writes that level to the Raft log, as the cluster record
+ * "feature-level" (see log/feature_raise.c). Later entries carry the new level in their header.
  *
  * The level never decreases. A binary with a lower level is rejected in the handshake, does not
  * start on data of a higher level, and exits if it receives a log entry of a higher level. Each
@@ -26,6 +26,8 @@ uint32_t feature_of_store(const struct store *s) { return store_feature_level(s)
 
 uint32_t cluster_feature_level(const struct cluster *c) { return feature_of_store(c->store); }
 
+/* Returns the highest feature level (version of the data formats) that this node supports. That is
+ * the binary's FEATURE_LEVEL, unless the cluster's options override it. */
 uint32_t feature_supported_level(const struct cluster *c)
 {
     return c->o.feature_level != 0 ? c->o.feature_level : FEATURE_LEVEL;
@@ -54,7 +56,8 @@ int feature_check_store(const struct cluster *c, const struct store *s, struct e
                : binary_too_old(level, feature_supported_level(c), "the stored state has", e);
 }
 
-/* Returns an error if a log entry needs a higher feature level than this binary supports. */
+/* Returns ERR_CONFLICT if a log entry needs a higher feature level than this binary supports. An
+ * entry that is too short to contain a level passes this check. */
 int feature_check_entry(const struct cluster *c, uint64_t index, const void *data, size_t len,
                         struct error *e)
 {

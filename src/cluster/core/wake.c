@@ -1,5 +1,5 @@
-/* Schedules and runs the cluster's work loop, and queues the callbacks and fatal errors that it
- * delivers. */
+/* Schedules and runs the cluster's work loop. Also queues callbacks and fatal errors, which the
+ * work loop delivers later. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/core/core.h"
@@ -10,6 +10,8 @@
 #include "base/mem.h"
 #include "cluster/core/core_state.h"
 
+/* Queues the call cb(arg, status). The work loop makes that call after this function has
+ * returned. */
 void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, int status)
 {
     struct core_state *state = c->core_state;
@@ -30,12 +32,13 @@ static void run_deferred_callbacks(struct cluster *c)
             deferred->cb(deferred->arg, deferred->status);
         }
         mem_free(deferred);
-        c->run_again = true;
+        c->run_again = true; /* The callback may have created more work. */
     }
 }
 
 /* Runs the cluster's work loop until nothing changes, so work that a callback creates is handled in
- * the same run. This may free the cluster. */
+ * the same run. If the loop is already running, this only requests another pass. The call may free
+ * the cluster. */
 void cluster_wake(struct cluster *c)
 {
     struct core_state *state = c->core_state;
@@ -110,9 +113,9 @@ void core_state_close(struct cluster *c)
     mem_free(c->core_state);
 }
 
-/* Logs a fatal error and queues it for the cluster's owner. If `stop_process` is true, the node
- * also stops exchanging messages. Errors after the first are ignored, except for the first one that
- * stops the process. */
+/* Logs a fatal error and queues it for the `fatal` callback in the cluster's options. If
+ * `stop_process` is true, the node also stops exchanging messages. Normally only the first error is
+ * reported. A later error is reported too if it is the first with `stop_process` set. */
 void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
 {
     struct core_state *state = c->core_state;
@@ -137,8 +140,8 @@ bool has_deferred_callbacks(const struct cluster *c)
     return c->core_state->deferred.first != NULL;
 }
 
-/* Returns true if a fatal error has not been reported to the cluster's owner yet. It copies the
- * error to *e and marks it as reported. */
+/* Returns true if a fatal error is waiting to be reported, and marks that error as reported. *e and
+ * *stop_process receive the values that were given to cluster_fail(). */
 bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_process)
 {
     struct core_state *state = c->core_state;

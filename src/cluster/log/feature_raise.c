@@ -16,7 +16,8 @@
 #define LOG_EVERY_MS 60000
 
 /* Returns the highest feature level that all members support, or 0 if a member is not connected. If
- * another member limits the level, *limiting_address is set to that member's address. */
+ * the result is lower than this node's own level, *limiting_address is set to the address of the
+ * member with the lowest level. */
 static uint32_t common_level(const struct cluster *c, const char **limiting_address)
 {
     uint32_t level = feature_supported_level(c);
@@ -49,12 +50,13 @@ static int save_level(struct cluster *c, uint32_t from, uint32_t to)
         c->env->ops->random(c->env, key, sizeof key);
     }
     struct error e = { 0 };
-    size_t count = needs_key ? 2 : 1; /* The second record is the key. */
+    size_t count = needs_key ? 2 : 1; /* records[1] holds the secret key for ticket codes. */
     return records_save(c, records, count, NULL, &e);
 }
 
 /* On the leader, raises the cluster's feature level (the version of its data formats) if every
- * member supports a higher one. */
+ * member supports a higher one. It does nothing until the leader has applied its whole log
+ * (c->ready), or while a batch of changes for the next log entry is open. */
 void feature_raise_run(struct cluster *c)
 {
     uint32_t level = cluster_feature_level(c);
@@ -72,8 +74,9 @@ void feature_raise_run(struct cluster *c)
         }
         return;
     }
+    /* If the new level cannot be proposed now, the next pass of the work loop tries again. */
     if (save_level(c, level, common) == 0) {
         log_info("all members support feature level %u; raising the cluster's level from %u",
                  common, level);
-    } /* If the entry cannot be proposed now, the next pass of the work loop tries again. */
+    }
 }

@@ -1,8 +1,8 @@
 /* Starts a cluster node from its data directory.
  *
- * It copies the options, opens the journal, checks the identity, loads the newest snapshot and the
- * log, and creates the transport. It then starts libraft, or bootstrapping if the node has no
- * cluster yet.
+ * It copies the options, opens the journal, checks that the directory belongs to this node, loads
+ * the newest snapshot and the log, and creates the transport. It then starts libraft. A node that
+ * has no cluster yet starts bootstrapping instead.
  *
  * All steps block, and they finish before anything is served. The first failing step returns an
  * error for the operator, and anything already opened is closed asynchronously on the event
@@ -40,8 +40,8 @@ static unsigned clamp_ms(unsigned least, unsigned ms, unsigned most)
     return ms < most ? ms : most;
 }
 
-/* Copies the options, including their strings, and derives the timer intervals from the election
- * timeout. */
+/* Copies the options, and duplicates the strings in `dir`, `address` and `nodes`. Also derives the
+ * timer intervals from the election timeout. */
 static int copy_options(struct cluster *c, const struct cluster_options *o)
 {
     struct loop_state *state = c->loop_state;
@@ -83,7 +83,8 @@ static int copy_options(struct cluster *c, const struct cluster_options *o)
 static int load_log(struct cluster *c, const struct journal_recovery *rec, struct error *e)
 {
     uint64_t last = rec->first_index + rec->entries_count - 1, snapshot_index = rec->snapshot_index;
-    /* The entries are usable if they overlap the snapshot or start right after it. */
+    /* The recovered log entries are usable if they include the snapshot's last entry or start right
+     * after it. */
     bool usable =
         rec->entries_count > 0 && rec->first_index <= snapshot_index + 1 && last >= snapshot_index;
     if (usable && snapshot_index >= rec->first_index &&
@@ -185,11 +186,14 @@ static int recover_state(struct cluster *c, uint64_t *term, uint64_t *vote, stru
         log_info("discarded an incomplete write of %llu bytes at the end of the log",
                  (unsigned long long)rec.cut_bytes);
     }
-    /* load_log() has ignored the journal's entries, because the snapshot replaces them. */
-    bool drop = rv == 0 && rec.snapshot_index != 0 && rec.entries_count > 0 && c->log.count == 0;
+    /* If the journal has entries but none were loaded into memory, load_log() has ignored them
+     * because the snapshot replaces them. */
+    bool log_is_obsolete =
+        rv == 0 && rec.snapshot_index != 0 && rec.entries_count > 0 && c->log.count == 0;
     journal_release_recovery(c->journal, &rec);
-    if (drop) {
-        /* Discard the log that the snapshot replaces. The `fatal` callback gets any error. */
+    if (log_is_obsolete) {
+        /* Discard the log that the snapshot replaces. An error is reported to
+         * on_journal_fatal(). */
         journal_restart(c->journal, c->log.snapshot_index, NULL, NULL);
     }
     return rv;
@@ -205,13 +209,15 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
         }
     }
     bool has_log = c->log.count > 0 || c->log.snapshot_index != 0;
-    /* A vote in term 0 is only a promise to join a cluster that is still being created. */
+    /* A node with a cluster ID has joined that cluster, with one exception. A vote that is stored
+     * with term 0 is not a Raft vote. It records that the node has only promised to join a cluster
+     * that is still being created. */
     bool joined = c->identity.cluster_id != 0 && (term > 0 || vote == 0);
     int rv = 0;
     if (has_log || joined) {
         bootstrap_skip(c);
-        /* If there is a log but the stored term is 0, the node crashed after it wrote entry 1 and
-         * before it stored the term. */
+        /* Creating a cluster writes the first log entry and then stores term 1. If there is a log
+         * but the stored term is 0, the node crashed between those two writes. */
         if (has_log && term == 0) {
             term = 1;
             vote = 0;
@@ -224,7 +230,8 @@ static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vo
         bootstrap_begin(c, term, vote);
     }
     for (struct cluster_peer *p = c->peers; p != NULL && rv == 0; p = p->next) {
-        /* Connect to the members, or to all listed nodes if the members are not known yet. */
+        /* Connect to the members, or to all nodes in the `nodes` option if the members are not
+         * known yet. */
         if (!has_cluster(c) || p->member || c->raft.configuration.n == 0) {
             transport_connect(c->transport, p->address);
         }
@@ -240,6 +247,8 @@ static void closed_after_error(void *arg)
     stop_finish(c);
 }
 
+/* Starts a cluster node from its data directory, and stores it in *out. The call blocks while it
+ * loads. After an error, *out is NULL, and whatever was opened is closed on the event loop. */
 int cluster_start(struct env *env, const struct cluster_options *o, struct cluster **out,
                   struct error *e)
 {
@@ -266,9 +275,11 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
     rv = rv != 0 ? rv : start_raft_or_bootstrap(c, term, vote, e);
     if (rv != 0) {
         set_lifecycle(c, LIFECYCLE_STOPPING);
-        /* Clear the owner's callbacks. The error is reported through the return value only. */
+        /* Clear the callbacks that the caller passed in the options, so that the error is reported
+         * through the return value only. */
         memset(&c->o.on, 0, sizeof c->o.on);
-        /* Either way, stop_finish() closes the journal and frees the cluster. */
+        /* stop_finish() closes the journal and frees the cluster. If there is a transport, it must
+         * be closed first. */
         if (c->transport != NULL) {
             transport_close(c->transport, closed_after_error, c);
         } else {

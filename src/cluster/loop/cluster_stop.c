@@ -1,6 +1,7 @@
 /* Stops and frees a cluster node, in these steps:
  *
- * 1. A leader transfers leadership, waiting one election timeout but at most TRANSFER_MS_MAX.
+ * 1. A leader transfers leadership. It waits for the transfer for up to one election timeout or
+ *    TRANSFER_MS_MAX, whichever is shorter.
  * 2. The node stops exchanging messages and closes the transport.
  * 3. Once all background jobs have finished, the node closes the journal. That completes everything
  *    in the journal's queue, including appends that are waiting for disk space.
@@ -50,6 +51,7 @@ static void free_all(struct cluster *c)
 static void on_journal_closed(void *arg)
 {
     struct cluster *c = arg;
+    /* No log write and no background job can be pending any more. */
     ASSERT(appends_oldest(c) == 0 && c->jobs == 0);
     c->journal = NULL;
     stop_finish(c);
@@ -76,11 +78,13 @@ static void on_transport_closed(void *arg)
 {
     struct cluster *c = arg;
     c->transport = NULL;
-    /* Defer the rest, so that the shutdown never completes inside cluster_stop(). */
+    /* Let the work loop continue the shutdown later, so that the shutdown never completes inside
+     * cluster_stop(). */
     cluster_schedule(c);
 }
 
-/* Cancels pending reads, snapshots and proposals, and starts closing the transport. */
+/* Begins the actual shutdown. Starts writing the log archive's queued entries, cancels pending
+ * reads, snapshots and proposals, and starts closing the transport. */
 static void stop_now(struct cluster *c)
 {
     set_lifecycle(c, LIFECYCLE_STOPPING);
@@ -105,6 +109,7 @@ void cluster_stop(struct cluster *c, void (*cb)(void *arg), void *arg)
     if (cluster_is_leader(c) && voters_count(c) > 1) {
         struct raft_event event = { .type = RAFT_TRANSFER };
         event.transfer.server_id = transfer_choose_target(c);
+        /* raft_transferee() is nonzero if a leadership transfer is already in progress. */
         bool transfer_started = raft_transferee(&c->raft) != 0 || driver_step(c, &event) == 0;
         if (transfer_started && !is_halted(c)) {
             set_lifecycle(c, LIFECYCLE_TRANSFERRING);

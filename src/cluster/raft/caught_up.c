@@ -2,21 +2,23 @@
  * because it could show an older state than it did before the restart.
  *
  * A node has caught up once it has applied a commit index that a leader announced for an entry of
- * that leader's own term. Commit indices from earlier terms do not count, because a leader that has
- * just restarted knows only the index of its snapshot. */
+ * that leader's own term. A commit index that points to an entry of an earlier term does not count,
+ * because it may be too low. For example, a leader that has just restarted announces only the index
+ * of its snapshot. */
 #include "cluster/raft/driver.h"
 
 #include "cluster/raft/raft_state.h"
 
-/* Records the commit index that the leader of `term` has announced. It is used to tell how far this
- * node's state lags behind the leader's. */
+/* Records the commit index that the leader of `term` has announced. The announcements are used to
+ * measure how far this node's state lags behind the leader's. */
 void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
 {
     struct driver_state *state = c->driver_state;
     state->leader_commit_term = term;
     state->leader_commit_index = commit;
-    /* The goal is a commit index that was announced at goal_ms. Once it is applied, this node is up
-     * to date as of that time, and the new commit index becomes the next goal. */
+    /* One announcement is tracked at a time: the commit index goal_index, which arrived at goal_ms.
+     * Once this node has applied that index, its state is up to date as of goal_ms. The new
+     * announcement is then tracked instead. Only the leader of the current term counts. */
     if (term == raft_current_term(&c->raft) && c->applied >= state->goal_index) {
         state->current_ms = state->goal_ms;
         state->goal_index = commit;
@@ -25,9 +27,10 @@ void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit)
     caught_up_recheck(c);
 }
 
-/* Determines which log index this node must apply before it may serve local reads after a start. It
- * uses the commit index that the leader has announced, but only once this node's log has an entry
- * of the current term at that index. */
+/* Sets required_index, if it is not known yet. After startup, this node must apply the log up to
+ * that index before it may serve local reads. The value is the commit index that the leader has
+ * announced. It is accepted only once the local log has an entry of the current term at that
+ * index. */
 void caught_up_recheck(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -43,38 +46,40 @@ void caught_up_recheck(struct cluster *c)
 void caught_up_as_leader(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
-    /* If no earlier leader has told this node how far it must apply, it needs nothing more. */
+    /* A node must apply the log up to required_index before it serves local reads. If no earlier
+     * leader has set that index, the entries that are already applied are enough. */
     if (!state->knows_required_index) {
         state->knows_required_index = true;
         state->required_index = c->applied;
     }
-    /* For measuring how stale the state is: as of now, it has every committed entry. */
+    /* Record for caught_up_age_ms() that this node has applied every committed entry as of now. */
     state->goal_index = c->applied;
     state->current_ms = state->goal_ms = now_ms(c);
 }
 
-/* Forgets the commit index that this node learned from a leader, so that it serves no local reads
- * until it has caught up again. */
+/* Forgets the commit index that this node learned from a leader, so that this node serves no local
+ * reads until it has caught up again. */
 void caught_up_reset(struct cluster *c) { c->driver_state->knows_required_index = false; }
 
 /* Returns the milliseconds since this node last knew that it had applied all committed entries. */
 uint64_t caught_up_age_ms(const struct cluster *c)
 {
     const struct driver_state *state = c->driver_state;
-    /* The leader announced the commit index goal_index at goal_ms. Until that index is applied,
-     * this node is up to date only as of the earlier time current_ms. */
-    uint64_t at = c->applied >= state->goal_index ? state->goal_ms : state->current_ms;
-    /* A leader whose event loop is blocked sends only WIRE_LEADING frames, without a commit index.
-     * If this node has applied the last announced commit index, such a frame also counts as
-     * evidence that this node is up to date. */
-    if (c->applied >= state->leader_commit_index && state->leader_contact_ms > at) {
-        at = state->leader_contact_ms;
+    /* At time goal_ms, the leader announced the commit index goal_index. If this node has applied
+     * that index, it was up to date at goal_ms. Otherwise it was last known to be up to date at the
+     * earlier time current_ms. */
+    uint64_t up_to_date_ms = c->applied >= state->goal_index ? state->goal_ms : state->current_ms;
+    /* A leader whose event loop is blocked still signals that it leads (WIRE_LEADING), but
+     * announces no commit index. If this node has applied the last announced commit index, it
+     * counts as up to date at the time of its last contact with the leader. */
+    if (c->applied >= state->leader_commit_index && state->leader_contact_ms > up_to_date_ms) {
+        up_to_date_ms = state->leader_contact_ms;
     }
-    return now_ms(c) - at;
+    return now_ms(c) - up_to_date_ms;
 }
 
 /* Returns true if, since startup, a leader has told this node its commit index and this node has
- * applied the log up to that index. */
+ * applied the log up to that index. Returns false while a received snapshot is being installed. */
 bool has_caught_up(const struct cluster *c)
 {
     return c->driver_state->knows_required_index && c->applied >= c->driver_state->required_index &&

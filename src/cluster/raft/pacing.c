@@ -2,9 +2,9 @@
  *
  * A commit needs only the leader and the fastest half of the other voters. Sending each entry
  * separately to the remaining followers would waste CPU time and disk writes on both sides. They
- * get one message every PACE_MS instead, with all entries since the previous one. A pause in writes
- * ends the wait early, and a cluster that writes less often than PACE_MS sends every entry
- * immediately.
+ * get one message every PACE_MS instead, with all entries since the previous one. If no new entry
+ * arrives for PACE_LULL_MS, the delayed entries are sent early. If writes are more than PACE_MS
+ * apart, every entry is sent immediately.
  *
  * The fastest followers are those with the highest match index, and among equals those that reached
  * it first. A delayed message is usually sent together with a new entry. All followers then get
@@ -27,8 +27,8 @@
  * they are then worth a message and a disk write of their own. */
 #define HELD_BYTES_MAX   ((size_t)128 * 1024)
 #define HELD_ENTRIES_MAX 64
-/* After a follower forwards a request, the leader sends it new entries without delay for this long,
- * because more requests are likely to follow. */
+/* After a follower forwards a request, the leader sends new entries to that follower without delay
+ * for this many milliseconds, because more requests are likely to follow. */
 #define CLIENTS_MS       1000
 
 /* Returns the last log index that a follower is known to have stored, or 0 if this node is not the
@@ -36,7 +36,8 @@
 static uint64_t match_index(const struct cluster *c, const struct cluster_peer *p)
 {
     raft_index match = 0;
-    return cluster_is_leader(c) && raft_match_index(&c->raft, p->node_id, &match) == 0 ? match : 0;
+    bool known = cluster_is_leader(c) && raft_match_index(&c->raft, p->node_id, &match) == 0;
+    return known ? match : 0;
 }
 
 /* Returns true if follower `a` has more of the log than `b`, or reached the same index first. */
@@ -60,7 +61,8 @@ static bool is_needed_for_commit(const struct cluster *c, const struct cluster_p
 }
 
 /* Sends the log entries that have been delayed for a follower (p->pace.held) as one message, if
- * there are any. */
+ * there are any. The entries are dropped instead if this node no longer leads in the term in which
+ * they were delayed. */
 static void send_held(struct cluster *c, struct cluster_peer *p)
 {
     struct raft_message m = { .type = RAFT_APPEND_ENTRIES,
@@ -71,7 +73,8 @@ static void send_held(struct cluster *c, struct cluster_peer *p)
     p->pace.held_bytes = 0;
     if (m.append_entries.n_entries > 0 && raft_is_running(c) && cluster_is_leader(c) &&
         m.append_entries.term == c->raft.current_term) {
-        /* This node still leads in the same term, so the log has the same entries (PA2). */
+        /* This node still leads in the same term, so the delayed entries are still unchanged in its
+         * log (invariant PA2). */
         m.append_entries.leader_commit = raft_commit_index(&c->raft);
         p->pace.sent_ms = now_ms(c);
         send_message(c, &m, /*stale=*/false);
@@ -89,28 +92,29 @@ static size_t entries_bytes(const struct cluster *c, const struct raft_append_en
     return bytes;
 }
 
-/* Adds the entries of `a` to the range of entries that wait to be sent to a follower as one
- * message. If they cannot extend that range, the waiting entries are sent first and a new range
- * begins. */
+/* Adds the entries of `message` to those that are delayed for follower `p`, so that all are sent as
+ * one message. The new entries must directly follow the delayed ones, be sent in the same term, and
+ * be within the size limits. Otherwise the delayed entries are sent first. */
 static void hold_entries(struct cluster *c, struct cluster_peer *p,
-                         const struct raft_append_entries *a)
+                         const struct raft_append_entries *message)
 {
     struct raft_append_entries *held = &p->pace.held;
-    size_t bytes = entries_bytes(c, a);
-    if (held->n_entries > 0 && a->term == held->term &&
-        a->prev_log_index == held->prev_log_index + held->n_entries &&
-        a->n_entries <= HELD_ENTRIES_MAX && bytes <= HELD_BYTES_MAX) {
-        held->n_entries += a->n_entries;
+    size_t bytes = entries_bytes(c, message);
+    if (held->n_entries > 0 && message->term == held->term &&
+        message->prev_log_index == held->prev_log_index + held->n_entries &&
+        message->n_entries <= HELD_ENTRIES_MAX && bytes <= HELD_BYTES_MAX) {
+        held->n_entries += message->n_entries;
     } else {
         send_held(c, p);
-        *held = *a;
+        *held = *message;
     }
     p->pace.held_bytes += bytes;
 }
 
-/* Returns true if the entries that are held back for this follower should be sent now. They are due
- * 1 ms before PACE_MS has passed, so that they usually go out together with a new entry and the
- * timer does not have to fire. */
+/* Returns true if the entries that are held back for this follower should be sent now. That is the
+ * case if the delay is over, the follower has waiting clients, a size limit is reached, or a commit
+ * needs this follower. The delay ends 1 ms before PACE_MS, so that the entries usually go out
+ * together with a new entry and the timer does not have to fire. */
 static bool is_due(const struct cluster *c, const struct cluster_peer *p)
 {
     uint64_t now = now_ms(c);
@@ -120,7 +124,8 @@ static bool is_due(const struct cluster *c, const struct cluster_peer *p)
            is_needed_for_commit(c, p);
 }
 
-/* Sets the timer for when the first held-back message is due, or stops it if there is none. */
+/* Sets the timer to the earliest time at which the delayed entries of any follower must be sent.
+ * Stops the timer if no entries are delayed. */
 static void arm_timer(struct cluster *c)
 {
     uint64_t at = UINT64_MAX, now = now_ms(c);
@@ -132,7 +137,8 @@ static void arm_timer(struct cluster *c)
     if (at == UINT64_MAX) {
         c->env->ops->timer_stop(c->driver_state->pace_timer);
     } else {
-        /* Fire earlier if no new entry arrives for PACE_LULL_MS. */
+        /* Wait at most PACE_LULL_MS. Each new entry sets the timer again, so this limit is reached
+         * only when writes pause. */
         at = now + PACE_LULL_MS < at ? now + PACE_LULL_MS : at;
         c->env->ops->timer_start(c->driver_state->pace_timer, at > now ? at - now : 0);
     }
@@ -149,8 +155,8 @@ void pacing_flush(struct cluster *c)
 static void on_timer(void *cluster) { pacing_flush(cluster); }
 
 /* Sends one of libraft's messages. Log entries for a follower that is not needed for a commit may
- * be delayed, so that they are sent as one larger message. `stale` is true if the message responds
- * to one from an older term. */
+ * be delayed, so that they are sent as one larger message. `stale` is true if `m` is the response
+ * to a message from an older term. */
 void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
 {
     struct cluster_peer *p = cluster_is_leader(c) ? peer_find(c, m->server_address) : NULL;
@@ -173,8 +179,9 @@ void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
     }
 }
 
-/* Records when a follower last made progress, to rank the followers by speed. `index` is the last
- * entry that it reports as stored. */
+/* Handles a follower's report that it has stored the log up to `index`. If that is progress, the
+ * follower gets the next value of a counter. Among followers at the same index, the one with the
+ * lowest value got there first. */
 void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index)
 {
     if (index > match_index(c, p)) {

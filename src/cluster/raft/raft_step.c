@@ -7,7 +7,7 @@
  * 2. Truncate the log and append entries, in memory and in the journal (raft_append.c).
  * 3. Start installing a snapshot.
  * 4. Send messages (pacing.c and raft_send.c).
- * 5. Announce a new state or commit index.
+ * 5. Notify the other submodules of a new role, term or commit index.
  * 6. Arm the timer for the next deadline (raft_timer.c).
  *
  * The leader's own write thus runs in parallel with replication, so its fsync does not add to the
@@ -17,8 +17,9 @@
  * submission.
  *
  * Invariants:
- * D1: The term and the vote reach the journal before any later append. No message of the same or a
- *     later step is sent before they are durable (C2).
+ * D1: The term and the vote reach the journal before any later append. Messages from the same or a
+ *     later call of raft_step() are sent only after the term and the vote are durable (invariant C2
+ *     in cluster.h).
  * D2: The term and the vote are always written together, and a vote is never cleared while the term
  *     stays the same. */
 #define LOG_MODULE "cluster"
@@ -38,7 +39,8 @@
 /* Limit on the unacknowledged bytes sent to one follower. It allows a few batches in flight, and is
  * well below the transport's queue limit. */
 #define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
-/* Number of unacknowledged entries that is allowed even if they exceed INFLIGHT_BYTES_MAX. */
+/* A follower may always have this many unacknowledged entries, even if their total size exceeds
+ * INFLIGHT_BYTES_MAX. */
 #define INFLIGHT_MIN       8
 
 /* Sets how many unacknowledged entries libraft may have sent to a follower. The limit is derived
@@ -87,6 +89,7 @@ static int run_step(struct cluster *c, struct raft_event *event)
     event->capacity = 0; /* libraft's own check for free disk space is not used. */
     bool stale = event_is_stale(c, event);
     limit_inflight(c);
+    /* Sending a rejection of an AppendEntries message during this step sets this flag. */
     state->step_rejected = false;
     int rv = raft_step(&c->raft, event, &update);
     if (rv != 0) {
@@ -109,8 +112,8 @@ static int run_step(struct cluster *c, struct raft_event *event)
     /* The calls below may run libraft again, which invalidates `update`.
      *
      * A role change must be handled before c->commit advances. A deposed leader uses c->commit to
-     * decide which of its batches committed, and the new leader's commit index may cover other
-     * entries that have replaced them. */
+     * decide which of its own entries were committed. The new leader may have replaced those
+     * entries, so its commit index would give the wrong answer. */
     if (c->raft.state != state->state_seen || c->raft.current_term != state->term_seen) {
         state_changed(c);
     }
@@ -127,6 +130,7 @@ static int run_step(struct cluster *c, struct raft_event *event)
  * error code. */
 int driver_step(struct cluster *c, struct raft_event *event)
 {
+    /* The profiler counts the time of this step under STAGE_ENCODE. */
     enum stage before = stage_enter(STAGE_ENCODE);
     int rv = run_step(c, event);
     stage_leave(before);
@@ -142,7 +146,8 @@ void driver_check(struct cluster *c, int rv, const char *what)
     }
 }
 
-/* Passes an event to libraft, and stops the node if libraft rejects it. */
+/* Passes an event to libraft, and stops the node if libraft rejects it. `what` names the event in
+ * the error message. */
 void driver_must_step(struct cluster *c, struct raft_event *event, const char *what)
 {
     driver_check(c, driver_step(c, event), what);
@@ -160,14 +165,15 @@ int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, 
     struct raft_event event = { .type = RAFT_SUBMIT };
     event.submit.entries = &entry;
     event.submit.n = 1;
+    /* persist_entries() takes the payload from this field when libraft appends the entry. */
     c->driver_state->submitting = payload;
     int rv = driver_step(c, &event);
     c->driver_state->submitting = NULL;
     return rv;
 }
 
-/* Submits a barrier, which is a log entry that changes no state. Returns 0 or a libraft error
- * code. */
+/* Submits a barrier, which is a log entry that changes no state. Returns 0 or a libraft error code.
+ * If libraft rejects the entry with any error other than RAFT_NOTLEADER, the node also stops. */
 int driver_submit_barrier(struct cluster *c)
 {
     struct buf b = BUF_INIT;

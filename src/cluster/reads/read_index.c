@@ -49,7 +49,8 @@ struct peer_index_request {
     char address[ADDRESS_BYTES_MAX + 1];
 };
 
-/* Calls a read index request's callback with its result, and frees the request. */
+/* Calls a read index request's callback with its result, and frees the request. The result is
+ * `status`, or the status that finish_request() stored if `status` is 0. */
 static void complete_request(void *arg, int status)
 {
     struct index_request *request = arg;
@@ -82,7 +83,9 @@ static void wait_until_applied(struct index_request *request, uint64_t index)
 }
 
 /* Continues a read index request that was made on the leader itself, after the leadership check.
- * `status` is 0 if the check confirmed that this node still leads. */
+ * `status` is 0 if the check confirmed that this node still leads. If the check failed but the node
+ * is still running, the request stays pending, and read_index_tick() retries it with the current
+ * leader. */
 static void on_own_read(void *arg, int status)
 {
     struct index_request *request = arg;
@@ -91,11 +94,12 @@ static void on_own_read(void *arg, int status)
         wait_until_applied(request, request->c->applied);
     } else if (status == ERR_CANCELED || is_halted(request->c)) {
         finish_request(request, ERR_CANCELED);
-    } /* After any other error, read_index_tick() retries with the current leader. */
+    }
 }
 
-/* Confirms leadership locally if this node is the leader, and otherwise asks the leader for a read
- * index. */
+/* Makes one attempt to get a read index, which is the log index that a linearizable read must wait
+ * for. A leader starts confirming that it still leads. Any other node sends the request to the
+ * leader, if it knows one. */
 static void request_from_leader(struct index_request *request)
 {
     struct cluster *c = request->c;
@@ -187,7 +191,9 @@ void read_index_on_request(struct cluster *c, struct cluster_peer *p, uint64_t s
     struct peer_index_request *request =
         cluster_is_leader(c) && p->member ? mem_zalloc(sizeof *request) : NULL;
     if (request == NULL) {
-        return; /* Ignore the request. The follower will retry with the current leader. */
+        /* This node is not the leader, the sender is not a member, or memory ran out. The sender
+         * will retry with the current leader. */
+        return;
     }
     pacing_on_clients(c, p);
     request->c = c;

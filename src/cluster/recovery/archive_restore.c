@@ -1,9 +1,10 @@
 /* Chooses a full backup (a base) in the archive, and applies the archived entries after it.
  *
- * An unreadable file is an error only if no other file has its contents.
+ * An unreadable file is an error only if no other file in the archive can replace it.
  *
  * Invariants:
- * PR1: Entries are applied without gaps, and each one's digest must match the state before it.
+ * PR1: Entries are applied without gaps, and each entry records the hash of the state that it was
+ *      written for. That hash must match the store's.
  * PR2: If the archive shows that entries are missing before the requested point, loading fails. It
  *      never returns an earlier state instead. */
 #include "cluster/recovery/archive_restore.h"
@@ -18,7 +19,9 @@
 struct archive {
     struct env *env;
     const char *const *keys;
-    char **folders; /* The path of the archive's directory, followed by those of its subfolders. */
+    /* folders[0] is the path of the archive's directory. The others are the paths of its
+     * subfolders. */
+    char **folders;
     size_t folders_count;
     struct archive_list list;
 };
@@ -32,7 +35,8 @@ static void add_folder(struct archive *a, const char *path)
     a->folders[a->folders_count++] = memcpy(mem_must_alloc(bytes), path, bytes);
 }
 
-/* Adds the directory entry `name` to the folders to search, unless it is an archive file. */
+/* Adds `name`, an item in the archive's top directory (a->folders[0]), to the folders to search. A
+ * name that belongs to a backup or a log file is skipped. */
 static void add_subfolder(void *arg, const char *name)
 {
     struct archive *a = arg;
@@ -54,9 +58,9 @@ int archive_open(struct env *env, const char *dir, const char *const *keys, stru
     add_folder(a, dir);
     int rc = env->ops->list_dir(env, dir, add_subfolder, a, e);
     for (size_t i = 0; rc == 0 && i < a->folders_count; i++) {
-        /* Listing fails for an entry that is not a folder, which is harmless. Only a missing
-         * permission is reported, because that folder may hold archive files. The exception is
-         * lost+found, which only root can read. */
+        /* The path may be a plain file, so most listing errors are ignored. A permission error is
+         * reported, because the folder may hold archive files. The exception is lost+found, which
+         * only root can read. */
         if (archive_list_folder(env, a->folders[i], &a->list, &skipped) == ERR_NOPERM &&
             strstr(a->folders[i], "/lost+found") == NULL) {
             *e = skipped;
@@ -86,7 +90,8 @@ void archive_free(struct archive *a)
 
 struct archive_replay {
     struct store *store;
-    struct backup_head *head; /* Describes the last entry that was applied. */
+    /* Its index and term are those of the last entry that was applied to `store`. */
+    struct backup_head *head;
     struct restore_point until;
     bool passed; /* An entry beyond `until` was found. */
 };
@@ -95,45 +100,51 @@ struct archive_replay {
  * not the next one, or if it is after the restore point. */
 static int apply_entry(void *arg, const struct archive_entry *entry, struct error *e)
 {
-    struct archive_replay *p = arg;
-    struct entry_head head = { 0 };
+    struct archive_replay *replay = arg;
+    struct entry_head entry_header = { 0 };
     struct reader r;
-    if (p->passed || entry->index != p->head->index + 1) {
+    if (replay->passed || entry->index != replay->head->index + 1) {
         return 0;
     }
     /* An entry without data does not change the store, and has no timestamp. */
-    int rc = entry->data.len > 0 ? entry_open(&r, entry->data.data, entry->data.len, &head, e) : 0;
-    p->passed = rc == 0 && (entry->index > p->until.index || head.time_ms > p->until.time_ms);
-    if (rc != 0 || p->passed) {
+    int rc = entry->data.len > 0
+                 ? entry_open(&r, entry->data.data, entry->data.len, &entry_header, e)
+                 : 0;
+    replay->passed = rc == 0 && (entry->index > replay->until.index ||
+                                 entry_header.time_ms > replay->until.time_ms);
+    if (rc != 0 || replay->passed) {
         return rc;
     }
-    if (head.feature_level > FEATURE_LEVEL) {
+    if (entry_header.feature_level > FEATURE_LEVEL) {
         return error_set(e, ERR_CONFLICT, "entry %" PRIu64 " needs a newer version of usher",
                          entry->index);
     }
     if (entry->data.len > 0) {
-        /* This also checks that the entry was written for exactly this state (invariant PR1). */
-        rc = entry_apply(p->store, entry->data.data, entry->data.len, entry->index, e);
+        /* entry_apply() also checks that the state hash in the entry matches the store's hash
+         * (invariant PR1). */
+        rc = entry_apply(replay->store, entry->data.data, entry->data.len, entry->index, e);
         if (rc != 0) {
             return rc;
         }
-        store_group_commit(p->store);
+        store_group_commit(replay->store);
     }
-    p->head->index = entry->index;
-    p->head->term = entry->term;
+    replay->head->index = entry->index;
+    replay->head->term = entry->term;
     return 0;
 }
 
-/* Returns true if file `i` of the archive is a log file that may contain the entry after
- * head->index. A full backup includes the entries of all earlier files in its folder (invariant AR3
- * in archiver.c). The log file is therefore ruled out if a later backup in the same folder ends at
- * or before head->index. */
+/* Returns true if file `i` of the archive is a log file that may contain the next entry to apply,
+ * which is head->index + 1. */
 static bool may_continue(const struct archive *a, size_t i, const struct backup_head *head)
 {
     const struct archive_file *f = &a->list.files[i], *end = a->list.files + a->list.count;
+    /* `base` marks a full backup. `index` is the first entry of a log file, but the last entry of a
+     * backup. */
     if (f->base || f->cluster_id != head->cluster_id || f->index > head->index + 1) {
         return false;
     }
+    /* A backup includes the entries of all earlier files in its folder (invariant AR3 in
+     * archiver.c). So if a later backup ends at or before head->index, then `f` does too. */
     for (const struct archive_file *later = f + 1; later < end && later->folder == f->folder;
          later++) {
         if (later->base && later->cluster_id == f->cluster_id && later->index <= head->index) {
@@ -148,12 +159,13 @@ static bool may_continue(const struct archive *a, size_t i, const struct backup_
  * stored in `problem`. */
 static void apply_logs(const struct archive *a, struct archive_replay *p, struct error *problem)
 {
-    bool *read = memset(mem_must_alloc(a->list.count), 0, a->list.count);
+    bool *was_read = memset(mem_must_alloc(a->list.count), 0, a->list.count);
     while (!p->passed && p->head->index < p->until.index) {
-        /* Of the unread files that may have the next entry, choose the one that starts last. */
+        /* Among the unread files that may contain the next entry, choose the one whose first entry
+         * has the highest index. That file has the fewest entries to skip. */
         const struct archive_file *best = NULL;
         for (size_t i = 0; i < a->list.count; i++) {
-            if (!read[i] && (best == NULL || a->list.files[i].index > best->index) &&
+            if (!was_read[i] && (best == NULL || a->list.files[i].index > best->index) &&
                 may_continue(a, i, p->head)) {
                 best = &a->list.files[i];
             }
@@ -161,16 +173,17 @@ static void apply_logs(const struct archive *a, struct archive_replay *p, struct
         if (best == NULL) {
             break;
         }
-        read[best - a->list.files] = true;
+        was_read[best - a->list.files] = true;
         struct error e = { 0 };
         uint64_t index_before = p->head->index;
         int rc = archive_read_log(a->env, best, a->keys, apply_entry, p, &e);
-        /* Keep the first read error since an entry was last applied. */
+        /* If this file supplied an entry, its result replaces any earlier error. Otherwise keep the
+         * first error. */
         if (p->head->index > index_before || (rc != 0 && problem->code == 0)) {
             *problem = e;
         }
     }
-    mem_free(read);
+    mem_free(was_read);
 }
 
 /* Returns the log index of the first full backup (base) that is newer than `head` and from the same
@@ -188,8 +201,8 @@ static uint64_t next_base_index(const struct archive *a, const struct backup_hea
     return lowest;
 }
 
-/* Returns true if the archive has a log file of the same cluster that starts after entry
- * head->index + 1. */
+/* Returns true if a log file of the cluster head->cluster_id begins later than the next entry to
+ * apply, which is head->index + 1. */
 static bool has_later_log(const struct archive *a, const struct backup_head *head)
 {
     for (size_t i = 0; i < a->list.count; i++) {
@@ -227,7 +240,7 @@ static int roll_forward(const struct archive *a, struct restore_point until,
     } else if (until.index != UINT64_MAX) { /* The caller asked for a specific entry. */
         error_set(e, ERR_NOTFOUND, "the archive ends at entry %" PRIu64, head->index);
     } else {
-        return 0;
+        return 0; /* The whole archive was applied, and nothing indicates a missing entry. */
     }
     if (e->hint[0] == '\0') {
         error_hint(e, "add another node's folder to the archive, or use --until %" PRIu64,
@@ -246,8 +259,9 @@ static const struct archive_file *newest_base(const struct archive *a, uint64_t 
     const struct archive_file *best = NULL;
     for (size_t i = 0; i < a->list.count; i++) {
         const struct archive_file *f = &a->list.files[i];
-        if (!f->base || tried[i] || (cluster_id != 0 && f->cluster_id != cluster_id) ||
-            f->index > until.index || f->time_ms > until.time_ms) {
+        bool other_cluster = cluster_id != 0 && f->cluster_id != cluster_id;
+        bool too_new = f->index > until.index || f->time_ms > until.time_ms;
+        if (!f->base || tried[i] || other_cluster || too_new) {
             continue;
         }
         /* Backups of one cluster are compared by log index, and those of different clusters by
@@ -266,8 +280,9 @@ static bool is_after(const struct backup_head *head, struct restore_point until)
     return head->index > until.index || head->time_ms > until.time_ms;
 }
 
-/* Loads the newest readable full backup (base) that is not later than `until`. If a backup is
- * unreadable, older ones of the same cluster are tried. If all fail, it returns the first error. */
+/* Loads the newest readable full backup (base) that is not later than `until`. A `cluster_id` of 0
+ * accepts any cluster. If a backup is unreadable, older ones of the same cluster are tried. If all
+ * fail, it returns the first error. */
 static int load_base(const struct archive *a, uint64_t cluster_id, struct restore_point until,
                      struct restore_result *result, struct store **store, struct error *e)
 {
@@ -316,6 +331,8 @@ int archive_load(struct archive *a, const char *file, struct restore_point until
         error_hint(e, "leave out FILE to start from a backup in the archive");
         return ERR_BADARG;
     }
+    /* Check that the archive has files of the backup's cluster. Also record the highest index of
+     * any file, because the restored cluster must use higher indices. */
     bool cluster_in_archive = false;
     for (size_t i = 0; i < a->list.count; i++) {
         const struct archive_file *f = &a->list.files[i];
@@ -330,17 +347,17 @@ int archive_load(struct archive *a, const char *file, struct restore_point until
     return rc != 0 ? rc : store_check(*store, e);
 }
 
-/* Loads the newest state that the archive has for the cluster named in the backup header
- * `restored`. It normally starts from a backup in the archive. If no usable backup there is at
- * least as new as `restored`, and `file` is not NULL, it starts from that backup file instead. */
+/* Loads the newest state that the archive has for the cluster restored->cluster_id. Loading
+ * normally starts from the archive's newest usable backup. If that backup is missing or older than
+ * restored->index, loading starts from the backup `file`, unless `file` is NULL. */
 int archive_load_newest(struct archive *a, const char *file, const struct backup_head *restored,
                         struct restore_result *result, struct store **store, struct error *e)
 {
     const struct restore_point end = { .index = UINT64_MAX, .time_ms = UINT64_MAX };
     int rc = load_base(a, restored->cluster_id, end, result, store, e);
     if (file != NULL && (rc != 0 || result->head.index < restored->index)) {
-        /* Start from the backup `file` instead, because the archive may lack the entries that
-         * precede that backup. */
+        /* The archive has no usable backup that reaches restored->index, and it may also lack log
+         * entries before that index. Start from the backup `file`. */
         store_free(*store);
         *store = NULL;
         rc = restore_load(a->env, file, a->keys, result, store, e);

@@ -1,19 +1,21 @@
 /* Writes the log archive. One activity runs at a time, and all file I/O is on a worker thread:
  *
  * - A scan deletes expired files, and finds the entry after which the archive must continue.
- * - A base (a full backup) is written once per BASE_INTERVAL_MS, and whenever the folder has none
- *   that the log can continue. A scan follows it.
+ * - A base (a full backup) is written once per BASE_INTERVAL_MS, and whenever the folder has no
+ *   base or the next entry to archive has left the Raft log. A scan follows each base.
  * - A write appends the collected entries to the current log file as one frame, and syncs it.
  *
  * The archiver holds references to the entries that it has collected, so it neither copies them on
  * the event loop nor delays compaction. A failure never stops the node. The archiver releases its
- * entries and scans again later. If the log no longer has them by then, a new base ends the gap.
+ * entries and scans again later. If the Raft log no longer has those entries by then, the archive
+ * continues from a new base.
  *
  * Invariants:
  * AR1: Only applied entries are archived, so the archive never needs to be truncated.
  * AR2: Every log file continues a base or a log file before it in the folder, without a gap.
  * AR3: A base includes the entries of all files before it, which can therefore be deleted.
- * AR4: After a failure or a restart, a new log file is started, so no nonce is used twice. */
+ * AR4: After a failure or a restart, a new log file is started, so that no encryption nonce is used
+ *      twice. */
 #define LOG_MODULE "archive"
 
 #include "cluster/recovery/archiver.h"
@@ -47,10 +49,11 @@ struct entry_queue {
     uint64_t first, bytes;
 };
 
-/* The result of scanning this node's archive folder. Every field but `number` is 0 if the folder
- * has no base (full backup), or if its newest base is from another cluster. */
+/* The result of scanning this node's archive folder. If the folder has no base (full backup), or
+ * its newest base is from another cluster, only the file sequence number is set. The other fields
+ * are then 0. */
 struct scan_result {
-    uint64_t number;              /* The highest number of any file in the folder. */
+    uint64_t number;              /* The highest sequence number of a file in the folder. */
     uint64_t base_index, base_ms; /* The newest base. */
     /* Index of the last entry in the newest full backup or in the log files that follow it. */
     uint64_t last;
@@ -107,8 +110,8 @@ static int note_last(void *arg, const struct archive_entry *entry, struct error 
 }
 
 /* Syncs the archive's log file `f`, because the process that wrote it may have crashed before
- * syncing it. Then advances a->found.last to the file's last entry. If the file is damaged, that is
- * only logged, and the unreadable entries are archived again. */
+ * syncing it. Then advances a->found.last to the file's last entry. A damaged file causes a warning
+ * but no error, and its unreadable entries are archived again. */
 static int scan_log(struct archiver *a, const struct archive_file *f)
 {
     struct env *env = a->c->env;
@@ -130,9 +133,9 @@ static int scan_log(struct archiver *a, const struct archive_file *f)
     return rc;
 }
 
-/* Deletes the archive files that are not needed to restore any time within the retention period. It
- * finds the newest full backup from before that period, and deletes all files that precede that
- * backup (invariant AR3). */
+/* Deletes the archive files that are older than the retention period requires. The newest full
+ * backup from before that period is kept, and all files that precede that backup are deleted
+ * (invariant AR3). `list` is ordered from oldest to newest. */
 static int remove_expired(struct archiver *a, const struct archive_list *list)
 {
     char path[ARCHIVE_PATH_BYTES];
@@ -141,7 +144,7 @@ static int remove_expired(struct archiver *a, const struct archive_list *list)
     for (size_t i = 0; i < list->count; i++) {
         const struct archive_file *f = &list->files[i];
         if (f->base && f->time_ms + a->c->o.archive_keep_ms > a->began_wall_ms) {
-            break;
+            break; /* This backup was made within the retention period. */
         }
         expired = f->base ? i : expired;
     }
@@ -166,11 +169,13 @@ static void remove_partial(void *arg, const char *name)
     }
 }
 
-/* Finds the newest full backup (base) in `list` and the last archived entry, and stores them in
- * a->found. */
+/* Fills in a->found from the files in `list`: the highest file sequence number, the newest full
+ * backup, and the index of the last archived entry. */
 static int find_end(struct archiver *a, const struct archive_list *list)
 {
-    size_t after_base = list->count; /* The position after the newest base, or 0 if none. */
+    /* The position in `list` just after the newest full backup. The loop leaves it at 0 if there is
+     * no backup. */
+    size_t after_base = list->count;
     int rc = 0;
     while (after_base > 0 && !list->files[after_base - 1].base) {
         after_base--;
@@ -183,15 +188,16 @@ static int find_end(struct archiver *a, const struct archive_list *list)
     a->found.base_ms = list->files[after_base - 1].time_ms;
     if (after_base < list->count && list->files[list->count - 1].cluster_id == a->cluster_id) {
         const struct archive_file *newest = &list->files[list->count - 1];
-        /* Log files have no gaps, so all entries before the newest file are archived (AR2). */
+        /* newest->index is the first entry of the newest log file. The archive has no gaps
+         * (invariant AR2), so every entry with a lower index is archived. */
         a->found.last = newest->index > a->found.last ? newest->index - 1 : a->found.last;
         rc = scan_log(a, newest);
     }
     return rc;
 }
 
-/* Scans this node's archive folder on a worker thread: deletes unfinished and expired files, and
- * finds the last archived entry. */
+/* Scans this node's archive folder on a worker thread: deletes half-written backups and expired
+ * files, and finds the last archived entry. */
 static void run_scan(struct env_job *job)
 {
     struct archiver *a = job->arg;
@@ -218,8 +224,8 @@ static int append_durably(struct archiver *a, const struct buf *bytes)
     char path[ARCHIVE_PATH_BYTES];
     bool create = a->file_bytes == 0;
     archive_path(&a->file, path);
-    int rc = env->ops->file_open(env, path, ENV_WRITE | (create ? ENV_CREATE | ENV_EXCLUSIVE : 0),
-                                 &file, &a->error);
+    int flags = ENV_WRITE | (create ? ENV_CREATE | ENV_EXCLUSIVE : 0);
+    int rc = env->ops->file_open(env, path, flags, &file, &a->error);
     if (rc != 0) {
         return rc;
     }
@@ -234,11 +240,12 @@ static int append_durably(struct archiver *a, const struct buf *bytes)
 static void count_base(void *arg, const char *name)
 {
     struct archive_file f;
-    *(size_t *)arg += archive_name_parse(span_of(name), &f) && f.base;
+    size_t *count = arg;
+    *count += archive_name_parse(span_of(name), &f) && f.base;
 }
 
 /* Creates the archive's next log file. The header is synced before any frame is written, so a power
- * cut can leave only a frame incomplete. */
+ * cut cannot leave a file that has frames but an incomplete header. */
 static int start_log_file(struct archiver *a)
 {
     struct buf header = BUF_INIT;
@@ -249,7 +256,8 @@ static int start_log_file(struct archiver *a)
                                      .index = a->writing.first,
                                      .time_ms = a->began_wall_ms,
                                      .folder = a->folder };
-    /* A log file is useless without a full backup (base) before it, so check that one exists. */
+    /* A log file can be restored only on top of a full backup (base), so check that the folder
+     * still has one. */
     int rc = a->c->env->ops->list_dir(a->c->env, a->folder, count_base, &bases, &a->error);
     if (rc == 0 && bases == 0) {
         rc = error_set(&a->error, ERR_NOTFOUND, "the backups in %s were deleted", a->folder);
@@ -273,6 +281,7 @@ static void run_write(struct env_job *job)
     archive_frame_begin(&payload, a->cluster_id, a->writing.first);
     for (size_t i = 0; i < a->writing.count; i++) {
         const struct log_entry *e = &a->writing.entries[i];
+        /* Only commands change the store, so other entries are archived without their data. */
         archive_frame_add(&payload, e->term,
                           e->type == RAFT_COMMAND ? span_make(e->data, e->len) : SPAN_EMPTY);
     }
@@ -294,6 +303,7 @@ static void fail(struct archiver *a, const struct error *e)
     if (a->failure.code == 0 && !is_halted(a->c)) {
         log_warn("cannot archive the log, and will keep trying: %s", e->message);
     }
+    /* The pause doubles with each consecutive failure, up to RETRY_MS_MAX. */
     a->retry_ms = a->failure.code == 0 ? RETRY_MS_MIN : a->retry_ms * 2;
     a->retry_ms = a->retry_ms < RETRY_MS_MAX ? a->retry_ms : RETRY_MS_MAX;
     a->failure = *e;
@@ -320,6 +330,8 @@ static void begin_activity(struct archiver *a)
     a->began_ms = now_ms(a->c);
 }
 
+/* Marks the archiver as busy and calls `run` on a worker thread. `done` then runs on the event
+ * loop. */
 static void start_job(struct archiver *a, void (*run)(struct env_job *),
                       void (*done)(struct env_job *))
 {
@@ -349,14 +361,19 @@ static void on_scanned(struct env_job *job)
 {
     struct archiver *a = job->arg;
     if (a->status == 0) {
-        /* After a failed sync, the scan may read entries from the page cache that never reached the
-         * disk. Do not count those entries as archived. */
+        /* The scan may find more entries than this archiver has recorded as synced. After a failed
+         * sync, such entries may exist only in the page cache, so they do not count as archived.
+         * The scan is trusted, however, if the newest full backup ends after a->archived. */
         bool may_be_unsynced = a->archived >= a->found.base_index && a->archived < a->found.last;
         a->archived = may_be_unsynced ? a->archived : a->found.last;
         a->scanned = true;
-        a->file_bytes = 0; /* The next write starts a new file (invariant AR4). */
+        /* Make the next write start a new file, so that no encryption nonce is reused (invariant
+         * AR4). */
+        a->file_bytes = 0;
+        /* If nothing is archived, the archive must begin with a full backup. */
         a->has_gap = a->archived == 0;
-        /* Unless the queued entries continue the archive, collect entries again from its end. */
+        /* Keep the queue only if it follows the last archived entry without a gap. Otherwise drop
+         * it, and collect again from the entry after a->archived. */
         if (a->has_gap || a->queue.count == 0 || a->queue.first > a->archived + 1) {
             queue_release(&a->queue);
             a->collected = a->archived;
@@ -368,15 +385,16 @@ static void on_scanned(struct env_job *job)
     end_job(a);
 }
 
-/* Runs after log entries have been written to the archive. It records the last archived index and
- * releases the written entries. */
+/* Runs when a write of log entries to the archive has ended, and releases those entries. After a
+ * successful write, it records the last archived index. end_job() handles a failure. */
 static void on_written(struct env_job *job)
 {
     struct archiver *a = job->arg;
     uint64_t last = a->writing.first + a->writing.count - 1;
     if (a->status == 0) {
         a->archived = last > a->archived ? last : a->archived;
-        /* Unless the queue was full, it held every entry that was applied when the write began. */
+        /* The archive is now complete as of the time when the write began. That is not certain if
+         * the queue was full, because some applied entries may not have fit. */
         a->current_ms = a->writing.bytes < QUEUE_BYTES_MAX ? a->began_ms : a->current_ms;
         a->due_ms = a->began_ms + WRITE_INTERVAL_MS;
         clear_failure(a);
@@ -395,7 +413,8 @@ static void start_write(struct archiver *a)
     start_job(a, run_write, on_written);
 }
 
-/* Writes the file name for the archive's next full backup (base) to `name`. */
+/* Builds the file name of the archive's next full backup (base), and stores it in the buffer
+ * `name`. */
 static void name_base(void *arg, const struct backup_head *head, char *name)
 {
     const struct archiver *a = arg;
@@ -416,7 +435,9 @@ static void on_base(void *arg, int status, const struct error *e, const struct b
     a->busy = false;
     a->scanned = false;
     if (is_stopping(a->c)) {
-        archiver_stop(a->c); /* Stopping cancels the backup, but the queue must still be written. */
+        /* The shutdown has canceled the backup. The queued log entries must still be written to the
+         * archive. */
+        archiver_stop(a->c);
     } else if (status != 0) {
         /* Postpone the next full backup, so that log entries are archived in the meantime. A disk
          * that is too full for a backup may still have room for the entries. */
@@ -438,7 +459,8 @@ static void start_base(struct archiver *a)
                  ", so the archive continues from a new backup",
                  a->archived);
     }
-    /* After a gap, the backup covers everything applied so far, so collect only later entries. */
+    /* If entries left the Raft log before they were archived (has_gap), skip them. The backup
+     * covers everything applied so far, so only later entries need to be collected. */
     a->collected = a->has_gap ? a->c->applied : a->collected;
     a->has_gap = false;
     begin_activity(a);
@@ -471,12 +493,13 @@ static void collect(struct archiver *a)
 }
 
 /* Returns true if the archive needs a new full backup (base), because the newest one is older than
- * a day or older than the retention period. If the clock has been set back, that backup's time can
- * be in the future. The time until then counts as its age. */
+ * a day or older than the retention period. If the clock has been set back, that backup's timestamp
+ * can be in the future. The age is therefore the absolute difference between the timestamp and
+ * now. */
 static bool is_base_due(const struct archiver *a)
 {
-    uint64_t now = a->c->env->ops->wall_ms(a->c->env), then = a->found.base_ms;
-    uint64_t age = now > then ? now - then : then - now;
+    uint64_t now = a->c->env->ops->wall_ms(a->c->env), backup_ms = a->found.base_ms;
+    uint64_t age = now > backup_ms ? now - backup_ms : backup_ms - now;
     return age >= BASE_INTERVAL_MS || age >= a->c->o.archive_keep_ms;
 }
 
@@ -501,16 +524,18 @@ void archiver_run(struct cluster *c)
         start_job(a, run_scan, on_scanned);
     } else if (may_start_base &&
                (a->has_gap ? a->queue.count == 0 : now >= a->base_retry_ms && is_base_due(a))) {
-        /* After a gap in the log, a full backup starts as soon as the queued entries are written.
-         * Otherwise it starts when the periodic one is due. */
+        /* With has_gap set, the archive cannot continue without a full backup, which starts as soon
+         * as the queue is empty. Otherwise this is the periodic backup, which must wait until
+         * base_retry_ms if the previous one failed. */
         start_base(a);
     } else if (a->queue.count > 0) {
         start_write(a);
     }
 }
 
-/* Starts the next step of writing the queued entries when the node stops. If the archiver is busy,
- * the running activity calls this function again when it ends. */
+/* Starts writing the remaining queued entries to the archive during a shutdown. If the folder must
+ * be scanned first, this starts the scan instead. A scan, backup or write that is running calls
+ * this function again when it ends. */
 void archiver_stop(struct cluster *c)
 {
     struct archiver *a = c->archiver;
@@ -524,6 +549,8 @@ void archiver_stop(struct cluster *c)
     }
 }
 
+/* Creates the archiver if an archive directory is configured. This node's files go into a subfolder
+ * that is named after the node's address. */
 int archiver_open(struct cluster *c, struct error *e)
 {
     if (c->o.archive_dir == NULL) {
@@ -532,9 +559,8 @@ int archiver_open(struct cluster *c, struct error *e)
     struct archiver *a = c->archiver = mem_must_alloc(sizeof *a);
     *a = (struct archiver){ .c = c, .current_ms = now_ms(c) };
     int len = snprintf(a->folder, sizeof a->folder, "%s/%s", c->o.archive_dir, c->o.address);
-    return len > 0 && (size_t)len < sizeof a->folder
-               ? 0
-               : error_set(e, ERR_BADARG, "the path of the archive is too long");
+    bool path_fits = len > 0 && (size_t)len < sizeof a->folder;
+    return path_fits ? 0 : error_set(e, ERR_BADARG, "the path of the archive is too long");
 }
 
 void archiver_close(struct cluster *c)

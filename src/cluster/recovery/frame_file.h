@@ -5,8 +5,8 @@
  * encrypted with AES-256-GCM, which authenticates the header and the frame's position too. Each
  * file has its own cipher key, derived from the operator's key and a random salt.
  *
- * In this module, `keys` is the profile's `backup_key`: a NULL-terminated list that may be empty or
- * NULL. The first key encrypts, and any of them decrypts. */
+ * In this module, `keys` holds the values of the `backup_key` setting. It is a NULL-terminated list
+ * that may be empty or NULL. The first key encrypts, and any of them decrypts. */
 #ifndef USHER_CLUSTER_FRAME_FILE_H
 #define USHER_CLUSTER_FRAME_FILE_H
 
@@ -35,29 +35,33 @@ static inline bool has_backup_key(const char *const *keys)
     return keys != NULL && keys[0] != NULL;
 }
 
-/* Starts a file and appends its header to `out`. `salt` must be random, and used only once. */
+/* Starts a file and appends its header to `out`. The file is encrypted with the first of `keys`, if
+ * there is one. `salt` must be random, and used only once. */
 int frame_file_create(struct frame_file *f, enum frame_file_kind kind, const char *const *keys,
                       const uint8_t salt[FRAME_FILE_SALT_BYTES], struct buf *out, struct error *e);
 /* Appends a frame with `payload`, which must be shorter than 2 GiB, to `out`. */
 int frame_file_put(struct frame_file *f, struct span payload, struct buf *out, struct error *e);
 
-/* Returns whether a file that starts with these bytes is a frame file. */
+/* Returns true if `data`, the start of a file, has the signature of this module's file format. */
 bool frame_file_detect(const void *data, size_t len);
 /* Starts reading the file whose contents are `data`, which is decrypted in place. If `keys` is
- * NULL, frames are only verified, and their payloads stay encrypted. Returns ERR_CORRUPT, or
- * ERR_BADARG if the format is unknown or no key fits. */
+ * NULL, frames are only verified, and their payloads stay encrypted. Returns ERR_CORRUPT if the
+ * header is damaged. Returns ERR_BADARG if the format is unknown, the file is not of this `kind`,
+ * or no key fits. */
 int frame_file_open(struct frame_file *f, enum frame_file_kind kind, const char *const *keys,
                     uint8_t *data, size_t len, struct error *e);
-/* Reads the next frame. Returns false at the end of the file, at a torn last frame, or with
- * e->code set to ERR_CORRUPT if the file is damaged. */
+/* Reads the next frame. Returns false at the end of the file, or if the last frame is incomplete.
+ * If the file is damaged, it returns false and also sets e->code to ERR_CORRUPT. */
 bool frame_file_next(struct frame_file *f, struct span *payload, struct error *e);
 void frame_file_close(struct frame_file *f);
 
-/* Replaces the encrypted backup in `file` with the plain backup. If `keys` is NULL, it only checks
- * that the file is complete and undamaged, and leaves `file` with unspecified contents. */
+/* Replaces the encrypted backup in `file` with the plain backup. If `keys` is NULL, the function
+ * only checks that the file is complete and undamaged, and leaves `file` with unspecified
+ * contents. */
 int frame_file_decrypt_backup(struct buf *file, const char *const *keys, struct error *e);
 
-/* Reads a file into the empty buffer `out`, stopping after `bytes_max` bytes. The call blocks. */
+/* Reads a file into the empty buffer `out`. Of a longer file, only the first `bytes_max` bytes are
+ * read, which is not an error. The call blocks. */
 int read_whole_file(struct env *env, const char *path, size_t bytes_max, struct buf *out,
                     struct error *e);
 

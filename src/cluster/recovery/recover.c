@@ -6,10 +6,11 @@
  * 1. A new term with a vote for this node, which becomes the only voter.
  * 2. The identity file with a new cluster ID.
  * 3. A snapshot of the whole log, with the new configuration.
- * 4. A restart of the log after that snapshot.
+ * 4. A record that discards all log entries, so that the log continues after that snapshot.
  *
- * If the process is interrupted, the same command can be run again. After step 2, the old
- * configuration still applies, but its other members are rejected as belonging to another cluster.
+ * If the process is interrupted, the same command can be run again. If it stopped between steps 2
+ * and 3, the node still has the old member list. The node rejects the other members, however,
+ * because their cluster ID now differs from its own.
  *
  * Invariants:
  * RC1: The effects of all entries are kept, even of uncommitted ones, so no acknowledged write in
@@ -75,8 +76,8 @@ static int read_members(const struct cluster_inspection *state, struct recover_f
     return 0;
 }
 
-/* Replays a data directory and summarizes it in `out`. Fails if the directory cannot be used for a
- * recovery. */
+/* Rebuilds the node's `state` by applying the whole log of the inspected data directory `in`, and
+ * summarizes that state in `out`. Fails if the directory cannot be used for a recovery. */
 static int read_facts(struct journal_inspection *in, struct cluster_inspection *state,
                       struct recover_facts *out, struct error *e)
 {
@@ -111,6 +112,7 @@ static int read_facts(struct journal_inspection *in, struct cluster_inspection *
     return read_members(state, out, e);
 }
 
+/* Reads the data directory `dir` without changing it, and describes it in *out. */
 int recover_inspect(struct env *env, const char *dir, struct recover_facts *out, struct error *e)
 {
     struct journal_inspection in;
@@ -123,6 +125,8 @@ int recover_inspect(struct env *env, const char *dir, struct recover_facts *out,
     return rc;
 }
 
+/* Compares two logs by last term, and then by last index. Returns -1 if `a` is older than `b`, 1 if
+ * it is newer, and 0 if they end at the same entry. */
 int recover_compare(const struct recover_facts *a, const struct recover_facts *b)
 {
     if (a->last_term != b->last_term) {
@@ -157,8 +161,8 @@ static void on_fatal(void *arg, const struct error *e)
     w->result->error = *e;
 }
 
-/* Runs when the log has been restarted, which removes its old entries. It records the result and
- * closes the journal. */
+/* Runs when the journal has discarded the old log entries, or has failed to. Records the result of
+ * the recovery and closes the journal. */
 static void on_restarted(void *arg, int status)
 {
     struct recover_write *w = arg;
@@ -182,29 +186,30 @@ static int write_all(struct env *env, struct recover_write *w, const struct reco
         return error_set(e, ERR_CONFLICT, "the directory changed after it was inspected");
     }
     /* The new term is higher than any term that this node has seen (invariant RC2). */
-    term = (rec->term > term ? rec->term : term) + 1;
+    uint64_t new_term = (rec->term > term ? rec->term : term) + 1;
     struct journal_identity id = rec->identity;
     do {
         env->ops->random(env, &id.cluster_id, sizeof id.cluster_id);
     } while (id.cluster_id == 0 || id.cluster_id == f->cluster_id);
     const struct first_snapshot first = { .store = store,
                                           .last_index = index,
-                                          .term = term,
+                                          .term = new_term,
                                           .node_id = f->node_id,
                                           .address = f->address };
-    int rc = journal_set_vote_now(w->journal, term, f->node_id, e);
+    int rc = journal_set_vote_now(w->journal, new_term, f->node_id, e);
     rc = rc != 0 ? rc : journal_set_identity(w->journal, &id, e);
     rc = rc != 0 ? rc : first_snapshot_write(env, w->journal, &first, &w->result->index, e);
     if (rc == 0) {
         w->result->cluster_id = id.cluster_id;
-        w->result->term = term;
+        w->result->term = new_term;
         journal_restart(w->journal, w->result->index, on_restarted, w);
     }
     return rc;
 }
 
-/* Rewrites the data directory that `facts` describes into a new one-node cluster. If *pending is
- * set, the work continues on the event loop, and `done` is called when `result` is complete. */
+/* Rewrites the data directory that `facts` describes into a new one-node cluster. Sets *pending to
+ * true if work continues on the event loop, which can also happen after an error. In that case,
+ * `done` is called once `result` is complete. */
 int recover_write(struct env *env, const char *dir, const struct recover_facts *facts,
                   struct recover_result *result, void (*done)(void *arg), void *arg, bool *pending,
                   struct error *e)

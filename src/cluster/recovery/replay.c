@@ -8,8 +8,9 @@
 #include "cluster/core/core.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
-/* Chooses the snapshot from which past requests are replayed: the newest one at or before `index`,
- * or else the oldest one. */
+/* Prepares a replay, which runs past requests again starting from a snapshot. It chooses the newest
+ * snapshot at or before log index `index`, or else the oldest one. The replay ends at out->commit,
+ * which is the last entry that this node has applied. */
 void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out)
 {
     struct snapshot_id id = replay_window_find(c, index);
@@ -18,9 +19,9 @@ void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluste
                                     .commit = c->applied };
 }
 
-/* Appends the committed command entries that follow log index *at to `out`, and advances *at. It
- * copies roughly the amount given by `bytes`. Returns ERR_NOTFOUND if compaction has removed those
- * entries. */
+/* Appends the command entries after log index *at to `out`, and advances *at. Each is written as a
+ * varint index and length-prefixed data. Copying stops at index r->commit, or once at least `bytes`
+ * bytes were appended. Returns ERR_NOTFOUND if compaction has removed the next entry. */
 int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r, uint64_t *at,
                         size_t bytes, struct buf *out)
 {
@@ -119,14 +120,14 @@ static void on_job_done(struct env_job *job)
 void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, cluster_replay_cb cb,
                           void *arg)
 {
-    struct state_job *s = mem_must_alloc(sizeof *s);
-    *s = (struct state_job){ .c = c, .from = *r, .cb = cb, .arg = arg };
-    s->job.run = run_job;
-    s->job.done = on_job_done;
-    s->job.arg = s;
-    s->job.background = true;
+    struct state_job *load = mem_must_alloc(sizeof *load);
+    *load = (struct state_job){ .c = c, .from = *r, .cb = cb, .arg = arg };
+    load->job.run = run_job;
+    load->job.done = on_job_done;
+    load->job.arg = load;
+    load->job.background = true;
     c->jobs++;
-    c->env->ops->job(c->env, &s->job);
+    c->env->ops->job(c->env, &load->job);
 }
 
 /* ---- Reading the snapshot for a client ------------------------------------------------------- */
@@ -167,7 +168,8 @@ void replay_reader_free(struct replay_reader *r)
     }
 }
 
-/* Reads one part of the snapshot on a worker thread, and opens the file first if necessary. */
+/* Reads one part of the snapshot on a worker thread, and opens the file first if necessary. After a
+ * failure, r->error is set and r->len is 0. */
 static void read_part(struct env_job *job)
 {
     struct replay_reader *r = job->arg;
@@ -198,6 +200,7 @@ static void on_part_read(struct env_job *job)
     cluster_wake(c);
 }
 
+/* Reads the next part of the snapshot on a worker thread, and then passes that part to `cb`. */
 void replay_reader_next(struct cluster *c, struct replay_reader *r, replay_reader_cb cb, void *arg)
 {
     r->c = c;

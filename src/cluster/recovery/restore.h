@@ -14,13 +14,16 @@ struct restore_result {
     struct backup_head head;  /* The backup file's header. */
     struct store_stats stats; /* Counts of the objects in the backup. */
     uint64_t cluster_id, node_id;
-    /* The highest log index that the old cluster used according to the archive, or 0. */
+    /* The highest log index of the original cluster that was found in the log archive, or 0. The
+     * restored cluster uses only higher indices. */
     uint64_t last_index;
     bool encrypted, jobs_paused;
-    uint64_t first_index; /* The log index of the restored state in the new cluster. */
+    /* The log index of the new cluster's first snapshot, which holds the restored state. */
+    uint64_t first_index;
 };
 
-struct restore; /* A restore that is waiting for its journal to close. */
+/* A restore in progress, from restore_write() until restore_finish() or restore_abandon(). */
+struct restore;
 
 /* Loads and verifies a backup file. The caller must free *store, even after an error. If the file
  * is encrypted and `keys` is NULL, only its checksums are verified, and *store is not set. */
@@ -28,10 +31,11 @@ int restore_load(struct env *env, const char *file, const char *const *keys,
                  struct restore_result *result, struct store **store, struct error *e);
 /* Returns ERR_CONFLICT unless `dir` is empty or absent. */
 int restore_check_directory(struct env *env, const char *dir, struct error *e);
-/* Pauses the job queues in `store`, and writes the new data directory except for the final rename.
- * `result` must come from loading that store. The call blocks. If it sets *out, the caller must run
- * the event loop until `closed` is called. The caller must then call restore_finish() if this
- * function returned 0, or restore_abandon() otherwise. */
+/* Pauses the job queues in `store`, and writes the new data directory under the temporary name
+ * DIR.restoring. restore_finish() later renames it to `dir`. `result` must come from loading
+ * `store`. The call blocks. If *out has been set on return, the caller must run the event loop
+ * until `closed` is called. The caller must then call restore_finish() if this function returned 0,
+ * or restore_abandon() otherwise. */
 int restore_write(struct env *env, struct store *store, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e);

@@ -14,8 +14,9 @@ struct snapshot_state {
     /* snapshot_take.c */
     struct snapshot_taking *taking; /* The snapshot that is being written, or NULL. */
     struct snapshot_waiter *waiters;
-    uint64_t size;         /* Size of the newest snapshot in bytes. */
-    uint64_t bytes_before; /* Value of applied_bytes() when the last snapshot started. */
+    uint64_t size; /* Size of the newest snapshot in bytes. */
+    /* Total size of the log entries that had been applied when the last snapshot started. */
+    uint64_t bytes_before;
     /* Index of a snapshot whose file is unreadable, or 0. It is ignored once a newer snapshot
      * exists. */
     uint64_t damaged_index;
@@ -23,7 +24,8 @@ struct snapshot_state {
     uint64_t auto_retry_ms;    /* Earliest time for an automatic snapshot after a failed one. */
 
     /* replay_window.c */
-    /* Older snapshots that are kept for replays, oldest first. */
+    /* Older snapshots, oldest first. They are kept so that past requests can be run again against
+     * the state of that time. */
     struct snapshot_id older[JOURNAL_OLDER_SNAPSHOTS];
     size_t older_count;
     /* Monotonic time at which the last snapshot began, or the node's start time if none has. */
@@ -32,23 +34,29 @@ struct snapshot_state {
     /* log_purge.c */
     struct log_purge {
         enum { PURGE_NEW_SEGMENT, PURGE_SNAPSHOT, PURGE_DONE } step;
-        uint64_t index; /* The index that was passed to cluster_purge(), or 0. */
-        /* The last entry before the log segment that the purge started, or 0. The purge waits for a
+        /* cluster_purge() removes the log entries up to this index. It is 0 before the first
+         * purge. */
+        uint64_t index;
+        /* A purge first starts a new log segment, so that the older segments can be deleted. This
+         * is the index of the last entry in those older segments, or 0. The purge waits for a
          * snapshot that covers this entry. */
         uint64_t boundary;
-        uint64_t retry_ms; /* Earliest time to delete the files again after a failure. */
-        bool waiting;      /* A journal callback is pending. */
+        /* Earliest time to retry after deleting the old segments and snapshots has failed. */
+        uint64_t retry_ms;
+        /* The journal is still starting the new segment or deleting the old files. */
+        bool waiting;
     } purge;
 
     /* snapshot_receive.c */
     struct snapshot_receiving *receiving;
     struct raft_snapshot_metadata install_meta;
-    /* The received store, which replaces c->store once the old log is discarded. */
+    /* The store that was loaded from the leader's snapshot. It replaces c->store once the old log
+     * is discarded. */
     struct store *install_store;
     struct log_limit recv_log;
 
     /* snapshot_send.c */
-    uint64_t transfers; /* Number of outgoing transfers that were started. */
+    uint64_t transfers; /* Number of times that this node has started sending a snapshot. */
     /* Number of times that libraft has asked for a snapshot to be sent, including repeated
      * requests. */
     uint64_t installs_requested;

@@ -23,7 +23,8 @@ struct log_payload {
 /* Takes ownership of a block from raft_malloc(), and returns it as a payload with one reference.
  * Aborts the process if memory runs out, because the log cannot skip an entry. */
 struct log_payload *payload_of_raft(void *base);
-/* Like payload_of_raft(), but takes over the memory of `b` and leaves `b` empty. */
+/* Takes over the memory of `b`, and returns it as a payload with one reference. `b` is left empty.
+ * Aborts the process if memory runs out. */
 struct log_payload *payload_of_buf(struct buf *b);
 struct log_payload *payload_ref(struct log_payload *p);
 void payload_unref(struct log_payload *p); /* Releases one reference. `p` may be NULL. */

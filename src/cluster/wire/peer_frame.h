@@ -25,27 +25,31 @@ enum wire_kind {
     /* Carries the hash (digest) that the sender's state had just before a given log entry, and asks
      * for the receiver's digest at the same point. */
     WIRE_DIGEST_REQUEST = 8,
-    WIRE_DIGEST = 9,      /* The response to WIRE_DIGEST_REQUEST. */
+    WIRE_DIGEST = 9,      /* The hash of the sender's state, in response to WIRE_DIGEST_REQUEST. */
     WIRE_SNAP_BEGIN = 10, /* Announces a snapshot, which follows in chunks. */
     WIRE_SNAP_CHUNK = 11,
     WIRE_SNAP_ACK = 12,
     WIRE_COMMIT = 13, /* The leader's commit index. */
     /* Asks the leader to start a membership change, or to report the progress of that change. */
     WIRE_CHANGE_REQUEST = 14,
-    WIRE_CHANGE_STATE = 15,  /* The response to WIRE_CHANGE_REQUEST. */
-    WIRE_VITALS = 17,        /* The sender's status report. */
-    WIRE_PING = 18,          /* Carries a timestamp of the sender. */
-    WIRE_PONG = 19,          /* The response to WIRE_PING. It repeats the timestamp. */
-    WIRE_LEADING = 20,       /* The sender still leads this term, but its event loop is busy. */
-    WIRE_REMOVED = 16,       /* The receiver was removed from the cluster at the given index. */
-    WIRE_INDEX_REQUEST = 32, /* Asks the leader for an index that covers all acknowledged writes. */
-    WIRE_INDEX = 33,         /* The response to WIRE_INDEX_REQUEST. */
+    WIRE_CHANGE_STATE = 15, /* The response to WIRE_CHANGE_REQUEST. */
+    WIRE_VITALS = 17,       /* The sender's status report. */
+    WIRE_PING = 18,         /* Carries a timestamp of the sender. */
+    WIRE_PONG = 19,         /* The response to WIRE_PING. It repeats the timestamp. */
+    WIRE_LEADING = 20,      /* The sender still leads this term, but its event loop is busy. */
+    /* The receiver is no longer a member. Carries the log index of the sender's Raft configuration,
+     * and the sender's term. */
+    WIRE_REMOVED = 16,
+    /* Asks the leader for a log index that is at or after every write acknowledged so far. */
+    WIRE_INDEX_REQUEST = 32,
+    WIRE_INDEX = 33, /* The response to WIRE_INDEX_REQUEST. */
 };
 
 enum hello_state { HELLO_EMPTY, HELLO_PROMISED, HELLO_MEMBER };
 enum hello_known {
     HELLO_STRANGER, /* The receiver is not a member of the sender's cluster. */
-    HELLO_KNOWN,    /* The receiver is in the sender's configuration and should join. */
+    /* The receiver is listed as a member of the sender's cluster, and should join. */
+    HELLO_KNOWN,
     /* The receiver is a member, and the cluster's initial Raft configuration follows in the next
      * frame. */
     HELLO_CONFIG,
@@ -67,8 +71,10 @@ struct wire_snapshot {
 
 struct wire_change {
     uint64_t id, timeout_ms;
-    uint8_t kind;       /* An enum change_kind. */
-    bool force, cancel; /* `cancel` abandons the change unless it has already finished. */
+    uint8_t kind; /* An enum change_kind. */
+    /* `force` removes a node even if no majority of the remaining voters is reachable. `cancel`
+     * abandons the membership change, unless it has already finished. */
+    bool force, cancel;
     struct span address, other;
 };
 

@@ -7,7 +7,7 @@
  * Invariants of a decoded message:
  * M1: Its term is between 1 and MESSAGE_TERM_MAX, and no other term in it is higher.
  * M2: No index exceeds MESSAGE_TERM_MAX, so adding a count to an index cannot overflow.
- * M3: Entry terms never decrease, and lie between the previous term and the message's term.
+ * M3: The terms of its entries never decrease, and lie between prev_log_term and its own term.
  * M4: Every configuration in it has passed message_check_configuration().
  * M5: All payloads are in one raft_malloc() block, which is not NULL if there are entries. */
 #include "cluster/wire/raft_message.h"
@@ -21,8 +21,12 @@
 #define HEAD_BYTES        2
 #define APPEND_HEAD_BYTES (HEAD_BYTES + 4 * 8 + 4)
 #define ENTRY_HEAD_BYTES  (8 + 1 + 4)
-/* The space for entry payloads in one frame, after subtracting the headers of the transport and of
- * the message. */
+/* Spare room after an encoded message, for the transport's message authentication code. */
+#define MAC_SPARE_BYTES   64
+/* Size of the block that is allocated if all payloads of a message are empty. */
+#define EMPTY_BATCH_BYTES 8
+/* The space for entry payloads in one frame. It leaves 1024 bytes for the transport, and room for
+ * the headers of the message and of its entries. */
 #define PAYLOAD_BYTES_MAX                                                                          \
     (FRAME_BYTES_MAX - 1024 - APPEND_HEAD_BYTES - MESSAGE_ENTRIES_MAX * ENTRY_HEAD_BYTES)
 _Static_assert(ENTRY_BYTES_MAX <= PAYLOAD_BYTES_MAX, "one entry of any size fits into a frame");
@@ -64,8 +68,8 @@ static int put_append_entries(const struct raft_append_entries *m, struct buf *o
         total += len;
         n++;
     }
-    /* Reserve everything at once, with 64 spare bytes so that the transport can append its MAC. */
-    (void)buf_reserve(out, APPEND_HEAD_BYTES + n * ENTRY_HEAD_BYTES + total + 64);
+    /* Reserve all the space at once, so that the buffer does not have to grow again. */
+    (void)buf_reserve(out, APPEND_HEAD_BYTES + n * ENTRY_HEAD_BYTES + total + MAC_SPARE_BYTES);
     buf_put_u64(out, m->term);
     buf_put_u64(out, m->prev_log_index);
     buf_put_u64(out, m->prev_log_term);
@@ -158,13 +162,14 @@ static bool term_ok(uint64_t term) { return term >= 1 && term <= MESSAGE_TERM_MA
 static bool index_ok(uint64_t index) { return index <= MESSAGE_TERM_MAX; }
 
 /* Returns true if an index and a term can identify a log entry. Index 0 must have term 0, and the
- * term may not exceed `newest`. */
-static bool position_ok(uint64_t index, uint64_t term, uint64_t newest)
+ * term may not exceed `max_term`. */
+static bool position_ok(uint64_t index, uint64_t term, uint64_t max_term)
 {
-    return index_ok(index) && term <= newest && (index != 0 || term == 0);
+    return index_ok(index) && term <= max_term && (index != 0 || term == 0);
 }
 
-/* Reads one server from an encoded configuration. Returns false if it is malformed. */
+/* Reads one server from an encoded Raft configuration: a nonzero ID, a NUL-terminated "host:port"
+ * address, and a role byte. Returns false if the server is malformed. */
 static bool read_server(struct reader *r, uint64_t *id, struct span *address, uint8_t *role)
 {
     *id = reader_u64(r);
@@ -189,7 +194,8 @@ static bool read_server(struct reader *r, uint64_t *id, struct span *address, ui
 }
 
 /* Validates an encoded Raft configuration: the format version 1, the number of servers, the
- * servers, and zero padding to a multiple of 8 bytes. Returns 0 or ERR_CORRUPT. */
+ * servers, and zero padding to a multiple of 8 bytes. IDs and addresses must be unique, and at
+ * least one server must be a voter. Returns 0 or ERR_CORRUPT. */
 int message_check_configuration(const void *data, size_t len, struct error *e)
 {
     struct {
@@ -362,9 +368,10 @@ static int get_append_entries(struct reader *r, struct raft_append_entries *m, s
     if (n > MESSAGE_ENTRIES_MAX || reader_left(r) < (size_t)n * ENTRY_HEAD_BYTES) {
         return malformed(e, "too many entries");
     }
+    /* The rest of the message has the headers of all `n` entries, followed by their payloads. */
     struct reader heads, payloads;
     reader_init(&heads, reader_raw(r, (size_t)n * ENTRY_HEAD_BYTES), (size_t)n * ENTRY_HEAD_BYTES);
-    const uint8_t *data = r->p;
+    const uint8_t *payload_bytes = r->p;
     size_t len = reader_left(r), total;
     reader_init(&payloads, reader_raw(r, len), len);
     int rv = check_entries(heads, n, m, payloads, &total, e);
@@ -372,7 +379,7 @@ static int get_append_entries(struct reader *r, struct raft_append_entries *m, s
         return rv;
     }
     /* libraft treats a NULL batch as absent, so allocate a block even if all payloads are empty. */
-    uint8_t *batch = raft_malloc(total > 0 ? total : 8);
+    uint8_t *batch = raft_malloc(total > 0 ? total : EMPTY_BATCH_BYTES);
     m->entries = raft_malloc(n * sizeof *m->entries);
     if (batch == NULL || m->entries == NULL) {
         raft_free(batch);
@@ -380,17 +387,17 @@ static int get_append_entries(struct reader *r, struct raft_append_entries *m, s
         m->entries = NULL;
         return error_set(e, ERR_NOMEM, "no memory for %u entries of %zu bytes", n, total);
     }
-    memcpy(batch, data, total);
+    memcpy(batch, payload_bytes, total);
     m->n_entries = n;
-    size_t at = 0;
+    size_t offset = 0;
     for (unsigned i = 0; i < n; i++) {
         struct raft_entry *entry = &m->entries[i];
         entry->term = reader_u64(&heads);
         entry->type = (enum raft_entry_type)reader_u8(&heads);
         entry->buf.len = reader_u32(&heads);
-        entry->buf.base = batch + at;
+        entry->buf.base = batch + offset;
         entry->batch = batch;
-        at += entry->buf.len;
+        offset += entry->buf.len;
     }
     return 0;
 }
@@ -426,6 +433,8 @@ static int get_install_snapshot(struct reader *r, struct raft_install_snapshot *
     return 0;
 }
 
+/* Decodes and validates a Raft message of exactly `len` bytes. On success, the caller owns the
+ * contents of `out`. After an error, there is nothing to free. */
 int message_decode(const uint8_t *data, size_t len, struct raft_message *out, struct error *e)
 {
     struct reader r;
@@ -462,7 +471,9 @@ int message_decode(const uint8_t *data, size_t len, struct raft_message *out, st
 
 /* Splits an AppendEntries before the first configuration entry that follows other entries. `m`
  * keeps the earlier entries, and `rest` gets a copy of the others. Returns false if nothing was
- * split. *status is then ERR_NOMEM if memory ran out, and 0 if no split was needed. */
+ * split. *status is then ERR_NOMEM if memory ran out, and 0 if no split was needed. The split is
+ * necessary because libraft handles a configuration entry correctly only at the start of a
+ * message. */
 bool message_split(struct raft_message *m, struct raft_message *rest, int *status)
 {
     *status = 0;
@@ -483,7 +494,7 @@ bool message_split(struct raft_message *m, struct raft_message *rest, int *statu
         total += a->entries[k + i].buf.len;
     }
     /* libraft treats a NULL batch as absent, so allocate a block even if all payloads are empty. */
-    uint8_t *batch = raft_malloc(total > 0 ? total : 8);
+    uint8_t *batch = raft_malloc(total > 0 ? total : EMPTY_BATCH_BYTES);
     struct raft_entry *entries = raft_malloc(moved * sizeof *entries);
     if (batch == NULL || entries == NULL) {
         raft_free(batch);
@@ -491,13 +502,13 @@ bool message_split(struct raft_message *m, struct raft_message *rest, int *statu
         *status = ERR_NOMEM;
         return false;
     }
-    size_t at = 0;
+    size_t offset = 0;
     for (unsigned i = 0; i < moved; i++) {
         entries[i] = a->entries[k + i];
-        memcpy(batch + at, entries[i].buf.base, entries[i].buf.len);
-        entries[i].buf.base = batch + at;
+        memcpy(batch + offset, entries[i].buf.base, entries[i].buf.len);
+        entries[i].buf.base = batch + offset;
         entries[i].batch = batch;
-        at += entries[i].buf.len;
+        offset += entries[i].buf.len;
     }
     *rest = *m;
     rest->append_entries.prev_log_index = a->prev_log_index + k;
@@ -523,6 +534,7 @@ void message_consumed(struct raft_message *m)
 void message_release(struct raft_message *m)
 {
     if (m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries > 0) {
+        /* The payloads of all entries share this one block. */
         raft_free(m->append_entries.entries[0].batch);
     } else if (m->type == RAFT_INSTALL_SNAPSHOT) {
         raft_configuration_close(&m->install_snapshot.conf);
