@@ -1,13 +1,14 @@
 /* The cluster module replicates the store with Raft. It is the only module that includes <raft.h>.
  *
  * It drives libraft's raft_step() with the journal, the transport and the clock of an I/O
- * environment. It handles bootstrapping, proposals, speculation, reads, clock comparison, snapshots
- * and quarantine, and it applies committed entries to the store. Everything runs on the event loop.
- * See docs/internals/architecture.md and docs/internals/raft.md.
+ * environment. It handles bootstrapping, proposals, reads, clock comparison and snapshots, and it
+ * applies committed entries to the store. The leader changes its store speculatively, before an
+ * entry commits, and undoes those changes if it loses leadership. Everything runs on the event
+ * loop. See docs/internals/architecture.md and docs/internals/raft.md.
  *
  * A node starts in the role "founding" (bootstrapping), and then moves between follower, candidate
- * and leader. A new leader accepts proposals only once it is ready. In any role, a node can be
- * quarantined (its digest differs from the majority's), removed or stopped.
+ * and leader. A new leader accepts proposals only once it has applied its whole log. In any role, a
+ * node can be removed, stopped, or quarantined because its state differs from the majority's.
  *
  * Invariants:
  * C1: No response is sent before its entry has committed in the term in which it was proposed.
@@ -47,19 +48,25 @@ struct cluster_member_change {
 #define DISK_FULL  1u /* Writes that add data are rejected with NOSPACE. */
 #define DISK_HANGS 2u /* An append has been pending for several election timeouts. */
 
-/* Flags for the status of the active policy on a node. Older versions set none of them. */
-#define POLICY_KNOWN        1u /* Set if the node reports these flags at all. */
+/* Flags that a node reports about its plugins and the active policy (the Lua code that defines the
+ * sales rules). Older versions set none of them. */
+
+/* Always set by versions that report the POLICY_ and PLUGIN_ flags. */
+#define POLICY_KNOWN        1u
 #define POLICY_REFUSED      2u /* The active policy fails to load on the node. */
 /* The active policy fails to load and the node has no earlier one to fall back on, so it cannot
  * sell tickets. */
 #define POLICY_UNRULED      4u
-#define POLICY_FAILED       8u  /* A request or an expiry recently failed with a policy error. */
+/* The policy's Lua code recently raised an error while it handled a request or an expiring
+ * order. */
+#define POLICY_FAILED       8u
 #define PLUGIN_REFUSED      16u /* A plugin fails to load. Its name is in policy_place. */
-/* A plugin recently failed in a transaction. The plugin's name is in the field policy_place of
- * struct cluster_vitals. */
+/* A plugin recently raised an error in a transaction. cluster_vitals.policy_place holds the
+ * plugin's name. */
 #define PLUGIN_FAILED       32u
-#define PLUGIN_NOT_LOADED   256u  /* The routes, jobs and timers of a plugin fail to load. */
-#define PLUGIN_LACKS_SECRET 512u  /* The profile lacks a secret that a plugin declares. */
+#define PLUGIN_NOT_LOADED   256u /* The routes, jobs and timers of a plugin fail to load. */
+/* A plugin declares a secret that is missing from the node's configuration (profile). */
+#define PLUGIN_LACKS_SECRET 512u
 #define PLUGIN_FAILING      1024u /* A route or a timer of a plugin has recently failed. */
 #define POLICY_PLACE_WORDS  8
 
@@ -74,44 +81,49 @@ struct cluster_vitals {
      * if that is longer. free_bytes is the free disk space. */
     uint64_t write_us, free_bytes;
     uint64_t uptime_ms, version, policy_version, policy_hash;
-    /* A hash of the profile, a hash of the executable, the number of open file descriptors, and the
-     * limit on that number. Each is 0 if unknown. */
+    /* A hash of the node's configuration (profile), a hash of the executable, the number of open
+     * file descriptors, and the limit on that number. Each is 0 if unknown. */
     uint64_t profile_hash, build_hash, files, files_max;
     uint64_t draining;     /* Nonzero if the node avoids becoming the leader. */
     uint64_t disk;         /* DISK_* flags, or 0 if the disk is healthy. */
     uint64_t policy_state; /* POLICY_* flags. */
-    /* Location of the policy error as the text FILE:LINE, or a plugin's name, padded with zeros.
-     * Each array element holds 8 characters, with the first character in the lowest byte. */
+    /* Text that locates the error reported in policy_state: FILE:LINE for a policy error, or else
+     * the name of the failing plugin. The text is padded with zero bytes. Each array element holds
+     * 8 characters, with the first character in the lowest byte. */
     uint64_t policy_place[POLICY_PLACE_WORDS];
     /* The version of the time zone database as up to 8 characters, with the first in the lowest
      * bits, or 0 if unknown. */
     uint64_t tzdata;
-    uint64_t scripts_hash; /* A hash of the running node scripts, or 0 if unknown. */
-    /* Fingerprints of the cluster secret that the node uses, and of the second one that it accepts
-     * during a rotation. Older versions report neither. */
+    /* A hash of the Lua scripts that the node runs at startup, or 0 if unknown. */
+    uint64_t scripts_hash;
+    /* secret_id is the fingerprint of the cluster secret with which the node authenticates.
+     * second_secret_id is the fingerprint of the additional secret that the node accepts while
+     * secrets are being rotated. Older versions report neither. */
     uint64_t secret_id, second_secret_id;
-    /* A hash of the profile's users and passwords, and a hash of its limits for guests. Each is 0
-     * if unknown. */
+    /* A hash of the configured users and passwords, and a hash of the configured limits for
+     * anonymous shop visitors. Each is 0 if unknown. */
     uint64_t users_hash, limits_hash;
     uint64_t backup_ms; /* Wall clock time of the newest backup that the node knows of, or 0. */
-    /* purged_index is the log index of the node's last completed `purge`, which deletes erased
-     * personal data from disk. kept_files is the number of backups and other files that this purge
-     * left in place. */
+    /* The `purge` command deletes erased personal data from disk. purged_index is the log index of
+     * the last purge that the node has completed. kept_files is the number of backups and other
+     * files that this purge did not delete. */
     uint64_t purged_index, kept_files;
 };
 
 struct cluster_options {
     const char *dir; /* This node's data directory. */
-    /* This node's advertised address. It is listed in `nodes`, unless the node is added to an
-     * existing cluster. */
+    /* The address at which other nodes reach this node. A node that joins an existing cluster does
+     * not need to be listed in `nodes`, but any other node does. */
     const char *address;
-    const char *const *nodes;          /* The profile's node addresses, terminated by NULL. */
+    /* The configured addresses of the cluster's nodes, terminated by NULL. */
+    const char *const *nodes;
     struct span secret, second_secret; /* See struct transport_options. */
     unsigned election_timeout_ms; /* 0 selects 500 ms. The heartbeat interval is a tenth of this. */
     /* If true (--found), create the cluster as soon as a majority of `nodes` is present. */
     bool found;
     uint32_t version; /* Usher's version number. */
-    /* 0 means the highest level that this binary supports (see core/feature.h). */
+    /* The highest feature level (version of the replicated data formats) that this node supports. 0
+     * selects the highest level that the binary knows. See core/feature.h. */
     uint32_t feature_level;
     /* A snapshot is taken after this many log bytes. 0 selects 64 MiB or the size of the last
      * snapshot, whichever is larger. */
@@ -133,8 +145,8 @@ struct cluster_options {
      * selects the default. */
     uint64_t segment_bytes, reserve_bytes;
     /* An optional callback that runs once a second. It fills in the fields of this node's status
-     * report that the cluster module does not know: the hashes of the profile, executable and
-     * scripts, the file descriptor usage, the policy's status and the time zone version. */
+     * report that the cluster module does not know: the hashes of the configuration, executable
+     * and scripts, the file descriptor usage, the policy's status and the time zone version. */
     void (*machine)(void *arg, struct cluster_vitals *v);
     void *machine_arg;
     /* Callbacks to the cluster's owner. They run on the event loop, never from inside a call into
@@ -143,8 +155,8 @@ struct cluster_options {
         /* The role, the leader or the term has changed. `leader` is "" if there is no known
          * leader. */
         void (*role)(void *arg, int role, const char *leader, uint64_t term);
-        /* Called when a batch can be opened, because this node is a ready leader and has a free
-         * slot for another uncommitted entry. */
+        /* Called when cluster_batch_open() would succeed: this node is a leader that accepts
+         * writes, and it is below its limit of uncommitted entries. */
         void (*ready)(void *arg);
         /* Called when an entry has committed and its changes are in the store. If `mine` is true,
          * this node proposed the entry and may now respond to its requests. During the call,
@@ -207,10 +219,10 @@ void cluster_batch_abandon(struct cluster *c);
 
 /* ---- Reading ------------------------------------------------------------ */
 
-/* Starts a linearizable read. Calls `cb` with 0 once this node has confirmed its leadership after
- * this call, and has applied everything that was committed at the time of the call. The other
- * statuses are ERR_NOTLEADER (the caller should forward the read), ERR_NOQUORUM and ERR_CANCELED.
- * The callback runs on the event loop. */
+/* Starts a linearizable read. The node confirms that it is still the leader, and waits until it has
+ * applied every entry that was committed when the read started. It then calls `cb` with 0. On
+ * failure, `cb` receives ERR_NOTLEADER (the caller should forward the read), ERR_NOQUORUM or
+ * ERR_CANCELED. The callback runs on the event loop. */
 typedef void (*cluster_read_cb)(void *arg, int status);
 void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg);
 /* Gets a log index from the leader that covers all writes acknowledged before this call, and waits
@@ -224,9 +236,9 @@ bool cluster_leader_deaf(struct cluster *c);
  * commit index from a leader since startup, and have applied the log up to that index. Otherwise
  * returns ERR_NOTREADY and gives the reason in `e`. */
 int cluster_local_ready(const struct cluster *c, struct error *e);
-/* Checks that the local state keeps up with the cluster. Returns ERR_NOTREADY if the node may not
- * serve local reads, or if it is cut off. A node is cut off if, for longer than an election takes,
- * it has had no leader, has not reached the leader, or has lagged behind it. */
+/* Checks that the local state keeps up with the cluster. Returns ERR_NOTREADY if
+ * cluster_local_ready() fails, if the leader does not respond to this node's pings, or if this node
+ * has not been up to date with a leader for longer than an election takes. */
 int cluster_check_current(struct cluster *c, struct error *e);
 /* Calls `cb` with 0 once entry `index` is applied, or with ERR_UNKNOWN after timeout_ms. This
  * implements --min-index. */
@@ -253,7 +265,8 @@ struct cluster_member {
     char why[160];      /* Why the member is unreachable, if that is known. */
     uint64_t vitals_ms; /* Age of the status report in `vitals`, or UINT64_MAX if there is none. */
     struct cluster_vitals vitals;
-    /* 1 if the member's reported digest equals this node's, -1 if it differs, 0 if unknown. */
+    /* 1 if the state hash (digest) that the member reported equals this node's, -1 if it differs,
+     * and 0 if unknown. */
     int digest_agrees;
 };
 struct cluster_status {
@@ -290,13 +303,13 @@ bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry
 uint64_t cluster_first(const struct cluster *c);
 /* Takes a snapshot now, then calls `cb` with 0 or an error code. */
 void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg);
-/* Removes the log entries up to `index`, and all snapshots before it, from this node. Call it
- * repeatedly: each call advances the work, and it returns true once the files are gone. */
+/* Deletes this node's log entries up to `index`, and its snapshots with a lower log index. Each
+ * call advances the work, so call it repeatedly. Returns true once the files are gone. */
 bool cluster_purge(struct cluster *c, uint64_t index);
 /* Returns the size of the newest snapshot. */
 uint64_t cluster_snapshot_bytes(const struct cluster *c);
-/* Returns the size limit, in bytes, of the log entries that are kept from before the newest
- * snapshot so that past requests can be replayed. */
+/* Returns how many bytes of old log entries may be kept for replaying past requests. An entry is
+ * old if the newest snapshot already covers it. */
 uint64_t cluster_replay_bytes(const struct cluster *c);
 /* Returns the wall clock time of the newest backup of the cluster that this node knows of, or 0.
  * Members tell each other this time in their status reports. */

@@ -10,6 +10,7 @@
 
 #define STRANGER_GONE_MS 30000
 
+/* Returns the peer with this address, or NULL. */
 struct cluster_peer *peer_find(const struct cluster *c, const char *address)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -44,6 +45,8 @@ struct cluster_peer *peer_get(struct cluster *c, const char *address)
     return p;
 }
 
+/* Sends the frame in `b` to the peer, and frees `b` in any case. Returns false if the frame was not
+ * sent, for example because the peer is not connected. */
 bool peer_send(struct cluster *c, const struct cluster_peer *p, struct buf *b)
 {
     bool sent = !b->failed && !is_halted(c) && p->up &&
@@ -52,6 +55,7 @@ bool peer_send(struct cluster *c, const struct cluster_peer *p, struct buf *b)
     return sent;
 }
 
+/* Returns true if the peer is a connected voter other than this node. */
 bool peer_is_live_voter(const struct cluster *c, const struct cluster_peer *p)
 {
     return p->member && p->up && p->node_id != c->raft.id && is_voter(c, p->node_id);
@@ -84,6 +88,7 @@ unsigned voters_count(const struct cluster *c)
     return n;
 }
 
+/* Returns the member of the current Raft configuration that has this node ID, or NULL. */
 const struct raft_server *member_by_id(const struct cluster *c, uint64_t node_id)
 {
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {

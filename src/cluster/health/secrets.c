@@ -13,7 +13,7 @@
 
 #define STEPS_HINT "finish each step of docs/guides/rotate.md on all nodes before the next one"
 
-/* Returns the fingerprint of the node's second cluster secret, or 0 if it has only one. */
+/* Returns the fingerprint of the optional second cluster secret, or 0 if `second` is empty. */
 static uint64_t second_id(struct span second)
 {
     return second.len > 0 ? transport_secret_id(second) : 0;
@@ -24,8 +24,8 @@ void secrets_remember(struct cluster *c, struct span first, struct span second)
 {
     c->health_state->secret_id = transport_secret_id(first);
     c->health_state->second_secret_id = second_id(second);
-    /* Send a status report soon. Other members need the new fingerprints in it to check a change of
-     * their own secrets. */
+    /* Make the next status report due at once. Other members need this node's new fingerprints
+     * before they can safely change their own secrets. */
     c->health_state->vitals_sent_ms = 0;
 }
 
@@ -34,7 +34,7 @@ void secrets_remember(struct cluster *c, struct span first, struct span second)
 static int check_member(const struct cluster *c, const struct cluster_peer *p, uint64_t first,
                         uint64_t second, struct error *e)
 {
-    const struct cluster_vitals *v = &p->vitals;
+    const struct cluster_vitals *reported = &p->vitals;
     bool first_changes = first != c->health_state->secret_id;
     if (p->feature_level < TRANSPORT_ROTATION_LEVEL) {
         if (!first_changes) {
@@ -45,15 +45,17 @@ static int check_member(const struct cluster *c, const struct cluster_peer *p, u
         error_hint(e, "upgrade all nodes before you change the first secret");
         return ERR_CONFLICT;
     }
-    if (v->secret_id == 0) {
+    if (reported->secret_id == 0) {
         (void)error_set(e, ERR_CONFLICT, "%s has not reported its secrets yet", p->address);
         error_hint(e, "try again in a second");
         return ERR_CONFLICT;
     }
-    /* The member must accept this node's first secret, and this node must accept the member's. */
-    if (first_changes && first != v->secret_id && first != v->second_secret_id) {
+    /* Each node authenticates with its first secret, and accepts both its first and its second. The
+     * member must accept this node's new first secret, and this node must still accept the member's
+     * first secret. */
+    if (first_changes && first != reported->secret_id && first != reported->second_secret_id) {
         (void)error_set(e, ERR_CONFLICT, "%s does not accept the new first secret yet", p->address);
-    } else if (v->secret_id != first && v->secret_id != second) {
+    } else if (reported->secret_id != first && reported->secret_id != second) {
         (void)error_set(e, ERR_CONFLICT, "%s still uses a secret that the profile no longer lists",
                         p->address);
     } else {
@@ -67,8 +69,9 @@ static int check_member(const struct cluster *c, const struct cluster_peer *p, u
  * with the new secrets. */
 int cluster_set_secrets(struct cluster *c, struct span first, struct span second, struct error *e)
 {
-    uint64_t first_id = transport_secret_id(first), other_id = second_id(second);
-    if (first_id == c->health_state->secret_id && other_id == c->health_state->second_secret_id) {
+    uint64_t first_fingerprint = transport_secret_id(first), second_fingerprint = second_id(second);
+    if (first_fingerprint == c->health_state->secret_id &&
+        second_fingerprint == c->health_state->second_secret_id) {
         return 0;
     }
     if (c->transport == NULL || is_halted(c)) {
@@ -76,7 +79,8 @@ int cluster_set_secrets(struct cluster *c, struct span first, struct span second
     }
     int code = 0;
     for (const struct cluster_peer *p = c->peers; p != NULL && code == 0; p = p->next) {
-        code = p->member && p->up ? check_member(c, p, first_id, other_id, e) : 0;
+        code =
+            p->member && p->up ? check_member(c, p, first_fingerprint, second_fingerprint, e) : 0;
     }
     code = code != 0 ? code : transport_set_secrets(c->transport, first, second, e);
     if (code == 0) {

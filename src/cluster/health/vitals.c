@@ -4,12 +4,13 @@
  * A report is a count followed by that many 64-bit words, in the order of struct cluster_vitals.
  * Newer versions may append words. The receiver ignores extra words and treats missing ones as 0.
  *
- * Digests are comparable only at the same log index. A report therefore includes the sender's
- * newest digest with its index, and the receiver looks up its own digest for that index. The result
- * is only displayed. log/quarantine.c makes its decisions independently.
+ * The state hashes (digests) of two nodes are comparable only at the same log index. A report
+ * therefore includes the sender's newest digest with its index, and the receiver looks up its own
+ * digest for that index. This comparison is only shown to the operator. log/quarantine.c detects
+ * diverged nodes separately.
  *
- * A ping accompanies each report. If a peer misses several in a row although its own frames arrive,
- * the network works in only one direction. */
+ * A ping accompanies each report. If a peer's messages arrive but it does not respond to several
+ * pings in a row, the network works in only one direction. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/health/health.h"
@@ -24,9 +25,9 @@
 
 #define WORDS (sizeof(struct cluster_vitals) / sizeof(uint64_t))
 
-/* A node counts as cut off from the cluster once it has been out of sync with a leader for
- * CUT_OFF_MS plus CUT_OFF_ELECTIONS election timeouts. An election takes up to two timeouts, and a
- * split vote adds one more. */
+/* A node counts as cut off from the cluster once it has not been up to date with a leader for
+ * (CUT_OFF_MS + CUT_OFF_ELECTIONS * election timeout). Three timeouts allow for an election, which
+ * takes up to two, and for one split vote. */
 #define CUT_OFF_MS        2000
 #define CUT_OFF_ELECTIONS 3
 
@@ -47,7 +48,8 @@ uint64_t cluster_backup_ms(const struct cluster *c)
     return is_plausible(c, c->health_state->backup_ms) ? c->health_state->backup_ms : 0;
 }
 
-/* Records `wall_ms` as the time of the newest backup, unless a newer backup is known. */
+/* Records `wall_ms` as the time of the newest backup. Does nothing if a newer backup is known, or
+ * if `wall_ms` is too far in the future to be correct. */
 void cluster_note_backup(struct cluster *c, uint64_t wall_ms)
 {
     if (wall_ms > cluster_backup_ms(c) && is_plausible(c, wall_ms)) {
@@ -72,8 +74,8 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
     v->log_bytes = journal_log_bytes(c->journal);
     v->write_us = journal_write_us(c->journal);
     if (v->write_us < appends_age_ms(c) * 1000) {
-        /* The average includes only completed writes and would hide a stuck one. Report how long
-         * the oldest pending write has been waiting instead. */
+        /* journal_write_us() is the average duration of completed log writes, which would hide a
+         * stuck write. Report the age of the oldest pending write instead, in microseconds. */
         v->write_us = appends_age_ms(c) * 1000;
     }
     v->free_bytes = journal_free_bytes(c->journal);
@@ -88,6 +90,8 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
         v->policy_version = policy.version;
         v->policy_hash = hash64(policy.sha256.data, policy.sha256.len);
     }
+    /* This callback adds the fields that the cluster module does not know, such as the hash of the
+     * executable. */
     if (c->o.machine != NULL) {
         c->o.machine(c->o.machine_arg, v);
     }
@@ -100,9 +104,10 @@ void vitals_tick(struct cluster *c)
     uint64_t words[WORDS];
     bool due = state->vitals_sent_ms == 0 ||
                now_ms(c) - state->vitals_sent_ms >= c->report_interval_ms ||
-               /* A change of the draining flag is reported immediately. */
+               /* Report at once when this node starts or stops avoiding leadership (draining). */
                state->vitals.draining != cluster_draining(c);
-    /* A ready leader is always up to date. Record that on every tick, even if no report is due. */
+    /* A leader that has applied its whole log (c->ready) is always up to date. Record the time of
+     * that on every call, even if no report is due. */
     if (cluster_is_leader(c) && c->ready) {
         caught_up_as_leader(c);
     }
@@ -113,8 +118,8 @@ void vitals_tick(struct cluster *c)
     fill_vitals(c, &state->vitals);
     memcpy(words, &state->vitals, sizeof words);
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        /* Count the ping as missed until its response resets the count. The count stops at
-         * MISSED_PINGS_MAX. */
+        /* Count the ping below as missed in advance. The peer's response resets the count to 0. The
+         * count stops at MISSED_PINGS_MAX, and is always 0 for a peer that is not a member. */
         p->missed_pings = p->member ? p->missed_pings + (p->missed_pings < MISSED_PINGS_MAX) : 0;
         if (!p->member || !p->up) {
             continue;
@@ -126,6 +131,7 @@ void vitals_tick(struct cluster *c)
             buf_put_u64(&b, words[i]);
         }
         peer_send(c, p, &b);
+        /* The ping carries one word: the current time, which the peer echoes. */
         wire_put_words(&b, WIRE_PING, /*n=*/1, c->env->ops->mono_ns(c->env), 0, 0);
         peer_send(c, p, &b);
     }
@@ -146,6 +152,7 @@ bool peer_misses_pings(const struct cluster_peer *p) { return p->missed_pings >=
 void vitals_on_ping(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
 {
     struct buf b = BUF_INIT;
+    /* The pong carries one word, so the last two arguments are unused. */
     wire_put_words(&b, WIRE_PONG, /*n=*/1, stamp, 0, 0);
     peer_send(c, p, &b);
 }
@@ -190,13 +197,14 @@ int cluster_check_current(struct cluster *c, struct error *e)
     return rc;
 }
 
-/* Decodes and stores the status report (vitals) that a member has sent. Fields that this version
- * does not know are ignored. */
+/* Decodes and stores the status report (vitals) that a member has sent. Each 64-bit word is one
+ * field of struct cluster_vitals. Words that this version does not know are ignored, and missing
+ * words are 0. A malformed report, or one from a non-member, is dropped. */
 void vitals_on_frame(struct cluster *c, struct cluster_peer *p, struct reader *r)
 {
     uint64_t words[WORDS] = { 0 };
-    uint8_t n = reader_u8(r);
-    for (uint8_t i = 0; i < n; i++) {
+    uint8_t word_count = reader_u8(r);
+    for (uint8_t i = 0; i < word_count; i++) {
         uint64_t word = reader_u64(r);
         if (i < WORDS) {
             words[i] = word;

@@ -8,8 +8,8 @@
 
 /* ---- Proposing entries as the leader (propose.c) --------------------------------------------- */
 
-/* Checks whether a new leader has become ready, and calls the `ready` callback when a batch can be
- * opened. */
+/* Checks whether a new leader has applied its whole log and so may accept writes. Calls the `ready`
+ * callback when a batch of transactions can be opened. */
 void propose_run(struct cluster *c);
 /* Handles a change of the Raft role or term. The node stops accepting proposals, and undoes its
  * uncommitted batches if it was the leader (`led`). */
@@ -51,8 +51,9 @@ void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t 
 
 /* ---- Cluster records (cluster_record.c) ------------------------------------------------------ */
 
-/* Proposes an entry that sets the cluster record `name` to `bytes`. Stores the entry's index in
- * *index unless that is NULL. Returns the same errors as cluster_batch_open(). */
+/* Proposes a log entry that sets the cluster record `name` (a small named value in the store) to
+ * `bytes`. Stores the entry's index in *index unless `index` is NULL. Returns the same errors as
+ * cluster_batch_open(). */
 int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t *index,
                 struct error *e);
 /* Like record_save(), but sets `count` records, at least one, in the same transaction. */
@@ -85,12 +86,13 @@ bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest);
 /* Returns the log index that was last passed to digest_remember(). */
 uint64_t digest_newest(const struct cluster *c);
 
-/* Stops applying the log at an entry that does not match this node's state. It asks the other nodes
- * for their state checksums (digests) to find out whether the entry or this node is wrong. */
+/* Stops applying the log at entry `index`, whose state checksum (digest) differs from the checksum
+ * of this node's store. Requests the other nodes' checksums to find out whether the entry or this
+ * node is wrong. */
 void mismatch_begin(struct cluster *c, uint64_t index);
 void mismatch_tick(struct cluster *c);
-/* Returns the index of the entry at which this node has stopped applying the log because the entry
- * does not match its state, or 0 if there is none. */
+/* Returns the index of the entry at which this node has stopped applying the log, or 0. The node
+ * stops when the state checksum in an entry differs from the checksum of its store. */
 uint64_t mismatch_index(const struct cluster *c);
 void mismatch_end(struct cluster *c);
 

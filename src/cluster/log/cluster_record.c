@@ -17,10 +17,10 @@ static int fill_batch(struct cluster *c, const struct kv *records, size_t count,
     store_tx_begin(c->store);
     int rv = 0;
     for (size_t i = 0; i < count && rv == 0; i++) {
-        struct effect f = { .kind = EFFECT_RECORD_SET,
-                            .id = records[i].key,
-                            .text = records[i].value };
-        rv = store_do(c->store, &f, e);
+        struct effect set_record = { .kind = EFFECT_RECORD_SET,
+                                     .id = records[i].key,
+                                     .text = records[i].value };
+        rv = store_do(c->store, &set_record, e);
     }
     if (rv != 0) {
         store_tx_undo(c->store);
@@ -28,7 +28,8 @@ static int fill_batch(struct cluster *c, const struct kv *records, size_t count,
     }
     struct entry_tx tx = { .user = span_of(""),
                            .command = records[0].key,
-                           .args = span_make("\0", 1), /* An empty argument list. */
+                           /* The single zero byte encodes an argument count of 0. */
+                           .args = span_make("\0", 1),
                            .request = span_of(""),
                            .effects = store_tx_effects(c->store) };
     entry_add(entry, &tx);

@@ -22,8 +22,9 @@ struct digest_mark {
 };
 
 struct write_probe {
-    /* `id` identifies the test commit, and is 0 if this struct is unused. `index` is its log index.
-     * took_us is how long the commit took, or 0 while it is pending. */
+    /* `id` identifies the test commit, and is 0 if this struct is unused. `index` is the commit's
+     * log index, and began_ns is its monotonic start time. took_us is how long the commit took, or
+     * 0 while it is pending. */
     uint64_t id, index, began_ns, took_us;
     uint64_t polled_ms;
     bool reported; /* The result has been returned to the requester. */
@@ -31,8 +32,8 @@ struct write_probe {
 
 struct apply_wait {
     enum { APPLY_WAIT_NONE, APPLY_WAIT_WRITE, APPLY_WAIT_SEND, APPLY_WAIT_DUE } state;
-    /* In the state APPLY_WAIT_WRITE, the follower waits for the disk write that starts at this log
-     * index. */
+    /* Identifies the disk write that the follower waits for in the state APPLY_WAIT_WRITE. The
+     * value is the log index of the first entry in that write. */
     uint64_t write;
     struct env_timer *timer;
     struct env_defer iteration_end;
@@ -46,8 +47,8 @@ struct log_state {
     uint64_t batch_index, batch_digest;
     bool ready_wanted; /* The cluster's owner is waiting for the `ready` callback. */
     bool barrier_sent; /* This leader has submitted the empty entry that starts its term. */
-    /* Batches from index undone_first on were undone, and the `undone` callback has not been called
-     * yet. */
+    /* undone_pending is true if uncommitted entries were rolled back and the `undone` callback has
+     * yet to report that. undone_first is the lowest log index among those entries. */
     bool undone_pending;
     uint64_t undone_first;
 
@@ -61,12 +62,13 @@ struct log_state {
     /* quarantine.c */
     struct digest_mark ring[DIGEST_RING];
     uint64_t newest_digest; /* Log index of the newest digest in `ring`. */
-    /* Index of the log entry at which applying is paused because the entry's state checksum
-     * (digest) differs from the store's, or 0 if there is none. */
+    /* Index of the log entry at which this node has paused applying, or 0. The node pauses when the
+     * state checksum (digest) in an entry differs from the checksum of its store. */
     uint64_t mismatch_index;
     uint64_t mismatch_digest, mismatch_requested_ms;
-    /* A majority has the same state as this node, so the log entry at mismatch_index is faulty.
-     * That entry is applied anyway, but each transaction that the store rejects is skipped. */
+    /* True if a majority of the nodes has the same state checksum as this node. The wrong checksum
+     * is then the one in the log entry at mismatch_index. That entry is applied anyway, but each
+     * transaction that the store rejects is skipped. */
     bool majority_agrees;
     char quarantine_text[ERROR_MESSAGE_BYTES];
 
@@ -87,17 +89,18 @@ struct log_state {
 
 /* ---- Delaying a follower's apply until it has acknowledged its write (apply_wait.c) ---------- */
 
-/* A follower delays applying committed entries by at most this long while it waits for its disk
- * write, so that a slow disk does not delay reads and watchers. */
+/* A follower normally finishes its current log write before it applies committed entries. It waits
+ * at most this long for the write, so that a slow disk does not hold up reads and watchers. */
 #define APPLY_WAIT_MS 2
 
 int apply_wait_open(struct cluster *c); /* Returns 0 or ERR_NOMEM. */
 void apply_wait_close(struct cluster *c);
-/* Returns true if committed entries should be applied now. Otherwise, it schedules the work loop
- * for the time at which they are due. */
+/* Returns true if committed entries should be applied now. Returns false while a follower postpones
+ * applying until it has acknowledged its current log write. In that case, the cluster is woken when
+ * the wait ends. */
 bool apply_is_due(struct cluster *c);
-/* Resets the delay with which a follower applies committed entries. Call it once all committed
- * entries are applied, so that later entries are delayed again. */
+/* Resets the state of apply_is_due(), so that a follower again waits for its current log write
+ * before it applies further entries. Call this once all committed entries are applied. */
 void apply_wait_reset(struct cluster *c);
 
 #endif

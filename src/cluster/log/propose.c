@@ -1,18 +1,19 @@
-/* Proposes entries on the leader, and decides when the leader is ready to do so.
+/* Proposes log entries on the leader, and decides when the leader is ready to do so.
  *
- * A new leader first commits a barrier entry in its own term and applies its whole log. Only then
- * does it evaluate requests, provided that its clock agrees with the majority's. From that point,
- * each new entry is a barrier, a configuration or one of its own batches. Those batches are already
- * in the store as speculative changes, and only need to be finalized there when they commit.
+ * A new leader first commits an empty entry (a barrier) in its own term and applies its whole log.
+ * Only then does it evaluate requests, provided that its clock agrees with the majority's. From
+ * that point, each new entry is a barrier, a Raft configuration, or a batch of transactions that
+ * this leader has evaluated. A batch changes the store at once, and the changes become permanent
+ * when its entry commits.
  *
- * Each batch is opened and then either proposed or abandoned. When the Raft state or term changes,
- * committed batches are finalized, all others are undone (C4), and the cluster's owner is notified.
+ * Each batch is opened and then either proposed or abandoned. When the Raft role or term changes,
+ * the changes of committed batches become permanent, and all others are undone (invariant C4 in
+ * cluster.h). A callback reports the undone batches.
  *
  * Invariants:
- * P1: own[] lists the batches in flight, oldest first. They are exactly the store's uncommitted
- *     groups.
- * P2: own[] is empty unless this node is the leader and the batches belong to the current term
- *     (C4).
+ * P1: own[] lists the proposed batches that are still pending, oldest first. Each corresponds to
+ *     exactly one uncommitted group of changes in the store, and the store has no others.
+ * P2: own[] is empty unless this node is the leader and the batches belong to the current term.
  * P3: Nothing is appended to the log while a batch is open, so a batch's index is known when it is
  *     opened. */
 #define LOG_MODULE "cluster"
@@ -31,7 +32,7 @@
 
 bool batch_is_open(const struct cluster *c) { return c->log_state->batch; }
 
-/* Returns the number of batches that this node has proposed and that are still pending. */
+/* Returns the number of transaction batches that this leader has proposed but not yet applied. */
 unsigned batches_in_flight(const struct cluster *c) { return c->log_state->own_count; }
 
 /* Returns true if the entry at `index` is the oldest one that this leader has proposed and not yet
@@ -51,8 +52,9 @@ void pop_own_batch(struct cluster *c)
     memmove(state->own, state->own + 1, state->own_count * sizeof state->own[0]);
 }
 
-/* Undoes this leader's uncommitted batches in the store. Their remembered digests are discarded
- * too, because those states never committed. */
+/* Undoes the store changes of this leader's uncommitted batches. Also discards the state hashes
+ * (digests) that were recorded for those batches, because they describe states that never
+ * committed. */
 void propose_undo(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -83,11 +85,12 @@ void propose_notify_undone(struct cluster *c)
     if (c->o.on.undone != NULL) {
         c->o.on.undone(c->o.arg, state->undone_first);
     }
-    c->run_again = true;
+    c->run_again = true; /* The callback may have created more work. */
 }
 
-/* Marks this node as not ready to propose entries, after its Raft role or term has changed. If it
- * was the leader (`led`), its committed batches are kept and the others are undone. */
+/* Marks this node as not ready to propose entries, after its Raft role or term has changed. `led`
+ * is true if the node was the leader until now. In that case, the store changes of its committed
+ * entries become permanent, and those of its uncommitted entries are undone. */
 void propose_state_changed(struct cluster *c, bool led)
 {
     struct log_state *state = c->log_state;
@@ -114,10 +117,12 @@ static void submit_barrier(struct cluster *c)
         log_cache_term(&c->log, log_cache_last(&c->log)) == raft_current_term(&c->raft)) {
         return;
     }
+    /* If submitting fails, the flag stays false and the next call tries again. */
     c->log_state->barrier_sent = driver_submit_barrier(c) == 0;
 }
 
-/* Returns true if the leader may have one more batch in flight. */
+/* Returns true if the leader is below its limit of entries that are proposed but not yet
+ * applied. */
 static bool pipeline_has_slot(const struct cluster *c)
 {
     return c->log_state->own_count < PIPELINE_ENTRIES_MAX;
@@ -147,7 +152,8 @@ static int check_ready(struct cluster *c, struct error *e)
  * space. Returns true if no majority is connected, because disk space is not the problem then. */
 static bool majority_has_space(const struct cluster *c)
 {
-    /* Both counts include this node. */
+    /* `up` counts the connected voters, and with_space counts those that have disk space. This node
+     * is one of the voters. */
     unsigned up = 1, with_space = journal_has_space(c->journal) ? 1 : 0;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (peer_is_live_voter(c, p)) {
@@ -159,9 +165,10 @@ static bool majority_has_space(const struct cluster *c)
     return up < majority || with_space >= majority;
 }
 
-/* Returns 0 if the leader can open a new batch of transactions. It must be ready and must not be
- * transferring leadership. There must be fewer than PIPELINE_ENTRIES_MAX uncommitted entries, and
- * the disks must have space and keep up with the writes. */
+/* Returns 0 if this node can open a new batch of transactions. The node must pass check_ready() and
+ * must not be transferring leadership. There must be fewer than PIPELINE_ENTRIES_MAX uncommitted
+ * entries. The leader's disk must keep up with the writes, and the leader and a majority of the
+ * voters must have disk space. */
 static int check_can_open(struct cluster *c, struct error *e)
 {
     int rv = check_ready(c, e);
@@ -197,8 +204,9 @@ static int check_can_open(struct cluster *c, struct error *e)
     return 0;
 }
 
-/* Does the leader's work in one pass of the work loop. It checks whether the leader has become
- * ready, transfers leadership if its clock is wrong, and calls the `ready` callback when a batch
+/* Does the leader's recurring work. Marks a new leader as ready once it has applied its whole log,
+ * including an entry of its own term. Transfers leadership if this node's clock differs from the
+ * majority's. Otherwise, calls the `ready` callback if that is awaited and a batch of transactions
  * can be opened. */
 void propose_run(struct cluster *c)
 {
@@ -217,9 +225,9 @@ void propose_run(struct cluster *c)
         }
     }
     bool clock_differs = false;
-    int64_t median = 0;
-    if (clock_agrees(c, &clock_differs, &median) != 0 && clock_differs) {
-        transfer_for_bad_clock(c, median);
+    int64_t majority_offset_ms = 0;
+    if (clock_agrees(c, &clock_differs, &majority_offset_ms) != 0 && clock_differs) {
+        transfer_for_bad_clock(c, majority_offset_ms);
         return;
     }
     if (c->log_state->ready_wanted && check_can_open(c, NULL) == 0) {
@@ -227,7 +235,7 @@ void propose_run(struct cluster *c)
         if (c->o.on.ready != NULL) {
             c->o.on.ready(c->o.arg);
         }
-        c->run_again = true;
+        c->run_again = true; /* The callback may have created more work. */
     }
 }
 
@@ -236,8 +244,8 @@ void propose_run(struct cluster *c)
 bool cluster_is_ready_leader(struct cluster *c) { return check_ready(c, NULL) == 0; }
 
 /* Opens a batch of transactions on the leader, and sets *index and *time_ms to the log index and
- * timestamp that its entry will have. If no batch can be opened now, it returns an error, and the
- * `ready` callback is called once that changes. */
+ * timestamp that the batch's entry will have. Returns an error if no batch can be opened now. The
+ * `ready` callback is then called as soon as one can be opened. */
 int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e)
 {
     struct log_state *state = c->log_state;
@@ -264,12 +272,14 @@ uint64_t cluster_batch_digest(const struct cluster *c)
     return c->log_state->batch_digest;
 }
 
-/* Validates an entry before it is proposed. An entry with a wrong digest would stall every other
- * node, so it must never reach the log. */
+/* Validates an entry before it is proposed. The entry must carry the hash (digest) that the store
+ * had before the open batch. Every other node would stop applying its log at an entry with a wrong
+ * hash, so such an entry must never reach the log. */
 static int check_entry(const struct cluster *c, const struct buf *entry, struct error *e)
 {
     struct reader r;
     struct entry_head head;
+    /* An encoded entry is never empty, so an empty buffer also counts as a failed allocation. */
     if (entry->failed || entry->len == 0) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
@@ -315,13 +325,14 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
         }
         return error_set(e, ERR_NOTLEADER, "this node is no longer the leader");
     }
+    /* The batch's changes stay in the store, and can still be undone until the entry commits. */
     store_group_seal(c->store);
     digest_remember(c, state->batch_index, state->batch_digest);
     state->own[state->own_count].index = state->batch_index;
     state->own[state->own_count].term = c->raft.current_term;
     state->own[state->own_count].internal = internal;
     state->own_count++;
-    state->ready_wanted = true;
+    state->ready_wanted = true; /* Call the `ready` callback when the next batch can be opened. */
     return 0;
 }
 

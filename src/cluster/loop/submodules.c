@@ -12,7 +12,8 @@
 #include "cluster/recovery/archiver.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
-/* Advances a pending shutdown after the work loop has run. */
+/* Continues the node's shutdown, if one is in progress. It is called each time the cluster has
+ * processed its pending work, and may free the cluster. */
 static void on_work_done(struct cluster *c)
 {
     stop_run(c);
@@ -64,17 +65,19 @@ const struct announcements cluster_listeners = {
     .quarantined = on_quarantined,
 };
 
+/* Installs the callbacks through which the submodules notify each other, and allocates each
+ * submodule's private state. Stops at the first error. */
 int submodules_open(struct cluster *c)
 {
-    static int (*const open[])(struct cluster *) = { core_state_open,     driver_state_open,
-                                                     log_state_open,      reads_state_open,
-                                                     snapshot_state_open, members_state_open,
-                                                     health_state_open,   work_loop_open };
+    static int (*const openers[])(struct cluster *) = { core_state_open,     driver_state_open,
+                                                        log_state_open,      reads_state_open,
+                                                        snapshot_state_open, members_state_open,
+                                                        health_state_open,   work_loop_open };
     c->announce = &cluster_listeners;
     c->loop_state = mem_zalloc(sizeof *c->loop_state);
     int rv = c->loop_state != NULL ? 0 : ERR_NOMEM;
-    for (size_t i = 0; i < sizeof open / sizeof *open && rv == 0; i++) {
-        rv = open[i](c);
+    for (size_t i = 0; i < sizeof openers / sizeof *openers && rv == 0; i++) {
+        rv = openers[i](c);
     }
     return rv;
 }

@@ -1,15 +1,17 @@
 /* Computes the leader's response to a request that starts or polls a membership change.
  *
- * The response depends only on the membership record, the configuration and which nodes are
- * reachable. Nothing else is remembered between polls, so a new leader gives the same response.
+ * The response depends only on the Raft configuration, on which nodes are reachable, and on the
+ * membership record (a replicated value that holds the running change and recent results). Nothing
+ * else is remembered between polls, so a new leader gives the same response.
  *
- * - For a known change, the response is its progress or its result.
+ * - For a change that is in the record, the response is its progress or its result.
  * - If another change is running, the requester must wait.
- * - A new change is validated, and any new node is contacted. The change starts when it is logged.
+ * - A new change is validated, and any new node is contacted. The change starts when it is written
+ *   to the Raft log.
  *
- * A change that cannot succeed is never logged. Examples are a wrong address, adding an existing
- * member, removing the last voter, losing the quorum, and any change while no majority is
- * reachable. */
+ * A change that cannot succeed is never written to the Raft log. Examples are a wrong address,
+ * adding an existing member, removing the last voter, losing the quorum, and any change while no
+ * majority is reachable. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/members_state.h"
@@ -26,7 +28,8 @@
 
 #define COMMAND_BYTES (2 * ADDRESS_BYTES_MAX + 32)
 
-/* Ends the membership change in `st` with an error code, a hint and a printf-style message. */
+/* Marks the membership change in `st` as done, with the error `code` and a printf-style message.
+ * `hint` tells the operator what to do next. */
 void change_fail(struct cluster_change_state *st, int code, const char *hint, const char *fmt, ...)
 {
     struct error e;
@@ -81,6 +84,7 @@ static bool report_known_change(struct cluster *c, const struct member_op *op, u
         return false;
     }
     st->stage = STAGE_DONE;
+    /* r->failed holds the outcome, and MEMBER_DONE means success. */
     if (r->failed != MEMBER_DONE) {
         /* Any failure other than a cancellation, usually a timeout, is reported as ERR_LIMIT. */
         st->code = r->failed == MEMBER_CANCELED ? ERR_CANCELED : ERR_LIMIT;
@@ -130,6 +134,7 @@ static int check_quorum(struct cluster *c, const struct raft_server *leaving, bo
 static int check_majority(struct cluster *c, struct cluster_change_state *st)
 {
     unsigned quorum = voters_count(c) / 2 + 1;
+    /* No node has the ID 0, so no voter is left out of the count. */
     if (conf_reachable(c, /*without_id=*/0) >= quorum) {
         return 0;
     }
@@ -138,6 +143,8 @@ static int check_majority(struct cluster *c, struct cluster_change_state *st)
     return st->code;
 }
 
+/* Returns 0 if the cluster has room for another member. Otherwise, fails the change in `st` and
+ * returns the error code. */
 static int check_member_limit(struct cluster *c, struct cluster_change_state *st)
 {
     if (c->raft.configuration.n < CLUSTER_MEMBERS_MAX) {
@@ -150,24 +157,26 @@ static int check_member_limit(struct cluster *c, struct cluster_change_state *st
 
 /* Rejects adding an address that already belongs to a member. If a different node now runs at that
  * address, the hint suggests replace-node. */
-static int reject_existing_member(struct cluster *c, const struct raft_server *s,
+static int reject_existing_member(struct cluster *c, const struct raft_server *member,
                                   struct cluster_change_state *st)
 {
-    const struct cluster_peer *p = peer_find(c, s->address);
-    /* The node at the address has a different ID than the member. That ID comes from the
-     * connection, or from a rejected handshake if there is no connection. */
-    bool replaced =
-        p != NULL && (p->up ? p->link_id != s->id : p->rejected_id != 0 && p->rejected_id != s->id);
+    const struct cluster_peer *p = peer_find(c, member->address);
+    /* `replaced` is true if the node that now runs at the member's address has a different node ID
+     * than the member. The running node's ID is link_id if it is connected. Otherwise it is
+     * rejected_id, which comes from a rejected handshake and is 0 if there was none. */
+    bool replaced = p != NULL && (p->up ? p->link_id != member->id
+                                        : p->rejected_id != 0 && p->rejected_id != member->id);
     if (replaced) {
         char hint[ERROR_HINT_BYTES];
-        (void)snprintf(hint, sizeof hint, "run: replace-node %s %s", s->address, s->address);
+        (void)snprintf(hint, sizeof hint, "run: replace-node %s %s", member->address,
+                       member->address);
         change_fail(st, ERR_CONFLICT, hint,
                     "%s is a member, but its data directory was emptied or replaced; nothing was "
                     "changed",
-                    s->address);
+                    member->address);
     } else {
         change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
-                    "%s is already a member; nothing was changed", s->address);
+                    "%s is already a member; nothing was changed", member->address);
     }
     return st->code;
 }
@@ -179,13 +188,14 @@ static int reject_existing_member(struct cluster *c, const struct raft_server *s
 static int check_add(struct cluster *c, const char *address, struct member_op *op,
                      struct cluster_change_state *st)
 {
-    const struct raft_server *s = member_by_address(c, address);
-    int rv = s != NULL ? reject_existing_member(c, s, st) : check_member_limit(c, st);
+    const struct raft_server *member = member_by_address(c, address);
+    int rv = member != NULL ? reject_existing_member(c, member, st) : check_member_limit(c, st);
     rv = rv != 0 ? rv : candidate_check(c, address, &op->node_id, st);
-    if (rv == 0 && (s = member_by_id(c, op->node_id)) != NULL) {
+    /* The new node may already be a member under a different address. */
+    if (rv == 0 && (member = member_by_id(c, op->node_id)) != NULL) {
         change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
                     "%s is the same node as %s, which is already a member; nothing was changed",
-                    address, s->address);
+                    address, member->address);
         rv = st->code;
     }
     (void)snprintf(op->address, sizeof op->address, "%s", address);
@@ -214,17 +224,18 @@ static int check_replace(struct cluster *c, const char *old, const char *new, bo
     if (reject_if_not_member(c, old, st)) {
         return st->code;
     }
-    const struct raft_server *s = member_by_address(c, old);
-    op->old_id = s->id;
+    const struct raft_server *old_member = member_by_address(c, old);
+    op->old_id = old_member->id;
     (void)snprintf(op->old, sizeof op->old, "%s", old);
+    /* A node with a different address is added before the old member is removed. */
     if (strcmp(old, new) != 0) {
         return check_add(c, new, op, st);
     }
     /* The new node has the old one's address, and two members cannot share an address. The old
      * member is therefore removed first, which must leave a quorum. */
-    int rv = check_quorum(c, s, force, st);
+    int rv = check_quorum(c, old_member, force, st);
     (void)snprintf(op->address, sizeof op->address, "%s", new);
-    return rv != 0 ? rv : candidate_check_replaced(c, s, &op->node_id, st);
+    return rv != 0 ? rv : candidate_check_replaced(c, old_member, &op->node_id, st);
 }
 
 /* ---- Leadership transfers, which are not logged ---------------------------------------------- */
@@ -237,23 +248,24 @@ static void respond_to_transfer(struct cluster *c, const char *address,
     if (address[0] != '\0' && reject_if_not_member(c, address, st)) {
         return;
     }
-    const struct raft_server *s = address[0] != '\0' ? member_by_address(c, address) : NULL;
-    if (s != NULL && s->id == c->raft.id) {
+    /* `target` is NULL if the request does not name a node. */
+    const struct raft_server *target = address[0] != '\0' ? member_by_address(c, address) : NULL;
+    if (target != NULL && target->id == c->raft.id) {
         st->stage = STAGE_DONE; /* The requested node already leads. */
         return;
     }
-    if (s != NULL && s->role != RAFT_VOTER) {
+    if (target != NULL && target->role != RAFT_VOTER) {
         change_fail(st, ERR_BADARG, "specify one of the voters that `nodes` lists",
                     "%s is a learner: only a voter can lead", address);
         return;
     }
-    const struct cluster_peer *p = s != NULL ? peer_find(c, address) : NULL;
-    if (s != NULL && (p == NULL || !p->up)) {
+    const struct cluster_peer *target_peer = target != NULL ? peer_find(c, address) : NULL;
+    if (target != NULL && (target_peer == NULL || !target_peer->up)) {
         change_fail(st, ERR_NOTREADY, "specify another voter, or omit the address",
                     "%s cannot be reached from the leader; nothing was changed", address);
         return;
     }
-    if (p != NULL && p->vitals.draining != 0) {
+    if (target_peer != NULL && target_peer->vitals.draining != 0) {
         change_fail(st, ERR_CONFLICT, "run `drain off` on that node, or specify another voter",
                     "%s is draining and would transfer leadership back; nothing was changed",
                     address);
@@ -284,8 +296,8 @@ static void format_command(const struct member_op *op, char *out, size_t cap)
     }
 }
 
-/* Starts the requested membership change. It stores the change in `op` and proposes `op` as a log
- * entry. */
+/* Starts the requested membership change. Stores the change in `op`, and proposes a log entry that
+ * saves `op`. */
 static void begin_operation(struct cluster *c, struct member_op *op,
                             const struct wire_change *request, struct cluster_change_state *st)
 {
@@ -296,14 +308,14 @@ static void begin_operation(struct cluster *c, struct member_op *op,
     op->step = MEMBER_RUNNING;
     op->id = request->id;
     op->deadline_ms = member_time(c) + request->timeout_ms;
-    memset(&op->now, 0, sizeof op->now);
+    memset(&op->now, 0, sizeof op->now); /* The change has no result yet. */
     if (member_save(c, op) != 0) {
         st->stage = STAGE_REACHING; /* Nothing was proposed. The next poll tries again. */
         return;
     }
     format_command(op, command, sizeof command);
     log_info("membership: %s started", command);
-    c->members_state->due = true;
+    c->members_state->due = true; /* Have member_run() perform the first step. */
 }
 
 /* Reports that the request has to wait for the running change `op`. */
@@ -311,21 +323,23 @@ static void report_other_change(const struct member_op *op, struct cluster_chang
 {
     char command[COMMAND_BYTES];
     format_command(op, command, sizeof command);
-    /* change_fail() only fills in the text here. Code 0 means that nothing has failed. */
+    /* This is not a failure. change_fail() is called with code 0 just to format st->text, and the
+     * next line overrides the stage that it sets. */
     change_fail(st, 0, "", "%s is in progress", command);
     st->stage = STAGE_WAITING;
 }
 
-/* Starts undoing the running membership change if that change's ID is `id`. */
+/* Cancels the running membership change if its ID is `id`. This starts reverting the steps that the
+ * change has already made. */
 static void cancel_operation(struct cluster *c, struct member_op *op, uint64_t id)
 {
     if (op->step == MEMBER_RUNNING && op->id == id) {
         op->step = MEMBER_UNDOING;
-        /* op->now is the result that is recorded once the change has been undone. */
+        /* Prepare the result that is reported once the change has been reverted. */
         op->now = (struct member_result){ .id = id, .failed = MEMBER_CANCELED };
         (void)snprintf(op->now.text, sizeof op->now.text, "canceled");
-        (void)member_save(c, op); /* If this fails, the requester repeats its cancellation. */
-        c->members_state->due = true;
+        (void)member_save(c, op);     /* If this fails, the requester repeats its cancellation. */
+        c->members_state->due = true; /* Have member_run() start reverting. */
     }
 }
 
@@ -344,7 +358,8 @@ static int check_change(struct cluster *c, const struct wire_change *request, co
 
 /* Handles `request` on the leader, and reports its progress in `st`. The request starts, polls or
  * cancels a membership change, or asks for a leadership transfer or a test commit (probe). The
- * stage stays STAGE_ASKING if this node is not a ready leader. */
+ * request is ignored, and the stage is STAGE_ASKING, if this node cannot act as the leader right
+ * now. The requester then polls again. */
 void member_respond(struct cluster *c, const struct wire_change *request,
                     struct cluster_change_state *st)
 {
@@ -380,6 +395,7 @@ void member_respond(struct cluster *c, const struct wire_change *request,
         report_other_change(&op, st);
         return;
     }
+    /* This is a new change. Clear the nodes that the previous change left in `op`. */
     op.node_id = op.old_id = 0;
     op.address[0] = op.old[0] = '\0';
     if (check_majority(c, st) == 0 && check_change(c, request, address, other, &op, st) == 0) {

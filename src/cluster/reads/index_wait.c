@@ -1,10 +1,12 @@
 /* Delays requests until a given log index is applied. This implements --min-index, and lets a
  * client read its own writes on any node.
  *
- * The waits are kept in a min-heap ordered by index. Each completes in the event loop iteration
- * that applies its entry, or fails at the first tick after its deadline.
+ * The waiting requests are kept in a min-heap ordered by index. A request completes in the event
+ * loop iteration that applies its entry. A periodic timer fails the requests whose deadline has
+ * passed.
  *
- * Adding a wait fails with ERR_NOMEM, or with ERR_BUSY if there are already INDEX_WAITS_MAX. */
+ * Adding a request fails with ERR_NOMEM, or with ERR_BUSY if INDEX_WAITS_MAX requests are already
+ * waiting. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/reads/reads_state.h"
@@ -69,6 +71,7 @@ void index_waits_expire(struct cluster *c, uint64_t now)
     }
 }
 
+/* Fails all pending cluster_wait_index() calls with ERR_CANCELED, and frees the heap. */
 void index_waits_cancel(struct cluster *c)
 {
     struct index_waits *h = &c->reads_state->waits;
@@ -98,8 +101,9 @@ static int reserve_slot(struct index_waits *h)
     return 0;
 }
 
-/* Calls `cb` with 0 once the log entry at `index` is applied, or with ERR_UNKNOWN after
- * timeout_ms. */
+/* Calls `cb` with 0 once the log entry at `index` is applied, or with ERR_UNKNOWN after timeout_ms.
+ * `cb` receives ERR_CANCELED if the node has halted, and ERR_BUSY or ERR_NOMEM if the request
+ * cannot be queued. It is never called before this function returns. */
 void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, cluster_read_cb cb,
                         void *arg)
 {

@@ -9,9 +9,11 @@ struct pending_read {
     struct pending_read *next;
     cluster_read_cb cb;
     void *arg;
-    uint64_t round; /* The first round of leadership checks that can confirm this read. */
-    /* The last log index when the read arrived. The commit of any later entry in the same term also
-     * confirms leadership for the read. */
+    /* The leader asks the voters to confirm its leadership in numbered rounds. This is the first
+     * round whose confirmation is recent enough for this read. */
+    uint64_t round;
+    /* The last log index when the read arrived. If a later entry commits in the same term, that
+     * proves that this node was still the leader after the read arrived. */
     uint64_t last_index;
     /* The commit index when the read arrived. The read waits until the log has been applied up to
      * this index. */

@@ -10,6 +10,8 @@
 
 /* ---- Names ---- */
 
+/* Formats the file name NUMBER-CLUSTER-INDEX-TIME, followed by .usher for a full backup (f->base)
+ * or .log for a log file. */
 void archive_name(const struct archive_file *f, char out[ARCHIVE_NAME_BYTES])
 {
     (void)snprintf(out, ARCHIVE_NAME_BYTES,
@@ -21,23 +23,25 @@ void archive_name(const struct archive_file *f, char out[ARCHIVE_NAME_BYTES])
  * name. */
 bool archive_name_parse(struct span name, struct archive_file *out)
 {
-    char text[ARCHIVE_NAME_BYTES + 4] = "", again[ARCHIVE_NAME_BYTES], *at = text;
+    char text[ARCHIVE_NAME_BYTES + 4] = "", reformatted[ARCHIVE_NAME_BYTES], *at = text;
     if (name.len >= ARCHIVE_NAME_BYTES) {
         return false;
     }
-    /* `text` has 4 extra zero bytes, so each `at + 1` below stays in bounds even if the name lacks
-     * some of its fields. */
+    /* The parsing below skips the dash before each field with `at + 1`, without checking for the
+     * end of the name. `text` has 4 extra zero bytes, so that stays in bounds even if fields are
+     * missing. */
     memcpy(text, name.data, name.len);
     *out = (struct archive_file){ .number = strtoull(at, &at, 10) };
     out->cluster_id = strtoull(at + 1, &at, 16);
     out->index = strtoull(at + 1, &at, 10);
     out->time_ms = strtoull(at + 1, &at, 10);
-    out->base = strcmp(at, ".usher") == 0;
+    out->base = strcmp(at, ".usher") == 0; /* A base is a full backup. */
     /* The name is valid only if formatting the parsed fields reproduces it. */
-    archive_name(out, again);
-    return span_is(name, again) && out->index != 0;
+    archive_name(out, reformatted);
+    return span_is(name, reformatted) && out->index != 0;
 }
 
+/* Formats the path of an archive file: its folder, a slash and its name. */
 void archive_path(const struct archive_file *f, char out[ARCHIVE_PATH_BYTES])
 {
     char name[ARCHIVE_NAME_BYTES];
@@ -69,26 +73,32 @@ static int compare_numbers(const void *a, const void *b)
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
+/* Appends the archive files in `folder` to `list`, and sorts the appended files by sequence
+ * number. */
 int archive_list_folder(struct env *env, const char *folder, struct archive_list *list,
                         struct error *e)
 {
-    struct folder_listing l = { list, folder };
-    size_t before = list->count;
-    int rc = env->ops->list_dir(env, folder, add_file, &l, e);
-    if (list->count > before) {
-        qsort(list->files + before, list->count - before, sizeof *list->files, compare_numbers);
+    struct folder_listing listing = { list, folder };
+    size_t old_count = list->count;
+    int rc = env->ops->list_dir(env, folder, add_file, &listing, e);
+    if (list->count > old_count) {
+        qsort(list->files + old_count, list->count - old_count, sizeof *list->files,
+              compare_numbers);
     }
     return rc;
 }
 
 /* ---- Log files ---- */
 
+/* Starts a frame (a block of consecutive entries) of an archive's log file. `first` is the log
+ * index of the frame's first entry. */
 void archive_frame_begin(struct buf *out, uint64_t cluster_id, uint64_t first)
 {
     buf_put_u64(out, cluster_id);
     buf_put_u64(out, first);
 }
 
+/* Appends one log entry to the frame that archive_frame_begin() has started in `out`. */
 void archive_frame_add(struct buf *out, uint64_t term, struct span data)
 {
     buf_put_varint(out, term);
@@ -96,7 +106,7 @@ void archive_frame_add(struct buf *out, uint64_t term, struct span data)
 }
 
 /* Passes the log entries in one frame of an archive file to `cb`. The frame's first entry must have
- * the index *next. */
+ * the index *next, and *next is incremented for each entry. */
 static int parse_frame(struct span payload, uint64_t cluster_id, uint64_t *next,
                        archive_entry_cb cb, void *arg, struct error *e)
 {
@@ -126,12 +136,14 @@ static bool has_no_header(const struct buf *bytes)
            (bytes->len == sizeof zeros && memcmp(bytes->data, zeros, sizeof zeros) == 0);
 }
 
-/* Passes each entry of an archive's log file, whose contents are `bytes`, to `cb`. */
+/* Calls `cb` for each entry of the archive's log file `f`, whose contents are `bytes`. `keys` lists
+ * the decryption keys, and may be NULL. A file whose header was never written counts as empty. */
 int archive_parse_log(const struct archive_file *f, struct buf *bytes, const char *const *keys,
                       archive_entry_cb cb, void *arg, struct error *e)
 {
-    /* With NULL as `keys`, frame_file_open() would leave the entries encrypted. With an empty list,
-     * it reports the missing key instead. */
+    /* If frame_file_open() were given NULL as its keys, it would leave the entries encrypted. Pass
+     * an empty list instead, so that an encrypted file fails with an error about the missing
+     * key. */
     static const char *const no_keys[] = { NULL };
     struct frame_file file = { 0 };
     struct span payload;
@@ -145,9 +157,12 @@ int archive_parse_log(const struct archive_file *f, struct buf *bytes, const cha
         rc = parse_frame(payload, f->cluster_id, &next, cb, arg, e);
     }
     frame_file_close(&file);
+    /* frame_file_next() reports a damaged frame only through `e`. */
     return rc != 0 ? rc : e->code;
 }
 
+/* Reads the archive's log file `f` from disk, and calls `cb` for each of its entries. The file's
+ * path is prepended to a parsing error. */
 int archive_read_log(struct env *env, const struct archive_file *f, const char *const *keys,
                      archive_entry_cb cb, void *arg, struct error *e)
 {

@@ -8,8 +8,8 @@
 struct archive_status {
     const char *folder; /* This node's folder in the archive, or NULL if archiving is off. */
     uint64_t index;     /* The archive can restore every entry up to this one. 0 if unknown. */
-    /* How long some applied entries have been waiting to be archived, or 0 if the archive is up to
-     * date. */
+    /* Time since the archive was last up to date with the applied log entries, or 0 if it is up to
+     * date now. */
     uint64_t lag_ms;
     const char *error; /* Why archiving fails, or "". */
 };
@@ -19,8 +19,9 @@ void cluster_archive_status(const struct cluster *c, struct archive_status *out)
 
 /* Creates the archiver if c->o.archive_dir is set. Returns 0 or ERR_BADARG. */
 int archiver_open(struct cluster *c, struct error *e);
-/* Collects the entries that were applied since the last call, and starts any work that is due. Call
- * it in each pass of the work loop, before the log can be compacted. */
+/* Queues the log entries that were applied since the last call for archiving, and starts any work
+ * that is due. Call it each time the cluster processes its pending work, before log compaction can
+ * remove those entries. */
 void archiver_run(struct cluster *c);
 /* Starts writing the queued log entries to the archive. Call it when the node begins to stop. */
 void archiver_stop(struct cluster *c);

@@ -1,10 +1,10 @@
-/* Writes a backup to backups/NAME in this node's data directory. The `backup` command does this
- * when a RESP client or a script calls it. The command line and the console download the backup
- * instead. The archiver also uses this file, to write backups into the archive.
+/* Writes a backup to a file on this node. When a RESP client or a script calls the `backup`
+ * command, the file is backups/NAME in the data directory. (The command line and the console
+ * download the backup instead.) The archiver uses the same code to write backups into the archive.
  *
- * A background thread writes the pieces from backup_stream.c to NAME.part, syncs it, renames it and
- * syncs the directory. After an error, the partial file is removed. An existing file is never
- * overwritten.
+ * backup_stream.c produces the backup in pieces. A background thread writes them to NAME.part,
+ * syncs that file, renames it to NAME and syncs the directory. After an error, the partial file is
+ * removed. An existing file is never overwritten.
  *
  * Invariant: A file without the .part suffix is complete and synced. */
 #define LOG_MODULE "backup"
@@ -33,13 +33,16 @@ struct backup_file {
     struct env_file *file;
     struct buf piece;
     uint64_t at;
-    unsigned keep; /* Number of similarly named backups to keep, or 0 to keep all. */
+    /* How many backups to keep among those whose names differ from this one's only in digits, or 0
+     * to keep all. */
+    unsigned keep;
     bool last;
     int status;
     struct error error;
 };
 
-/* Reports the backup's result to its callback, and frees `f`. */
+/* Reports the backup's status, header, path and size in bytes (f->at) to its callback, and frees
+ * `f`. The header is NULL if the backup stream (f->b) could not be created. */
 static void end_backup(struct backup_file *f, int status, const struct error *e)
 {
     if (status == 0) {
@@ -87,9 +90,9 @@ struct siblings {
     unsigned count;
 };
 
-/* Handles one directory entry, `other`. If its name differs from the new backup's only in digits,
- * it is counted as a backup of the same series. The alphabetically first such name is remembered as
- * the oldest backup. */
+/* Counts the directory entry `other` as a backup of the same series if its name differs from the
+ * new backup's name only in digits. Among the names that are counted, the alphabetically first one
+ * is stored as the oldest backup. */
 static void count_sibling(void *arg, const char *other)
 {
     struct siblings *s = arg;
@@ -115,16 +118,17 @@ static void remove_oldest(const struct backup_file *f)
     struct env *env = f->c->env;
     struct error e;
     char path[sizeof f->path];
-    for (bool more = f->keep > 0; more;) {
+    for (bool keep_removing = f->keep > 0; keep_removing;) {
         struct siblings s = { .name = strrchr(f->path, '/') + 1 };
         error_clear(&e);
         int rc = env->ops->list_dir(env, f->dir, count_sibling, &s, &e);
-        /* Each pass removes one file. The new backup is never removed, even if it sorts first. */
-        more = rc == 0 && s.count > f->keep && strcmp(s.oldest, s.name) != 0;
-        if (more) {
+        /* Each iteration removes the backup with the alphabetically first name. If that would be
+         * the new backup, the loop stops instead. */
+        keep_removing = rc == 0 && s.count > f->keep && strcmp(s.oldest, s.name) != 0;
+        if (keep_removing) {
             (void)snprintf(path, sizeof path, "%s/%s", f->dir, s.oldest);
             rc = env->ops->remove(env, path, &e);
-            more = rc == 0;
+            keep_removing = rc == 0;
         }
         if (rc != 0) {
             log_warn("cannot remove old backups from %s: %s", f->dir, e.message);
@@ -147,8 +151,8 @@ static int finish_file(struct backup_file *f, struct error *e)
     return rc;
 }
 
-/* Writes the current piece to the partial file, and completes the file after the last piece. It
- * removes the file after an error. */
+/* Writes the current piece of the backup to the temporary .part file, on a background thread. After
+ * the last piece, it gives the file its final name. After an error, it removes the file. */
 static void run_job(struct env_job *job)
 {
     struct backup_file *f = job->arg;
@@ -186,7 +190,7 @@ static void on_job_done(struct env_job *job)
 {
     struct backup_file *f = job->arg;
     struct cluster *c = f->c;
-    c->jobs--;
+    c->jobs--; /* A shutdown no longer has to wait for this job. */
     if (f->status != 0 || f->last) {
         end_backup(f, f->status, &f->error);
     } else {
@@ -198,11 +202,13 @@ static void on_job_done(struct env_job *job)
 /* Starts the background job that writes the current piece of the backup. */
 static void start_job(struct backup_file *f)
 {
-    f->c->jobs++;
+    f->c->jobs++; /* A shutdown waits until this count is 0. */
     f->job = (struct env_job){ .run = run_job, .done = on_job_done, .arg = f };
     f->c->env->ops->job(f->c->env, &f->job);
 }
 
+/* Sets the paths of the final file and of the temporary .part file, given the backup's file
+ * name. */
 static void set_name(struct backup_file *f, struct span name)
 {
     (void)snprintf(f->path, sizeof f->path, "%s/%.*s", f->dir, SPAN_ARG(name));
@@ -222,6 +228,7 @@ static void on_piece(void *arg, int status, const struct error *e, struct buf *b
             end_backup(f, status, &f->error);
             return;
         }
+        /* Otherwise start the job anyway. It sees f->status and removes the partial file. */
     }
     /* The callback f->name chooses the file name once the first piece has provided the header. */
     if (f->name != NULL && f->at == 0) {
@@ -249,6 +256,7 @@ static bool name_ok(struct span name)
                    memcmp(name.data + name.len - suffix_len, ".part", suffix_len) == 0);
 }
 
+/* Allocates the state for writing one backup into `dir`. `cb` will receive the result. */
 static struct backup_file *backup_file_new(struct cluster *c, const char *dir,
                                            cluster_backup_file_cb cb, void *arg)
 {
@@ -258,6 +266,8 @@ static struct backup_file *backup_file_new(struct cluster *c, const char *dir,
     return f;
 }
 
+/* Creates the backup stream and requests its first piece. If `local` is true, the backup holds the
+ * state that this node has applied, and no leader is contacted. */
 static void start_backup(struct backup_file *f, bool local)
 {
     f->b = cluster_backup_new(f->c, local);
@@ -268,15 +278,18 @@ static void start_backup(struct backup_file *f, bool local)
     cluster_backup_next(f->b, on_piece, f);
 }
 
-/* Starts writing a backup to a file in backups/ in the data directory. `cb` receives the result,
- * and is called immediately if `name` is invalid. */
+/* Starts writing a backup to backups/NAME in the data directory. If `local` is true, the backup
+ * holds the state that this node has applied, and no leader is contacted. If `keep` is not 0, only
+ * the newest `keep` backups remain among those whose names differ from `name` only in digits. `cb`
+ * receives the result, and is called immediately if `name` is invalid. */
 void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct span name,
                          cluster_backup_file_cb cb, void *arg)
 {
     struct error e;
     if (!name_ok(name)) {
         (void)error_set(&e, ERR_BADARG, "`%.*s` is not a valid file name",
-                        (int)(name.len < 200 ? name.len : 200), name.data);
+                        (int)(name.len < FILE_NAME_BYTES_MAX ? name.len : FILE_NAME_BYTES_MAX),
+                        name.data);
         error_hint(
             &e, "over RESP and from scripts, backups are written to backups/ in this node's data "
                 "directory, so give a name without a path; `usher backup FILE` can write anywhere");

@@ -1,7 +1,8 @@
-/* The snapshot with which `restore` and `recover` start a new cluster of one node.
+/* Writes the snapshot with which `restore` and `recover` start a new cluster of one node.
  *
- * The old cluster may have run long past the state that survives, and its clients remember its log
- * indices. The snapshot therefore gets an index beyond any that the old cluster can have used. */
+ * The old cluster may have committed many entries after the state that is being restored, and
+ * clients may remember the log indexes of those entries. The snapshot therefore gets a higher index
+ * than any that the old cluster can have used. */
 #ifndef USHER_CLUSTER_FIRST_SNAPSHOT_H
 #define USHER_CLUSTER_FIRST_SNAPSHOT_H
 
@@ -9,8 +10,8 @@
 #include "store/store.h"
 
 struct first_snapshot {
-    /* The state to write. The caller keeps ownership, and the store's log index is advanced to that
-     * of the snapshot. */
+    /* The state to write. The caller keeps ownership. first_snapshot_write() sets the store's log
+     * index to the new snapshot's index. */
     struct store *store;
     uint64_t last_index; /* The last known log index of the old cluster. */
     uint64_t term;
@@ -18,9 +19,10 @@ struct first_snapshot {
     const char *address;
 };
 
-/* Writes and syncs the snapshot, and stores its index in *index. It blocks, and must precede any
- * append to the journal. Returns 0, ERR_NOMEM, a file error, or ERR_CONFLICT if the machine's clock
- * is far in the future. */
+/* Writes and syncs the snapshot, and stores the snapshot's log index in *index. The call blocks,
+ * and must be made before anything is appended to the journal. Returns 0, ERR_NOMEM or a file
+ * error. The index is derived from the machine's clock, so a clock that is far in the future gives
+ * ERR_CONFLICT. */
 int first_snapshot_write(struct env *env, struct journal *j, const struct first_snapshot *o,
                          uint64_t *index, struct error *e);
 

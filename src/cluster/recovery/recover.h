@@ -37,13 +37,15 @@ int recover_inspect(struct env *env, const char *dir, struct recover_facts *out,
 int recover_compare(const struct recover_facts *a, const struct recover_facts *b);
 
 struct recover_result {
-    uint64_t cluster_id, term, index; /* `index` is the index of the new snapshot. */
-    int status;                       /* 0, or the code of `error`. */
+    /* The new cluster's ID and Raft term, and the log index of its first snapshot. */
+    uint64_t cluster_id, term, index;
+    int status; /* 0, or the code of `error`. */
     struct error error;
 };
 /* Rewrites the data directory that `facts` describes into a new one-node cluster. Sets *pending to
- * true if work continues asynchronously, as it always does on success. The caller must then run the
- * event loop until `done` is called. `result` must stay valid until then, and holds the outcome. */
+ * true if the work continues after this function returns, which is always the case if it returns 0.
+ * If *pending is true, the caller must run the event loop until `done` is called. `result` must
+ * stay valid until then, and receives the outcome. */
 int recover_write(struct env *env, const char *dir, const struct recover_facts *facts,
                   struct recover_result *result, void (*done)(void *arg), void *arg, bool *pending,
                   struct error *e);

@@ -1,15 +1,16 @@
 /* Gives access to the snapshots that are kept for replaying past requests, and to the committed log
  * entries that follow those snapshots.
  *
- * These functions change nothing and do not block the event loop. Entries are copied in slices, and
- * the snapshot is loaded on a background thread. */
+ * These functions change nothing and do not block the event loop. Each call copies a limited number
+ * of entries, and the snapshot is loaded on a background thread. */
 #ifndef USHER_CLUSTER_REPLAY_H
 #define USHER_CLUSTER_REPLAY_H
 
 #include "cluster/cluster.h"
 
 struct cluster_replay {
-    /* Both are 0 if there is no snapshot and the log starts from an empty state. */
+    /* Position of the snapshot from which the replay starts. The index and term are 0 if the replay
+     * starts from the empty state of a new cluster. */
     uint64_t snapshot_index, snapshot_term;
     uint64_t commit;
 };
@@ -18,16 +19,17 @@ struct cluster_replay {
  * current state quickly. */
 void cluster_replay_begin(const struct cluster *c, uint64_t index, struct cluster_replay *out);
 
-/* Appends the committed commands that follow log index *at to `out`, and advances *at. It copies
- * roughly the amount given by `bytes`. Each command is written as a varint index and a
- * length-prefixed entry. Returns 0, ERR_NOMEM, or ERR_NOTFOUND if the entries have been compacted,
- * in which case the caller must begin again. */
+/* Appends the log entries after index *at to `out`, and advances *at. It stops at r->commit, or
+ * once it has appended at least `bytes` bytes. Only entries that hold transactions are copied, each
+ * as a varint index and the length-prefixed data. Returns 0 or ERR_NOMEM. Returns ERR_NOTFOUND if
+ * log compaction has removed the entries, and the caller must then start over with
+ * cluster_replay_begin(). */
 int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r, uint64_t *at,
                         size_t bytes, struct buf *out);
 
-/* Receives the store that cluster_replay_state() has loaded from the snapshot, and takes ownership
- * of it. The status is ERR_NOTFOUND if that snapshot no longer exists. The callback runs exactly
- * once on the event loop, never from inside the call. */
+/* Receives the store that cluster_replay_state() has loaded from a snapshot, and takes ownership of
+ * the store. The status is ERR_NOTFOUND if the snapshot no longer exists. The callback runs exactly
+ * once on the event loop, after cluster_replay_state() has returned. */
 typedef void (*cluster_replay_cb)(void *arg, int status, struct store *store,
                                   const struct error *e);
 void cluster_replay_state(struct cluster *c, const struct cluster_replay *r, cluster_replay_cb cb,
@@ -41,8 +43,8 @@ struct replay_reader;
  * the callback. e->code is 0 unless the read failed. */
 typedef void (*replay_reader_cb)(void *arg, struct span bytes, const struct error *e);
 struct replay_reader *replay_reader_new(const struct cluster_replay *r);
-/* Reads the next part of the snapshot and calls `cb` exactly once. Wait for `cb` before calling
- * this again. */
+/* Reads the next chunk of bytes from the reader's snapshot, and calls `cb` exactly once with the
+ * result. Do not call this function again until `cb` has been called. */
 void replay_reader_next(struct cluster *c, struct replay_reader *r, replay_reader_cb cb, void *arg);
 /* Frees the reader, which may be NULL, as soon as no read is pending. */
 void replay_reader_free(struct replay_reader *r);

@@ -1,11 +1,12 @@
-/* Verifies a backup and creates a new data directory from it.
+/* Verifies a backup and creates a new data directory DIR from it. The directory is built under the
+ * temporary name DIR.restoring, and then renamed to DIR.
  *
  * A damaged backup is rejected before anything is created, and a directory that is not empty is
- * left untouched. After a later error, the partial directory is removed.
+ * left untouched. After a later error, the temporary directory is removed.
  *
  * Invariants:
- * RS1: Before DIR.restoring is created, the loaded state matches the digest in the backup's header
- *      and passes store_check().
+ * RS1: Before DIR.restoring is created, the loaded state matches the hash (digest) in the backup's
+ *      header and passes store_check().
  * RS2: Once the directory has its final name, it is complete and a node can start from it. */
 #include "cluster/recovery/restore.h"
 
@@ -28,7 +29,7 @@ struct restore {
 
 /* ---- Reading ------------------------------------------------------------------------------ */
 
-/* Reads the rest of a backup into a new store. */
+/* Loads the contents of a backup into a new store. `r` has already read the backup's header. */
 static int load_store(struct backup_reader *r, struct store **out, struct error *e)
 {
     struct store_loader *loader = store_load_begin();
@@ -74,8 +75,9 @@ static int check_backup(const char *file, struct store *s, struct restore_result
     return store_check(s, e);
 }
 
-/* Reads the encrypted backup `file` into `plain` and decrypts it there. If `keys` is NULL, it only
- * verifies the checksums. If the file is not encrypted, plain->data is left NULL. */
+/* If the backup `file` is encrypted, reads it into `plain` and decrypts it in place with one of the
+ * decryption keys in `keys`. If `keys` is NULL, the checksums are verified but nothing is
+ * decrypted. If the file is not encrypted, plain->data is left NULL. */
 static int decrypt_backup(struct env *env, const char *file, const char *const *keys,
                           struct buf *plain, struct error *e)
 {
@@ -88,6 +90,8 @@ static int decrypt_backup(struct env *env, const char *file, const char *const *
     }
     rc = read_whole_file(env, file, SIZE_MAX, plain, e);
     rc = rc != 0 ? rc : frame_file_decrypt_backup(plain, keys, e);
+    /* ERR_BADARG means a missing key or an unsupported format. The message does not name the file
+     * yet. */
     if (rc == ERR_BADARG) {
         error_prefix(e, "%s", file);
     }
@@ -110,6 +114,7 @@ int restore_load(struct env *env, const char *file, const char *const *keys,
         rc = backup_open(env, file, result->encrypted ? &contents : NULL, &r, &result->head, e);
         rc = rc != 0 ? rc : load_store(r, store, e);
     }
+    /* Add the file's name and advice to a corruption error, unless the error already has a hint. */
     if (rc == ERR_CORRUPT && e->hint[0] == '\0') {
         error_prefix(e, "%s", file);
         error_hint(e, "use another copy of the file, or an older backup; nothing was changed");
@@ -122,7 +127,8 @@ int restore_load(struct env *env, const char *file, const char *const *keys,
     return rc;
 }
 
-/* Verifies a backup file as far as that is possible without a key. */
+/* Verifies a backup file without a decryption key. An unencrypted backup is loaded and fully
+ * checked. For an encrypted backup, only the checksums are verified. */
 int restore_verify(struct env *env, const char *file, struct restore_result *result,
                    struct error *e)
 {
@@ -165,6 +171,7 @@ static int check_empty(struct env *env, const char *dir, struct error *e)
 /* Pauses all job queues, because the old cluster may already have run the restored jobs. */
 static int pause_jobs(struct store *store, struct restore_result *result, struct error *e)
 {
+    /* This state change pauses job queues. Its empty IDs select all queues. */
     const struct effect pause = { .kind = EFFECT_JOB,
                                   .code = JOB_PAUSE,
                                   .id = SPAN_EMPTY,
@@ -183,27 +190,29 @@ static int pause_jobs(struct store *store, struct restore_result *result, struct
     return rc;
 }
 
-/* Writes the snapshot, the term and the identity into the new directory. The cluster ID is written
- * last, because a directory with a cluster ID counts as belonging to a cluster member. */
+/* Writes the snapshot, the Raft term and the node's identity (node ID, cluster ID and address) into
+ * the new directory. The identity is written last, because a directory with a cluster ID counts as
+ * belonging to a cluster member. After an error, the remaining writes are skipped. */
 static int fill_directory(struct restore *restore, struct store *store, const char *address,
                           struct journal_identity *id, struct restore_result *result,
                           struct error *e)
 {
-    const struct backup_head *h = &result->head;
-    uint64_t last = result->last_index > h->index ? result->last_index : h->index;
-    /* pause_jobs() uses one more log index. */
+    const struct backup_head *head = &result->head;
+    uint64_t old_last_index = result->last_index > head->index ? result->last_index : head->index;
+    /* Add 1 to the old cluster's last log index, because pause_jobs() changes the store as if it
+     * applied one more log entry. */
     const struct first_snapshot first = { .store = store,
-                                          .last_index = last + 1,
-                                          .term = h->term,
+                                          .last_index = old_last_index + 1,
+                                          .term = head->term,
                                           .node_id = id->node_id,
                                           .address = address };
     int rc = pause_jobs(store, result, e);
     rc = rc != 0 ? rc
                  : first_snapshot_write(restore->env, restore->journal, &first,
                                         &result->first_index, e);
-    rc = rc != 0 ? rc : journal_set_vote_now(restore->journal, h->term, id->node_id, e);
+    rc = rc != 0 ? rc : journal_set_vote_now(restore->journal, head->term, id->node_id, e);
     /* Choose a random cluster ID that differs from the old cluster's. */
-    while (id->cluster_id == 0 || id->cluster_id == h->cluster_id) {
+    while (id->cluster_id == 0 || id->cluster_id == head->cluster_id) {
         restore->env->ops->random(restore->env, &id->cluster_id, sizeof id->cluster_id);
     }
     (void)snprintf(id->address, sizeof id->address, "%s", address);
@@ -244,6 +253,7 @@ static struct restore *restore_new(struct env *env, const char *dir)
     return restore;
 }
 
+/* Frees the memory of a restore. No files are removed. */
 static void restore_free(struct restore *restore)
 {
     mem_free(restore->dir);
@@ -292,8 +302,9 @@ int restore_check_directory(struct env *env, const char *dir, struct error *e)
     return rc;
 }
 
-/* Builds a new data directory from `store` in DIR.restoring. If *out is set, the caller must wait
- * for `closed`, and then call restore_finish() or restore_abandon(). */
+/* Builds a new data directory from `store`, under the temporary name DIR.restoring. If *out is not
+ * NULL on return, the caller must wait until `closed` is called, even after an error. The caller
+ * must then call restore_finish() if this function returned 0, or restore_abandon() otherwise. */
 int restore_write(struct env *env, struct store *store, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e)
@@ -317,11 +328,13 @@ int restore_write(struct env *env, struct store *store, const char *dir, const c
     return rc;
 }
 
-/* Syncs the parent of the restored directory, which is "." if the path has no slash. */
+/* Syncs the directory that contains restore->dir. If that path has no slash, the parent is ".". */
 static int sync_parent(struct restore *restore, struct error *e)
 {
-    const char *slash = strrchr(restore->dir, '/'), *name = slash == NULL ? "." : restore->dir;
-    /* The length is 1 if the parent is "." or "/". */
+    const char *slash = strrchr(restore->dir, '/');
+    const char *name = slash == NULL ? "." : restore->dir;
+    /* The parent's path is the text before the last slash. The exceptions are "." (no slash) and
+     * "/" (the last slash is the first character), which both have length 1. */
     size_t len = slash == NULL || slash == restore->dir ? 1 : (size_t)(slash - restore->dir);
     char *parent = mem_strndup(name, len);
     int rc = parent == NULL ? error_set(e, ERR_NOMEM, "out of memory")
@@ -334,7 +347,8 @@ static int sync_parent(struct restore *restore, struct error *e)
  * even on failure. */
 int restore_finish(struct restore *restore, struct error *e)
 {
-    /* The rename is atomic (invariant RS2), and replaces DIR if that is an empty directory. */
+    /* The rename is atomic, so the data directory never appears half written (invariant RS2). It
+     * replaces an existing empty directory of that name. */
     int rc = restore->env->ops->rename(restore->env, restore->temp_dir, restore->dir, e);
     if (rc != 0) {
         restore_abandon(restore);
@@ -345,6 +359,7 @@ int restore_finish(struct restore *restore, struct error *e)
     return rc;
 }
 
+/* Removes the partially restored directory and frees `restore`. */
 void restore_abandon(struct restore *restore)
 {
     remove_temp_dir(restore);

@@ -1,11 +1,11 @@
 /* Keeps older snapshots, and the log entries after them, so that recent requests can still be
- * replayed after a new snapshot has been written. Requests stay available for the period
- * replay_window_ms, which is called the replay window.
+ * replayed after a new snapshot has been written. A request stays available for replay_window_ms.
+ * That most recent period of time is called the replay window.
  *
- * Two older snapshots are enough, however often snapshots are taken. Replays start from the older
- * of the two, which was taken before the window began. Once the newer one also precedes the window,
- * it replaces the older one. Index 0 stands for the empty state of a new cluster, which needs no
- * file. */
+ * Besides the newest snapshot, at most two are kept, however often snapshots are taken. The first
+ * was taken before the window began, and replays start from it. The second is its successor: once
+ * the second is also older than the window, the first is dropped. A snapshot with index 0 stands
+ * for the empty state of a new cluster, and has no file. */
 #include <raft.h>
 #include <stdlib.h>
 
@@ -22,13 +22,13 @@ uint64_t cluster_replay_bytes(const struct cluster *c)
     if (c->o.replay_bytes != 0) {
         return c->o.replay_bytes;
     }
-    /* If the operator has set snapshot_bytes, keep only as many bytes of old log entries as log
-     * compaction would leave in place anyway. */
+    /* Log compaction leaves snapshot_bytes / 8 bytes of old entries in place anyway. If the
+     * operator has set snapshot_bytes, keep no more than that. */
     return c->o.snapshot_bytes != 0 ? c->o.snapshot_bytes / 8 : DEFAULT_BYTES;
 }
 
-/* Returns true if the in-memory log has the entries that directly follow the snapshot `id`, so that
- * they can be replayed from it. */
+/* Returns true if the in-memory log continues from the snapshot `id` without a gap, so that a
+ * replay can start from that snapshot. */
 static bool log_follows(const struct cluster *c, struct snapshot_id id)
 {
     const struct log_entry *e = log_cache_get(&c->log, id.index);
@@ -36,9 +36,9 @@ static bool log_follows(const struct cluster *c, struct snapshot_id id)
     return e != NULL ? e->term == id.term : id.index + 1 == c->log.first;
 }
 
-/* Returns the lowest log index for which the entries after that index, up to `last`, take at most
- * cluster_replay_bytes(). That is the size limit of the old entries that are kept for replaying
- * past requests. */
+/* Returns the lowest log index from which a replay may start, given the size limit on old log
+ * entries. The entries after the returned index, up to and including `last`, take at most
+ * cluster_replay_bytes() bytes. */
 static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
 {
     uint64_t bytes = 0, bytes_max = cluster_replay_bytes(c);
@@ -56,7 +56,8 @@ static uint64_t lowest_index_that_fits(const struct cluster *c, uint64_t last)
  * longer needs to be available for replay. */
 static bool precedes_window(const struct cluster *c, uint64_t index)
 {
-    /* Search backward for the newest entry that has a timestamp. Earlier entries are not newer. */
+    /* Search backward from `index` for an entry that has a timestamp. Timestamps never decrease
+     * along the log, so the first one found is the time of the newest request. */
     for (const struct log_entry *e; (e = log_cache_get(&c->log, index)) != NULL; index--) {
         struct reader r;
         struct entry_head head;
@@ -65,7 +66,7 @@ static bool precedes_window(const struct cluster *c, uint64_t index)
             return head.time_ms + c->o.replay_window_ms < c->env->ops->wall_ms(c->env);
         }
     }
-    return true;
+    return true; /* The in-memory log has no request up to `index`. */
 }
 
 /* Orders snapshots by ascending log index, for qsort(). */
@@ -75,10 +76,12 @@ static int compare_indexes(const void *a, const void *b)
     return x->index < y->index ? -1 : x->index > y->index;
 }
 
-/* Chooses which older snapshots to keep so that past requests can be replayed, and protects their
- * files from deletion. The candidates are the `count` snapshots in `ids`, which this function may
- * sort. `newest` is the index of the newest snapshot, which is kept anyway. No older snapshot is
- * kept if the disk is nearly full. */
+/* Chooses which older snapshots to keep as starting points for replaying past requests, and
+ * protects their files from deletion. `ids` holds the `count` candidates, and may be sorted in
+ * place. `newest` is the log index of the newest snapshot, which is always kept.
+ *
+ * No older snapshot is kept if replay_window_ms is 0, if the disk is nearly full, or if all
+ * requests up to `newest` are older than replay_window_ms. */
 static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t count,
                              uint64_t newest)
 {
@@ -89,15 +92,18 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
         uint64_t lowest = lowest_index_that_fits(c, newest);
         qsort(ids, count, sizeof *ids, compare_indexes);
         for (size_t i = 0; i < count && ids[i].index < newest; i++) {
-            /* Skip a snapshot that needs too much log, must be purged, is no longer followed by log
-             * entries, or is a duplicate. */
+            /* Skip a snapshot in any of these cases:
+             * - The log entries that follow it exceed the size limit for replays.
+             * - The `purge` command must delete it.
+             * - The log entries that directly follow it are gone.
+             * - It is listed twice. */
             if (ids[i].index < lowest || ids[i].index < state->purge.boundary ||
                 !log_follows(c, ids[i]) || (i > 0 && ids[i].index == ids[i - 1].index)) {
                 continue;
             }
             if (precedes_window(c, ids[i].index)) {
-                /* This snapshot is old enough for all requests that must stay replayable, so older
-                 * snapshots are not needed. */
+                /* Every request that must stay replayable comes after this snapshot. Drop the older
+                 * snapshots that were chosen so far. */
                 state->older_count = 0;
             }
             if (state->older_count < JOURNAL_OLDER_SNAPSHOTS) {
@@ -108,8 +114,9 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
     journal_keep_snapshots(c->journal, state->older, state->older_count);
 }
 
-/* Chooses, at startup, which of the snapshots on disk to keep for replaying past requests. The
- * empty state before entry 1 is a candidate too, with index 0. */
+/* Chooses, at startup, which of the snapshots on disk to keep for replaying past requests. A replay
+ * can also start from the empty state of a new cluster, so ids[0] represents that state as a
+ * snapshot with index 0. */
 void replay_window_open(struct cluster *c, const struct journal_recovery *rec)
 {
     struct snapshot_id ids[JOURNAL_SNAPSHOTS_LISTED + 1] = { { 0, 0 } };
@@ -120,36 +127,40 @@ void replay_window_open(struct cluster *c, const struct journal_recovery *rec)
     c->snapshot_state->began_ms = now_ms(c);
 }
 
-/* Chooses which of the existing snapshots to keep for replaying past requests, when a new snapshot
- * of entry `index` begins. */
+/* Chooses which of the existing snapshots to keep for replaying past requests. Call it when the
+ * node starts writing a new snapshot, which covers the log up to `index`. */
 void replay_window_advance(struct cluster *c, uint64_t index)
 {
     struct snapshot_state *state = c->snapshot_state;
-    /* The candidates are the newest snapshot in ids[0], followed by the older ones. */
+    /* List the candidates. ids[0] is the newest existing snapshot, and the rest are the older
+     * snapshots that have been kept so far. */
     struct snapshot_id ids[JOURNAL_OLDER_SNAPSHOTS + 1] = { { c->log.snapshot_index,
                                                               c->log.snapshot_term } };
     for (size_t i = 0; i < state->older_count; i++) {
         ids[i + 1] = state->older[i];
     }
-    size_t unusable = snapshot_is_damaged(c) ? 1 : 0; /* Skips ids[0] if it is damaged. */
-    choose_snapshots(c, ids + unusable, state->older_count + 1 - unusable, index);
+    /* Leave out the newest snapshot, ids[0], if its file is damaged. */
+    size_t skipped = snapshot_is_damaged(c) ? 1 : 0;
+    choose_snapshots(c, ids + skipped, state->older_count + 1 - skipped, index);
     state->began_ms = now_ms(c);
 }
 
-/* Returns true if a snapshot is due because replay_window_ms has passed since the last one
- * began. */
+/* Returns true if a new snapshot is due because the previous snapshot was started at least
+ * replay_window_ms ago. */
 bool replay_window_wants_snapshot(const struct cluster *c)
 {
     return c->o.replay_window_ms != 0 &&
            now_ms(c) - c->snapshot_state->began_ms >= c->o.replay_window_ms;
 }
 
-/* Returns the snapshot from which to replay past requests: the newest usable one at or before
- * `index`, or else the oldest usable one. */
+/* Returns the snapshot from which to replay past requests: the newest one whose log index is at
+ * most `index`, or else the oldest one. An older snapshot is considered only if the log entries
+ * that follow it are still in memory. */
 struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index)
 {
     const struct snapshot_state *state = c->snapshot_state;
     struct snapshot_id found = { c->log.snapshot_index, c->log.snapshot_term };
+    /* Go from newer to older snapshots until one is old enough. */
     for (size_t i = state->older_count; i > 0 && found.index > index; i--) {
         if (log_follows(c, state->older[i - 1])) {
             found = state->older[i - 1];
