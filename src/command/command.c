@@ -38,6 +38,7 @@ static int name_index(const char *const *names, struct span name)
 /* Returns the name of an argument type (an ARG_ constant), or "?" if the type is unknown. */
 const char *arg_type_name(int type)
 {
+    /* ARG_ONE_OF is the last value of enum arg_type. */
     return type >= 0 && type <= ARG_ONE_OF ? type_names[type] : "?";
 }
 /* Returns the default help text for an argument type, or NULL. Help, prompts and tab completion use
@@ -94,6 +95,7 @@ bool command_option_reserved(struct span name)
 
 /* ---- Definitions --------------------------------------------------------- */
 
+/* Frees a NULL-terminated list and its strings. `list` may be NULL. */
 static void free_list(char **list)
 {
     for (char **p = list; p != NULL && *p != NULL; p++) {
@@ -125,7 +127,8 @@ void command_def_free(struct command_def *def)
     if (def == NULL) {
         return;
     }
-    if (def->refs > 0) { /* `refs` does not count the first reference. */
+    /* `refs` is the number of references minus one, so 0 means that this is the last reference. */
+    if (def->refs > 0) {
         def->refs--;
         return;
     }
@@ -257,8 +260,8 @@ int command_def_check(const struct command_def *def, struct error *e)
 
 static int name_char(char c) { return c == '_' ? '-' : c; }
 
-/* Returns whether shop guests may set the command's argument that is called `name`. '-' and '_' are
- * equivalent. */
+/* Returns whether anonymous shop visitors (guests) may set the argument called `name`. When names
+ * are compared, '-' and '_' count as the same character. */
 bool guest_may_pass(const struct guest_def *guest, struct span name)
 {
     for (char **allowed = guest->args; *allowed != NULL; allowed++) {
@@ -274,9 +277,9 @@ bool guest_may_pass(const struct guest_def *guest, struct span name)
     return false;
 }
 
-/* Returns true if Usher version `since` is older than `guest` declarations (struct guest_def). A
- * stored policy may contain a copy of a built-in command from that version, which declares nothing
- * about guests. Such a copy gets the `guest` declaration of today's built-in command. */
+/* Returns true if `since` is an Usher version in which commands had no `guest` declaration (struct
+ * guest_def) yet. A stored policy may contain a copy of a built-in command from such a version.
+ * That copy inherits the `guest` declaration of the current built-in command. */
 bool guest_declaration_is_inherited(const char *since)
 {
     return strcmp(since, "0.1.0") == 0 || strcmp(since, "0.2.0") == 0;
@@ -289,9 +292,10 @@ static bool is_named(const struct arg_def *arg, const char *name)
 }
 
 /* Checks that an anonymous shop visitor (a guest) may make the call `c`. `customer` is the guest's
- * customer ID, or "" to accept any. The check uses the parsed call and not the raw words. By
- * omitting one positional argument, a guest could otherwise shift a later value into an argument
- * that guests may not set. */
+ * customer ID, or "" to accept any.
+ *
+ * The check must use the parsed call and not the raw words. If a guest omits a positional argument,
+ * the later values shift into other arguments, which guests might not be allowed to set. */
 int guest_check_call(const struct call *c, const char *customer, struct error *e)
 {
     const struct guest_def *guest = c->def->guest;
@@ -300,8 +304,8 @@ int guest_check_call(const struct call *c, const char *customer, struct error *e
     }
     for (size_t i = 0; i < c->values_count; i++) {
         const struct call_value *v = &c->values[i];
-        /* The shop supplies the customer and the contact details. Any other given value must be one
-         * that guests may pass. */
+        /* The server itself fills in the arguments for the customer ID and the contact details. Any
+         * other argument that the request sets must be one that the command allows for guests. */
         if (is_named(v->def, guest->customer)) {
             if (customer[0] != 0 && !span_is(v->text, customer)) {
                 return error_set(e, ERR_BADARG, "an argument is missing, or '%s' is not the guest",
@@ -325,9 +329,12 @@ static void put_upper(struct buf *out, const char *name, size_t len)
     }
 }
 
-/* Appends the placeholder that stands for an argument's value in the usage line. That is the
- * declared placeholder (`meta`), the list of choices, a word for an option's type, or the
- * argument's name in upper case (without a plural "s" if the argument repeats). */
+/* Appends the placeholder for an argument's value in the usage line. The first of these that
+ * applies is used:
+ * - The placeholder that the argument declares (`meta`).
+ * - The argument's choices, separated by "|".
+ * - DURATION, JSON or N, for an option whose type is a duration, JSON or an integer.
+ * - The argument's name in upper case, without a plural "s" if the argument repeats. */
 static void put_meta(struct buf *out, const struct arg_def *a)
 {
     if (a->meta != NULL) {
@@ -400,10 +407,10 @@ static void put_arg(struct buf *out, const struct arg_def *a)
     json_field_bool(out, "option", a->option);
     json_field_bool(out, "required", !a->option && !a->optional && a->dflt == NULL);
     json_field_bool(out, "many", a->many);
-    struct buf word = BUF_INIT;
-    put_meta(&word, a);
-    json_field_string(out, "value", span_make((const char *)word.data, word.len));
-    buf_free(&word);
+    struct buf placeholder = BUF_INIT;
+    put_meta(&placeholder, a);
+    json_field_string(out, "value", span_make((const char *)placeholder.data, placeholder.len));
+    buf_free(&placeholder);
     if (a->choices != NULL) {
         put_list(out, "choices", a->choices);
     }
@@ -471,7 +478,7 @@ static void put_errors(struct buf *out, const struct command_def *def)
 {
     json_put_key(out, "errors");
     buf_put_u8(out, '{');
-    for (int code = 1; code < ERR_COUNT_; code++) {
+    for (int code = ERR_OK + 1; code < ERR_COUNT_; code++) {
         put_optional(out, error_wire(code), def->errors[code]);
     }
     buf_put_u8(out, '}');

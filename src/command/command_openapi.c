@@ -1,4 +1,5 @@
-/* See command_openapi.h. Only compiled-in Lua runs here, so the state needs no sandbox. */
+/* Generates the OpenAPI document (see command_openapi.h). Only Lua code that is embedded in the
+ * binary runs here, so the Lua state needs no sandbox. */
 #include "command/command_openapi.h"
 
 #include <lauxlib.h>
@@ -15,9 +16,10 @@ static void put_error_codes(struct buf *out)
 {
     json_put_key(out, "errors");
     buf_put_u8(out, '[');
-    for (int code = 1; code < ERR_COUNT_; code++) {
+    for (int code = ERR_OK + 1; code < ERR_COUNT_; code++) {
         const char *name = error_wire(code);
-        /* Only a public code's name maps back to the same code. */
+        /* An internal error code is sent to clients under another code's name. Skip such codes,
+         * which are the ones whose name parses back to a different code. */
         if (error_from_wire(name, strlen(name)) == code) {
             json_put_comma(out);
             buf_printf(out, "{\"code\":\"%s\",\"status\":%d}", name, error_http(code));
@@ -26,8 +28,9 @@ static void put_error_codes(struct buf *out)
     buf_put_u8(out, ']');
 }
 
-/* Appends the JSON from which command_openapi_build() generates the OpenAPI document. `streams`
- * selects OpenAPI 3.2 instead of 3.1. */
+/* Appends the JSON from which command_openapi_build() generates the OpenAPI document. If `streams`
+ * is true, the document uses OpenAPI 3.2, which can describe event streams. Otherwise it uses
+ * 3.1. */
 void command_openapi_input(const struct registry *r, const char *server, bool streams,
                            struct buf *input)
 {
@@ -54,6 +57,8 @@ static int run_module(lua_State *L)
     if (file == NULL) {
         return luaL_error(L, "there is no module %s", name);
     }
+    /* The "=" makes Lua show the name unchanged in error messages. Mode "t" accepts only source
+     * text, not bytecode. */
     if (luaL_loadbufferx(L, file->text, file->len, lua_pushfstring(L, "=%s", name), "t") !=
         LUA_OK) {
         return lua_error(L);
@@ -69,8 +74,9 @@ static int require_module(lua_State *L)
     return 1;
 }
 
-/* Builds the OpenAPI document by running lua/node/api/openapi.lua. It runs in a pcall, and its
- * arguments are the input (struct span *) and the output (struct buf *). */
+/* Builds the OpenAPI document by running lua/node/api/openapi.lua. This function is called through
+ * lua_pcall(). Lua argument 1 points to the input JSON (struct span), and argument 2 points to the
+ * output buffer (struct buf). */
 static int build(lua_State *L)
 {
     const struct span *input = lua_touserdata(L, 1);
@@ -87,6 +93,8 @@ static int build(lua_State *L)
     return 0;
 }
 
+/* Appends the OpenAPI document for the JSON `input` to `out`. Runs build() in a temporary Lua
+ * state, and turns a Lua error into ERR_INTERNAL. */
 int command_openapi_build(struct span input, struct buf *out, struct error *e)
 {
     lua_State *L = luaL_newstate();

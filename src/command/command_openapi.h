@@ -7,7 +7,8 @@
 #include "command/command.h"
 
 /* Appends a JSON copy of everything that the OpenAPI document depends on. `server` is the node's
- * public URL. `streams` selects OpenAPI 3.2 instead of 3.1. */
+ * public URL. If `streams` is true, the document uses OpenAPI 3.2, which can describe event
+ * streams. Otherwise it uses 3.1. */
 void command_openapi_input(const struct registry *r, const char *server, bool streams,
                            struct buf *input);
 /* Appends the OpenAPI document for `input` to `out`. It uses its own Lua state, so any thread may

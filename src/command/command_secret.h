@@ -22,8 +22,8 @@ struct masker {
 /* Starts masking a request for `command`. `registry` may be NULL. */
 void masker_init(struct masker *m, const struct registry *registry, struct span command);
 /* Returns whether the next argument, `word`, must be masked. If so, sets *shown to the number of
- * leading bytes that are safe to show, which is the part "--code=" of "--code=SECRET", for
- * example. */
+ * leading bytes that are safe to show. For example, in "--code=SECRET" the prefix "--code=" is
+ * safe. */
 bool masker_hides(struct masker *m, struct span word, size_t *shown);
 
 #endif
