@@ -1,14 +1,17 @@
-/* Implements the node's membership and lifecycle state machines, and derives its role from them and
- * from libraft's state. */
+/* Implements two state machines: the node's membership status and its lifecycle (from running to
+ * stopping). Also derives the role that the node shows in status reports. */
 #include "cluster/core/core.h"
 
 #include "base/assert.h"
 
+/* The bit that stands for `state` in a set of allowed next states. */
 #define TO(state) (1u << (state))
 
 /* Changes the node's membership status, and asserts that the transition is allowed. */
 void set_membership(struct cluster *c, enum membership to)
 {
+    /* For each status, a bit set of the statuses that may follow it. QUARANTINED means that the
+     * node's state differs from the majority's. EXPELLED means both quarantined and removed. */
     static const unsigned allowed[] = {
         [MEMBERSHIP_NONE] = TO(MEMBERSHIP_MEMBER),
         [MEMBERSHIP_MEMBER] = TO(MEMBERSHIP_REMOVED) | TO(MEMBERSHIP_QUARANTINED),
@@ -23,6 +26,7 @@ void set_membership(struct cluster *c, enum membership to)
 /* Changes the node's lifecycle state, and asserts that the transition is allowed. */
 void set_lifecycle(struct cluster *c, enum lifecycle to)
 {
+    /* For each state, a bit set of the states that may follow it. */
     static const unsigned allowed[] = {
         [LIFECYCLE_RUNNING] =
             TO(LIFECYCLE_TRANSFERRING) | TO(LIFECYCLE_FAILED) | TO(LIFECYCLE_STOPPING),
@@ -72,6 +76,8 @@ int own_role(const struct cluster *c)
     }
 }
 
+/* Returns the address of the current leader, or "" if no leader is known or this node is not
+ * serving requests. */
 const char *leader_address(struct cluster *c)
 {
     raft_id id = 0;

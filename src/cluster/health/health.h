@@ -7,7 +7,9 @@
 
 /* ---- Rotating the secret (secrets.c) --------------------------------------------------------- */
 
-/* Stores the fingerprints of this node's secrets for its status reports. */
+/* Stores the fingerprints of this node's cluster secrets, to be sent in its status reports. `first`
+ * is the secret that the node uses. `second` is another secret that it accepts during a rotation,
+ * or is empty. */
 void secrets_remember(struct cluster *c, struct span first, struct span second);
 
 /* ---- Status reports and pings (vitals.c) ----------------------------------------------------- */
@@ -22,8 +24,8 @@ void vitals_on_ping(struct cluster *c, struct cluster_peer *p, uint64_t stamp);
 void vitals_on_pong(struct cluster *c, struct cluster_peer *p, uint64_t stamp);
 void vitals_on_frame(struct cluster *c, struct cluster_peer *p, struct reader *r);
 
-/* A peer is unresponsive after this many missed pings, which takes two to three report
- * intervals. */
+/* A peer counts as unresponsive after it has missed this many pings in a row. One ping is sent with
+ * each periodic status report, so detection takes two to three report intervals. */
 #define MISSED_PINGS_MAX 3
 /* Returns true if the peer has missed MISSED_PINGS_MAX pings in a row, which suggests that it does
  * not receive this node's frames. */

@@ -14,7 +14,7 @@
 static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
                            struct cluster_member *m)
 {
-    uint64_t mine = 0;
+    uint64_t own_digest = 0;
     m->heard_ms = p->heard_ms != 0 ? now_ms(c) - p->heard_ms : UINT64_MAX;
     m->rtt_us = p->up ? p->rtt_us : 0;
     m->deaf = p->up && peer_misses_pings(p);
@@ -27,8 +27,9 @@ static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
     if (p->vitals_ms != 0) {
         m->vitals = p->vitals;
         m->vitals_ms = now_ms(c) - p->vitals_ms;
-        if (digest_known(c, p->vitals.digest_index, &mine)) {
-            m->digest_agrees = mine == p->vitals.digest ? 1 : -1;
+        if (digest_known(c, p->vitals.digest_index, &own_digest)) {
+            /* 1 means that the two state checksums are equal, and -1 that they differ. */
+            m->digest_agrees = own_digest == p->vitals.digest ? 1 : -1;
         }
     }
 }
@@ -40,11 +41,13 @@ static void fill_member(struct cluster *c, const struct raft_server *s, struct c
     raft_index match = 0;
     memset(m, 0, sizeof *m);
     m->self = s->id == c->raft.id;
+    /* `p` is NULL for this node itself, or if the peer could not be created. */
     m->address = m->self || p == NULL ? c->o.address : p->address;
     m->node_id = s->id;
     m->voter = s->role == RAFT_VOTER;
     m->leader = strcmp(leader_address(c), s->address) == 0;
-    /* A connection counts only if the node that answered (link_id) is really this member. */
+    /* A different node may now run at the member's address, so also compare the ID of the connected
+     * node (link_id). */
     m->reachable = m->self || (p != NULL && p->up && p->link_id == s->id);
     m->vitals_ms = m->heard_ms = UINT64_MAX; /* These are ages, and UINT64_MAX means never. */
     if (m->self) {
@@ -91,6 +94,8 @@ void cluster_status(struct cluster *c, struct cluster_status *out)
     out->snapshot_index = c->log.snapshot_index;
     out->role = own_role(c);
     out->ready = cluster_is_leader(c) && c->ready;
+    /* Build out->waiting, the text that explains why this node cannot serve requests. The text is
+     * empty unless the node has no cluster yet or is quarantined. */
     size_t hint_at = 0;
     buf_clear(&state->waiting);
     if (!has_cluster(c)) {

@@ -1,4 +1,5 @@
-/* Transfers leadership, on request or because of a wrong clock, a failing disk or a drain.
+/* Transfers leadership to another voter. This happens on request, if the leader's clock is wrong or
+ * its disk is failing, or if the operator has asked the node not to lead (draining).
  *
  * libraft tells the chosen voter to start an election as soon as that voter has the whole log. The
  * transfer succeeds when another node leads, and fails after at most two election timeouts. */
@@ -31,8 +32,9 @@ uint64_t transfer_choose_target(const struct cluster *c)
             raft_match_index(&c->raft, s->id, &match) != 0) {
             continue;
         }
-        /* Prefer a healthy voter, then a draining one. A voter with a failing disk comes last,
-         * because it cannot lead for long. */
+        /* The voter with the lowest penalty wins. The penalty is 1 if the operator has asked the
+         * voter not to lead (draining). A failing disk adds 2, because such a voter cannot lead for
+         * long. */
         unsigned penalty = (p->vitals.disk != 0 ? 2u : 0u) + (p->vitals.draining != 0 ? 1u : 0u);
         /* Among equally healthy voters, choose the one with the longest replicated log. */
         if (best == 0 || penalty < best_penalty ||
@@ -46,7 +48,7 @@ uint64_t transfer_choose_target(const struct cluster *c)
 }
 
 /* Logs that this leader's wall clock is wrong, and transfers leadership to the voter whose clock is
- * closest to the majority's. `median_ms` is the offset of the majority's clock from this node's. */
+ * closest to the majority's. `median_ms` is the majority's time minus this node's time. */
 void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
 {
     uint64_t id = clock_best_successor(c);
@@ -58,7 +60,8 @@ void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
     if (id != 0 && raft_transferee(&c->raft) == 0) {
         struct raft_event event = { .type = RAFT_TRANSFER };
         event.transfer.server_id = id;
-        /* If libraft rejects the transfer, the next call tries again. */
+        /* If libraft rejects the transfer, the next call of transfer_for_bad_clock() tries
+         * again. */
         (void)driver_step(c, &event);
     }
 }
@@ -70,7 +73,9 @@ static void transfer_finish(struct cluster *c, int status)
     cluster_read_cb cb = state->transfer_cb;
     state->transferring = false;
     state->transfer_cb = NULL;
-    state->ready_wanted = true; /* If this node still leads, it can accept proposals again. */
+    /* Request the `ready` callback, because this node can accept proposals again if it is still the
+     * leader. */
+    state->ready_wanted = true;
     if (cb != NULL) {
         cluster_defer_callback(c, cb, state->transfer_arg, status);
     }
@@ -112,15 +117,16 @@ void cluster_transfer(struct cluster *c, const char *address, cluster_read_cb cb
         cluster_defer_callback(c, cb, arg, ERR_BUSY);
         return;
     }
-    const struct raft_server *s = address[0] != '\0' ? member_by_address(c, address) : NULL;
-    uint64_t id = s != NULL ? s->id : 0;
-    if (address[0] != '\0' && (id == 0 || id == c->raft.id || !is_voter(c, id))) {
+    bool has_target = address[0] != '\0';
+    const struct raft_server *target = has_target ? member_by_address(c, address) : NULL;
+    uint64_t target_id = target != NULL ? target->id : 0;
+    if (has_target && (target_id == 0 || target_id == c->raft.id || !is_voter(c, target_id))) {
         /* A transfer to this node itself succeeds at once. Any other target must be a voter. */
-        cluster_defer_callback(c, cb, arg, id == c->raft.id ? 0 : ERR_BADARG);
+        cluster_defer_callback(c, cb, arg, target_id == c->raft.id ? 0 : ERR_BADARG);
         return;
     }
     struct raft_event event = { .type = RAFT_TRANSFER };
-    event.transfer.server_id = id != 0 ? id : transfer_choose_target(c);
+    event.transfer.server_id = target_id != 0 ? target_id : transfer_choose_target(c);
     int rv = driver_step(c, &event);
     if (rv != 0) {
         cluster_defer_callback(c, cb, arg, rv == RAFT_NOTFOUND ? ERR_NOTFOUND : ERR_NOTLEADER);

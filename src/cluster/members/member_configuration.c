@@ -1,13 +1,14 @@
-/* Builds and submits Raft configurations, and reports how they differ.
+/* Builds and submits Raft configurations (lists of members), and reports the members that a new
+ * configuration adds, promotes or removes.
  *
- * A configuration is submitted as a RAFT_CHANGE entry and takes effect as soon as it is in the
- * log. This file submits no configuration while another one is uncommitted or while leadership is
- * being transferred, because libraft would reject it.
+ * A configuration is submitted as a RAFT_CHANGE entry and takes effect as soon as it is in the log.
+ * This file submits no configuration while another one is uncommitted or while leadership is being
+ * transferred, because libraft would reject it.
  *
  * Invariants:
  * MC1: Every submitted configuration has a voter. libraft would accept one without, and the cluster
  *      could then never write again.
- * MC2: Each configuration differs from the previous one in one server. */
+ * MC2: Each configuration adds, removes or changes the role of only one server. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/members.h"
@@ -32,14 +33,17 @@ unsigned conf_reachable(const struct cluster *c, uint64_t without_id)
             continue;
         }
         const struct cluster_peer *p = peer_find(c, s->address);
-        /* The connection counts only if the node that answered (link_id) is really this member. */
-        n += s->id == c->raft.id || (p != NULL && p->up && p->link_id == s->id);
+        /* A different node may now run at the member's address, so also compare the ID of the
+         * connected node (link_id). */
+        bool reachable = s->id == c->raft.id || (p != NULL && p->up && p->link_id == s->id);
+        n += reachable ? 1 : 0;
     }
     return n;
 }
 
-/* Encodes a copy of the newest configuration in which node_id has the role `role`, or is omitted if
- * `role` is negative. Returns 0 or a libraft error code. */
+/* Encodes into *out a copy of the newest Raft configuration in which the node `node_id` has the
+ * role `role`. The node is added with `address` if it is not a member yet. It is left out if `role`
+ * is CONF_ROLE_REMOVED, which is negative. Returns 0 or a libraft error code. */
 static int build_conf(const struct cluster *c, uint64_t node_id, const char *address, int role,
                       struct raft_buffer *out)
 {
@@ -78,6 +82,8 @@ static int build_conf(const struct cluster *c, uint64_t node_id, const char *add
 bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int role)
 {
     struct raft_buffer bytes = { NULL, 0 };
+    /* No entry may be appended while a batch of writes is being built. libraft also rejects a
+     * configuration during a leadership transfer, or while the previous one is uncommitted. */
     if (!cluster_is_leader(c) || batch_is_open(c) || raft_transferee(&c->raft) != 0 ||
         c->raft.configuration_uncommitted_index != 0) {
         return false;
@@ -101,8 +107,8 @@ bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int r
 
 /* ---- Reporting changes ----------------------------------------------------------------------- */
 
-/* Decodes a Raft configuration. Returns false, leaving `conf` initialized, if the bytes are empty
- * or invalid. */
+/* Decodes a Raft configuration. Returns false if the bytes are empty or invalid. The caller may
+ * pass `conf` to raft_configuration_close() in either case. */
 static bool decode_conf(struct span bytes, struct raft_configuration *conf)
 {
     struct raft_buffer b = { (void *)(uintptr_t)bytes.data, bytes.len };
@@ -120,8 +126,9 @@ static const struct raft_server *server_in(const struct raft_configuration *conf
     return NULL;
 }
 
-/* Logs that server `s` has a new role or was removed, and notifies the cluster's owner. `voters` is
- * the new number of voters. */
+/* Logs that the log entry at `index` gave the server `s` a new role or removed it, and calls the
+ * `on.member` callback. `change` is "voter", "learner" or "removed". `voters` is the new number of
+ * voters. */
 static void report_change(struct cluster *c, uint64_t index, const struct raft_server *s,
                           const char *change, unsigned voters)
 {
@@ -143,7 +150,9 @@ static void report_change(struct cluster *c, uint64_t index, const struct raft_s
 }
 
 /* Compares two encoded Raft configurations, and reports each member that was added, promoted or
- * removed by the entry at `index`. */
+ * removed by the entry at `index`. Each removed member is also sent a notice. Nothing is reported
+ * if either configuration is empty or invalid, as `before` is for the first configuration of a
+ * cluster. */
 void conf_report_changes(struct cluster *c, uint64_t index, struct span before, struct span after)
 {
     struct raft_configuration old, new;

@@ -1,6 +1,7 @@
-/* Performs the logged membership change on the leader, one step at a time.
+/* Performs a membership change on the leader, one step at a time, after the change has been
+ * recorded in the Raft log.
  *
- * - add: The node is added as a learner, catches up and is promoted to voter.
+ * - add: The node is added as a non-voting member (learner), catches up and is promoted to voter.
  * - remove: The node is removed. A leader that is the target first transfers leadership, and its
  *   successor continues.
  * - replace: The new node is added, and then the old one is removed. If both have the same address,
@@ -11,9 +12,9 @@
  * After a timeout or a cancellation, a new node that is not yet a voter is removed again, but a
  * completed removal is not undone. Learners that belong to no change are removed too.
  *
- * A learner catches up in rounds. A round ends when the learner has all entries that existed at its
- * start. The learner is promoted if it has the whole log, or after a round that took less than an
- * election timeout. libraft's own rounds are not used, because they give up after 5 seconds
+ * A learner catches up in rounds. A round ends when the learner has all entries that existed when
+ * the round began. The learner is promoted if it has the whole log, or after a round that took less
+ * than an election timeout. libraft's own rounds are not used, because they give up after 5 seconds
  * (workaround 5 in docs/internals/raft.md).
  *
  * Invariants:
@@ -42,9 +43,10 @@ uint64_t member_time(const struct cluster *c)
     return newest > wall ? newest : wall;
 }
 
-/* Returns true if the membership change has passed its deadline. The deadline is in cluster time
- * (see member_time()), which stops advancing if the wall clocks are set back. The remaining time is
- * therefore also measured with the monotonic clock, from when this node first saw the change. */
+/* Returns true if the membership change has passed its deadline on either of two clocks. The
+ * deadline is given in cluster time (see member_time()). Cluster time stops advancing if the wall
+ * clocks are set back, which would delay the timeout. The deadline is therefore also converted to
+ * this node's monotonic clock. */
 static bool change_has_timed_out(struct cluster *c, const struct member_op *op)
 {
     struct members_state *state = c->members_state;
@@ -71,8 +73,8 @@ static bool get_match_index(const struct cluster *c, uint64_t node_id, uint64_t 
 
 /* ---- Recording results ----------------------------------------------------------------------- */
 
-/* Proposes `op`, the state of the membership change, as a log entry. If that fails, schedules
- * another attempt. */
+/* Proposes a log entry that stores `op`, the state of the membership change. If no entry can be
+ * proposed, asks member_run() to try again. */
 static void save_record(struct cluster *c, const struct member_op *op)
 {
     if (member_save(c, op) != 0) {
@@ -92,7 +94,7 @@ static void end_operation(struct cluster *c, struct member_op *op,
     op->kind = CHANGE_NONE;
     op->id = op->deadline_ms = op->node_id = op->old_id = 0;
     op->address[0] = op->old[0] = '\0';
-    memset(&op->now, 0, sizeof op->now);
+    memset(&op->now, 0, sizeof op->now); /* The result that was kept while undoing the change. */
     save_record(c, op);
 }
 
@@ -123,6 +125,7 @@ static void set_join_timeout_result(const struct cluster *c, const struct member
                                     struct member_result *result)
 {
     if (op->kind == CHANGE_REPLACE && member_by_id(c, op->old_id) == NULL) {
+        /* The old member has already been removed, as happens when both have the same address. */
         set_result(result, MEMBER_HALF_DONE,
                    "the old identity was removed, but the new node did not catch up in time; %u "
                    "voters are left: run add-node %.80s",
@@ -134,13 +137,14 @@ static void set_join_timeout_result(const struct cluster *c, const struct member
     }
 }
 
-/* Reports in `result` that `remove-node` or `replace-node` timed out while removing the old
- * member. */
+/* Sets `result` to the failure of a `remove-node` or `replace-node` that could not remove the old
+ * member before the deadline. */
 static void set_removal_timeout_result(const struct cluster *c, const struct member_op *op,
                                        struct member_result *result)
 {
-    const struct raft_server *s = op->kind == CHANGE_REPLACE ? member_by_id(c, op->node_id) : NULL;
-    if (s != NULL && s->role == RAFT_VOTER) {
+    const struct raft_server *new_member =
+        op->kind == CHANGE_REPLACE ? member_by_id(c, op->node_id) : NULL;
+    if (new_member != NULL && new_member->role == RAFT_VOTER) {
         set_result(result, MEMBER_HALF_DONE,
                    "the new node is a voter, but %s could not be removed in time: run remove-node",
                    op->old);
@@ -152,32 +156,33 @@ static void set_removal_timeout_result(const struct cluster *c, const struct mem
 
 /* ---- Steps --------------------------------------------------------------------------------- */
 
-/* Returns true if the new node (a learner) is ready to become a voter. Its progress is measured in
- * rounds. A round ends, and the next one starts, when the learner has all entries that existed at
- * the start of the round. The learner is ready if that round took less than an election timeout, or
- * if it has the whole log. */
+/* Returns true if the new node, which is still a non-voting member (learner), is ready to become a
+ * voter. Its progress is measured in rounds. In each round, the learner must store all entries that
+ * existed when the round began. At the end of a round, the learner is ready if the round took less
+ * than an election timeout, or if the learner has the whole log. The next round then begins. */
 static bool learner_has_caught_up(struct cluster *c, const struct member_op *op)
 {
     struct members_state *state = c->members_state;
-    uint64_t match = 0, last = log_cache_last(&c->log), now = now_ms(c);
-    if (!get_match_index(c, op->node_id, &match)) {
+    uint64_t learner_last = 0, leader_last = log_cache_last(&c->log), now = now_ms(c);
+    if (!get_match_index(c, op->node_id, &learner_last)) {
         return false;
     }
     if (state->round_change_id != op->id) {
         state->round_change_id = op->id;
-        state->round_goal = last;
+        state->round_goal = leader_last;
         state->round_began_ms = now;
     }
-    if (match < state->round_goal) {
+    if (learner_last < state->round_goal) {
         return false;
     }
-    bool quick = now - state->round_began_ms < c->election_ms;
-    state->round_goal = last;
+    bool round_was_short = now - state->round_began_ms < c->election_ms;
+    state->round_goal = leader_last;
     state->round_began_ms = now;
-    return quick || match == last;
+    return round_was_short || learner_last == leader_last;
 }
 
-/* Performs the next step of adding the new node. Returns true once it is a voter. */
+/* Performs the next step of adding the new node. Returns true once the node is a voter. If the
+ * deadline passes first, starts undoing the change. */
 static bool step_add(struct cluster *c, struct member_op *op)
 {
     const struct raft_server *s = member_by_id(c, op->node_id);
@@ -192,12 +197,13 @@ static bool step_add(struct cluster *c, struct member_op *op)
         /* The node is not a member yet. Add it as a learner (RAFT_STANDBY), and restart the
          * measurement of its progress. */
         c->members_state->round_change_id = 0;
+        /* Two members cannot share an address, so do nothing while another member has this one. */
         if (member_by_address(c, op->address) == NULL) {
             (void)conf_submit(c, op->node_id, op->address, RAFT_STANDBY);
             struct cluster_peer *p = peer_find(c, op->address);
             if (p != NULL) {
-                /* The new node joins the cluster when this hello frame tells it that it is a
-                 * member. */
+                /* Send the new node a hello frame. The node learns from the frame that it is now a
+                 * member, and joins the cluster. */
                 bootstrap_send_hello(c, p, /*want_reply=*/false);
             }
         }
@@ -209,7 +215,8 @@ static bool step_add(struct cluster *c, struct member_op *op)
 
 /* Performs the next step of removing the old node. Returns true once it is no longer a member. A
  * leader does not remove itself. It transfers leadership to the best voter, which then continues
- * the change. */
+ * the change. The change ends with a failure if its deadline has passed, or if the old node is the
+ * last voter. */
 static bool step_remove(struct cluster *c, struct member_op *op)
 {
     const struct raft_server *s = member_by_id(c, op->old_id);
@@ -234,15 +241,17 @@ static bool step_remove(struct cluster *c, struct member_op *op)
     return false;
 }
 
-/* Undoes a membership change that has failed or was canceled. If the new node is still a non-voting
- * member (a learner), it is removed. Otherwise the change's result is recorded. */
+/* Performs the next step of undoing a membership change that has failed or was canceled. If the new
+ * node is still a non-voting member (a learner), this removes the node. When no such learner is
+ * left, this ends the change and records its result. */
 static void step_undo(struct cluster *c, struct member_op *op)
 {
     const struct raft_server *s = op->node_id != 0 ? member_by_id(c, op->node_id) : NULL;
     if (s != NULL && s->role != RAFT_VOTER) {
         (void)conf_submit(c, s->id, s->address, CONF_ROLE_REMOVED);
     } else {
-        struct member_result result = op->now; /* It was stored when the undoing began. */
+        /* op->now holds the failure or cancellation that caused the change to be undone. */
+        struct member_result result = op->now;
         end_operation(c, op, &result);
     }
 }
@@ -279,6 +288,7 @@ static void drop_learners(struct cluster *c)
 void cluster_drain(struct cluster *c, bool on)
 {
     c->members_state->draining = on;
+    /* Make member_run() check whether to transfer leadership. */
     c->members_state->due = true;
     cluster_schedule(c);
 }
@@ -286,8 +296,9 @@ void cluster_drain(struct cluster *c, bool on)
 /* Returns true if this node is draining, which means that it avoids being the leader. */
 bool cluster_draining(const struct cluster *c) { return c->members_state->draining; }
 
-/* Transfers leadership if this leader is draining (the operator has asked it not to lead) and
- * another voter can take over. Returns true in that case. */
+/* Starts a leadership transfer if this leader is draining (the operator has asked it not to lead)
+ * and another voter can take over. Returns true if this node should give up leadership, even if a
+ * transfer was already in progress. */
 static bool transfer_if_draining(struct cluster *c)
 {
     uint64_t next = c->members_state->draining ? transfer_choose_target(c) : 0;
@@ -296,7 +307,7 @@ static bool transfer_if_draining(struct cluster *c)
     }
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->node_id == next && p->vitals.draining != 0) {
-            /* The voter that would lead next is being drained too, so this node stays the
+            /* The operator has also asked the best successor not to lead, so this node stays the
              * leader. */
             return false;
         }
@@ -316,6 +327,8 @@ void member_run(struct cluster *c)
 {
     struct members_state *state = c->members_state;
     struct member_op op;
+    /* `due` is set when there may be work to do. The other conditions check that this node is a
+     * leader that can append an entry now. */
     if (!state->due || !cluster_is_leader(c) || !c->ready || batch_is_open(c) ||
         state->paused_for_test || is_transferring_to_stop(c)) {
         return;
@@ -361,17 +374,17 @@ void member_progress(struct cluster *c, const struct member_op *op, struct clust
     if (p != NULL && p->send != NULL) {
         snapshot_send_progress(p, &st->sent, &st->total);
     }
+    bool new_is_voter = new_member != NULL && new_member->role == RAFT_VOTER;
     if (c->applied < c->members_state->record_index) {
-        st->stage = STAGE_LOGGING;
+        st->stage = STAGE_LOGGING; /* The entry that records the change has not been applied yet. */
     } else if (op->step == MEMBER_UNDOING) {
         st->stage = STAGE_UNDOING;
-    } else if (op->kind == CHANGE_REMOVE ||
-               (new_member != NULL && new_member->role == RAFT_VOTER) ||
+    } else if (op->kind == CHANGE_REMOVE || new_is_voter ||
                (op->kind == CHANGE_REPLACE && strcmp(op->address, op->old) == 0 &&
                 member_by_id(c, op->old_id) != NULL)) {
-        /* The next step is to remove the old member: nothing is added, the new node is already a
-         * voter, or the new node needs the old member's address. A leader that removes itself first
-         * transfers leadership. */
+        /* The next step is to remove the old member. This is the case for a plain removal, after
+         * the new node has become a voter, or if the new node needs the old member's address. If
+         * the old member is this leader, it must first transfer leadership (STAGE_HANDING). */
         st->stage = op->old_id == c->raft.id ? STAGE_HANDING : STAGE_REMOVING;
     } else {
         st->stage = STAGE_LEARNING;
@@ -380,7 +393,7 @@ void member_progress(struct cluster *c, const struct member_op *op, struct clust
         }
     }
     /* An addition removes no member, so its last stage is the promotion to voter. */
-    if (op->kind == CHANGE_ADD && new_member != NULL && new_member->role == RAFT_VOTER) {
+    if (op->kind == CHANGE_ADD && new_is_voter) {
         st->stage = STAGE_PROMOTING;
     }
 }

@@ -5,11 +5,12 @@
  * (see docs/internals/storage-formats.md).
  *
  * A change moves from IDLE to RUNNING and back to IDLE. If it times out or is cancelled, it passes
- * through UNDOING, which removes the new node again. The record does not store the next step.
- * member_operation.c derives that from the configuration, so the two cannot contradict each other.
+ * through UNDOING, which removes the new node again. The record does not store which action comes
+ * next. member_operation.c derives the next action from the Raft configuration, so the record
+ * cannot contradict the configuration.
  *
- * A record that cannot be decoded counts as idle, and the next change overwrites it. This cannot
- * hide corruption, which is detected through the state checksum (digest). */
+ * A record that cannot be decoded counts as idle, and the next change overwrites it. Corruption of
+ * the record is still detected, through the state checksum (digest). */
 #define LOG_MODULE "member"
 
 #include "cluster/members/members.h"
@@ -60,12 +61,13 @@ static void encode_record(const struct member_op *op, struct buf *b)
     buf_put_u64(b, op->old_id);
     buf_put_span(b, span_of(op->old));
     put_result(b, &op->now); /* The result to record once a failed change has been undone. */
-    unsigned n = 0;
-    while (n < MEMBER_RESULTS_KEPT && op->results[n].id != 0) {
-        n++;
+    /* Count the used slots of op->results. An unused slot has ID 0. */
+    unsigned result_count = 0;
+    while (result_count < MEMBER_RESULTS_KEPT && op->results[result_count].id != 0) {
+        result_count++;
     }
-    buf_put_u8(b, (uint8_t)n);
-    for (unsigned i = 0; i < n; i++) {
+    buf_put_u8(b, (uint8_t)result_count);
+    for (unsigned i = 0; i < result_count; i++) {
         put_result(b, &op->results[i]);
     }
 }
@@ -84,14 +86,14 @@ static bool decode_record(struct span bytes, struct member_op *op)
     get_text(&r, op->address, sizeof op->address);
     op->old_id = reader_u64(&r);
     get_text(&r, op->old, sizeof op->old);
-    get_result(&r, &op->now);
-    uint8_t n = reader_u8(&r);
-    for (unsigned i = 0; i < n && i < MEMBER_RESULTS_KEPT; i++) {
+    get_result(&r, &op->now); /* The result to record once a failed change has been undone. */
+    uint8_t result_count = reader_u8(&r);
+    for (unsigned i = 0; i < result_count && i < MEMBER_RESULTS_KEPT; i++) {
         get_result(&r, &op->results[i]);
     }
-    /* The record can hold only the kinds of change up to CHANGE_REPLACE: none, add, remove and
-     * replace. */
-    return !r.failed && version == RECORD_VERSION && n <= MEMBER_RESULTS_KEPT &&
+    /* The valid kinds in a record are CHANGE_NONE, CHANGE_ADD, CHANGE_REMOVE and CHANGE_REPLACE,
+     * which are the first values of their enum. */
+    return !r.failed && version == RECORD_VERSION && result_count <= MEMBER_RESULTS_KEPT &&
            op->step <= MEMBER_UNDOING && op->kind <= CHANGE_REPLACE;
 }
 

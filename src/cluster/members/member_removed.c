@@ -1,10 +1,11 @@
 /* Notifies removed nodes of their removal.
  *
- * The leader stops replicating to a node as soon as its removal is in the log, so the node cannot
- * learn of it from its log and would start elections forever. Each member therefore sends a notice
- * to any node that has this cluster's ID but is not in the committed configuration. The node
- * accepts the notice if it refers to a newer configuration than its own, and then stops serving. It
- * still responds to hello frames, so it can be added again with its old data.
+ * The leader stops replicating to a node as soon as its removal is in the log, so the node never
+ * receives that entry. Without a notice, it would start elections forever. Each member therefore
+ * sends a notice to any node that has this cluster's ID but is not in the committed configuration.
+ * If the notice refers to a configuration that is newer than any the node knows, the node stops
+ * serving requests. A removed node still responds to hello frames, so it can be added again with
+ * its old data.
  *
  * A lagging member may wrongly send a removal notice to a node that was just added. A notice
  * therefore takes effect only after half an election timeout without contact from a leader, and the
@@ -25,13 +26,15 @@
 
 #define NOTICE_EVERY_MS 500
 
-/* Tells the peer `p` that it has been removed, if `node_id` is not in this node's committed Raft
- * configuration. It sends at most one notice every NOTICE_EVERY_MS. */
+/* Sends the peer `p` a notice that it was removed from the cluster, if its ID `node_id` is not in
+ * this node's Raft configuration. Each peer gets at most one notice every NOTICE_EVERY_MS. */
 void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
 {
     if (!is_serving(c) || node_id == 0) {
         return;
     }
+    /* Send a notice only if the newest configuration is committed and applied (c->conf_index), and
+     * still includes this node. */
     bool conf_committed = c->conf_index != 0 && c->raft.configuration_uncommitted_index == 0 &&
                           c->raft.configuration_committed_index == c->conf_index;
     bool self_is_member = member_by_id(c, c->raft.id) != NULL;
@@ -49,10 +52,11 @@ void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
     }
 }
 
-/* Returns true if this node should accept a peer's notice that it was removed. The notice must
- * refer to a newer configuration than any that this node knows, and must not be from an older term.
- * This node must be a running member, but not the leader. */
-static bool is_removal_new(const struct cluster *c)
+/* Returns true if this node should accept the stored notice that it was removed. The notice must
+ * refer to a newer Raft configuration than any that this node knows, and must not be from an older
+ * term. The notice is ignored if this node has no cluster, has halted, is already marked as removed
+ * or is the leader. */
+static bool should_accept_notice(const struct cluster *c)
 {
     uint64_t newest_conf_index =
         c->raft.configuration_uncommitted_index > c->raft.configuration_committed_index
@@ -74,17 +78,17 @@ void removed_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t conf_
     (void)snprintf(state->notice_sender, sizeof state->notice_sender, "%s", p->address);
 }
 
-/* Acts on a peer's notice that this node was removed, once this node has not heard from a leader
- * for half an election timeout. */
+/* Marks this node as removed if it has stored a valid removal notice from a peer. The notice stays
+ * pending until no leader has contacted this node for half an election timeout. */
 void removed_tick(struct cluster *c)
 {
     struct members_state *state = c->members_state;
     if (state->notice_index == 0 || leader_silent_ms(c) < c->election_ms / 2) {
         return;
     }
-    bool is_new = is_removal_new(c);
+    bool accepted = should_accept_notice(c);
     state->notice_index = 0;
-    if (is_new) {
+    if (accepted) {
         removed_enter(c, state->notice_sender);
     }
 }
@@ -96,8 +100,10 @@ void removed_enter(struct cluster *c, const char *by)
     if (is_removed(c)) {
         return;
     }
+    /* EXPELLED means both quarantined and removed. */
     set_membership(c, is_quarantined(c) ? MEMBERSHIP_EXPELLED : MEMBERSHIP_REMOVED);
     c->ready = false;
+    /* cluster_fail() normally reports only the first error. Make it report this one in any case. */
     allow_next_failure(c);
     cluster_fail(c, /*stop_process=*/false, ERR_NOTREADY,
                  "this node, %s, was removed from the cluster%s%s and no longer serves requests; "
@@ -107,8 +113,9 @@ void removed_enter(struct cluster *c, const char *by)
     c->run_again = true;
 }
 
-/* Discards any pending notice that this node was removed, and makes a removed node a member again,
- * because a leader has just contacted it. */
+/* Runs when a leader contacts this node, which shows that the node is a member. Discards any
+ * pending removal notice. If the node is marked as removed, it becomes a member again, unless it
+ * has halted or is quarantined. */
 void removed_on_leader_contact(struct cluster *c)
 {
     c->members_state->notice_index = 0;

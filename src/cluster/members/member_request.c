@@ -4,12 +4,14 @@
  * A follower periodically sends the request to the leader and returns the latest response. The ID
  * lets a new leader recognize whether the change has started or finished.
  *
- * A request can also end locally:
+ * The requesting node can also end a request itself:
  *
- * - If the change is not logged and no leader responds, it fails with NOQUORUM.
- * - If the change is not logged by the caller's deadline, it fails with the reason.
- * - A logged change is ended by the leader at its deadline. If no result arrives within GRACE_MS
- *   after that, it fails with UNKNOWN.
+ * - If the change is not in the Raft log yet and no leader responds, the request fails with
+ *   NOQUORUM.
+ * - If the change is not in the log by the caller's deadline, the request fails with an error that
+ *   says what it was waiting for.
+ * - Once a change is in the log, the leader enforces the change's deadline. If no result arrives
+ *   within GRACE_MS after the deadline, the request fails with UNKNOWN.
  * - If the caller stops polling for GONE_MS, the change is cancelled. */
 #define LOG_MODULE "member"
 
@@ -41,7 +43,9 @@ struct change_request {
     uint64_t polled_ms, sent_ms, deadline_ms;
     /* Time of the leader's last response, or of the first poll if there has been none. */
     uint64_t response_ms;
-    bool logged; /* The change may already be in the log. */
+    /* True once a leader has reported that it proposed the change as a log entry. The entry may not
+     * have committed yet. */
+    bool logged;
     struct cluster_change_state state;
 };
 
@@ -61,14 +65,14 @@ static struct change_request *find_or_create_request(struct cluster *c,
 {
     struct members_state *state = c->members_state;
     struct change_request *request = find_request(c, change->id);
-    unsigned n = 0;
+    unsigned request_count = 0;
     for (const struct change_request *other = state->requests; other != NULL; other = other->next) {
-        n++;
+        request_count++;
     }
     if (request != NULL) {
         return request;
     }
-    if (n >= CHANGE_REQUESTS_MAX || (request = mem_zalloc(sizeof *request)) == NULL) {
+    if (request_count >= CHANGE_REQUESTS_MAX || (request = mem_zalloc(sizeof *request)) == NULL) {
         return NULL;
     }
     uint64_t now = now_ms(c);
@@ -85,9 +89,9 @@ static struct change_request *find_or_create_request(struct cluster *c,
     return request;
 }
 
-/* If `stage` shows that a leadership transfer has started, stores `reporter`, the address of the
- * leader that reported the stage, as request->old_leader. The address is saved now because that
- * node stops reporting itself as the leader during the transfer. */
+/* Stores `reporter` as request->old_leader when a leader first reports that it is transferring
+ * leadership (STAGE_HANDING). `reporter` is that leader's address. The address must be saved now,
+ * because the node stops being known as the leader during the transfer. */
 static void remember_old_leader(struct change_request *request, int stage, const char *reporter)
 {
     if (stage == STAGE_HANDING && request->old_leader[0] == '\0') {
@@ -107,7 +111,9 @@ static void update_request_state(struct cluster *c, struct change_request *reque
     if (st->stage != STAGE_ASKING) {
         request->response_ms = now_ms(c);
     }
-    /* Only the kinds before CHANGE_TRANSFER (add, remove and replace) are stored in the log. */
+    /* Remember that the leader has proposed the change as a log entry, which is true from
+     * STAGE_LOGGING on. Only the kinds before CHANGE_TRANSFER (add, remove and replace) are stored
+     * in the log. */
     request->logged =
         request->logged || (st->stage >= STAGE_LOGGING && request->change.kind < CHANGE_TRANSFER);
     request->state = *st;
@@ -119,7 +125,8 @@ static void send_to_leader(struct cluster *c, struct change_request *request, bo
 {
     struct cluster_peer *p = peer_find(c, leader_address(c));
     uint64_t now = now_ms(c);
-    if (p == NULL || (!cancel && request->sent_ms != 0 && now - request->sent_ms < SEND_EVERY_MS)) {
+    bool sent_recently = request->sent_ms != 0 && now - request->sent_ms < SEND_EVERY_MS;
+    if (p == NULL || (!cancel && sent_recently)) {
         return;
     }
     request->sent_ms = now;
@@ -163,8 +170,9 @@ static void fail_without_leader(struct change_request *request)
 /* Fails a request that has timed out, with an error that depends on how far it got. */
 static void fail_after_deadline(struct change_request *request)
 {
-    char why[ERROR_MESSAGE_BYTES];
-    (void)snprintf(why, sizeof why, "%s", request->state.text);
+    /* Copy the text of the last progress report, because change_fail() overwrites it. */
+    char last_progress[ERROR_MESSAGE_BYTES];
+    (void)snprintf(last_progress, sizeof last_progress, "%s", request->state.text);
     if (request->logged) {
         change_fail(&request->state, ERR_UNKNOWN, "`nodes` shows the result",
                     "the leader did not report the result of the change in time");
@@ -173,14 +181,15 @@ static void fail_after_deadline(struct change_request *request)
                     "check with `nodes` which nodes are behind, then try again",
                     "leadership was not transferred in time");
     } else if (request->state.stage == STAGE_REACHING) {
+        /* The leader could not reach the new node. For a replacement, its address is `other`. */
         change_fail(&request->state, ERR_NOTFOUND,
                     "check the address, start the node there (usher node --id N), and try again",
                     "%s was not reached in time (%s); nothing was changed",
                     request->change.kind == CHANGE_REPLACE ? request->other : request->address,
-                    why);
+                    last_progress);
     } else if (request->state.stage == STAGE_WAITING) {
         change_fail(&request->state, ERR_CONFLICT, "wait for it to finish, then try again",
-                    "%s; nothing was changed", why);
+                    "%s; nothing was changed", last_progress);
     } else {
         fail_without_leader(request);
     }
@@ -192,15 +201,16 @@ static void fail_after_deadline(struct change_request *request)
 static bool check_done_locally(struct cluster *c, struct change_request *request)
 {
     const char *leader = leader_address(c);
-    /* Without a target address, any leader other than the old one completes a transfer. */
-    bool leader_moved = request->address[0] == '\0'
-                            ? leader[0] != '\0' && request->old_leader[0] != '\0' &&
-                                  strcmp(leader, request->old_leader) != 0
-                            : strcmp(leader, request->address) == 0;
-    bool node_removed = is_removed(c) && request->logged && request->change.kind != CHANGE_ADD &&
+    /* A transfer with a target address has succeeded once that node leads. A transfer without one
+     * has succeeded once any node other than the old leader leads. */
+    bool has_target = request->address[0] != '\0';
+    bool both_leaders_known = leader[0] != '\0' && request->old_leader[0] != '\0';
+    bool leader_moved = has_target ? strcmp(leader, request->address) == 0
+                                   : both_leaders_known && strcmp(leader, request->old_leader) != 0;
+    bool self_removed = is_removed(c) && request->logged && request->change.kind != CHANGE_ADD &&
                         strcmp(request->address, c->o.address) == 0;
     if (request->state.stage != STAGE_DONE &&
-        (request->change.kind == CHANGE_TRANSFER ? leader_moved : node_removed)) {
+        (request->change.kind == CHANGE_TRANSFER ? leader_moved : self_removed)) {
         memset(&request->state, 0, sizeof request->state);
         request->state.stage = STAGE_DONE;
     }
@@ -212,13 +222,14 @@ static void check_deadlines(struct cluster *c, struct change_request *request)
 {
     uint64_t now = now_ms(c);
     bool has_leader = leader_address(c)[0] != '\0';
-    uint64_t silent = now - request->response_ms;
-    /* A change that may be in the log gets extra time for the leader to report its result. It is
-     * also never given up before its deadline, because a new leader can continue it. */
+    uint64_t silent_ms = now - request->response_ms;
+    uint64_t silence_limit_ms = has_leader ? LEADER_SILENT_MS : LEADERLESS_MS;
+    /* If the change may be in the log (`logged`), the leader gets GRACE_MS beyond the deadline to
+     * report the result. A silent leader does not fail such a request before the deadline, because
+     * a new leader can continue the change. */
     if (now >= request->deadline_ms + (request->logged ? GRACE_MS : 0)) {
         fail_after_deadline(request);
-    } else if (silent >= (has_leader ? LEADER_SILENT_MS : LEADERLESS_MS) &&
-               (!request->logged || now >= request->deadline_ms)) {
+    } else if (silent_ms >= silence_limit_ms && (!request->logged || now >= request->deadline_ms)) {
         fail_without_leader(request);
     }
 }
@@ -230,7 +241,7 @@ static bool reject_if_not_serving(struct cluster *c, struct cluster_change_state
     if (is_serving(c)) {
         return false;
     }
-    (void)cluster_local_ready(c, &e);
+    (void)cluster_local_ready(c, &e); /* Called only to get the reason in `e`. */
     change_fail(st, ERR_NOTREADY, "use another node", "%s; nothing was changed",
                 e.message[0] != '\0' ? e.message : "this node is not ready");
     return true;
@@ -244,6 +255,8 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
     memset(out, 0, sizeof *out);
     cluster_schedule(c);
     struct change_request *request = find_request(c, change->id);
+    /* Check for a result first. The change may have removed this node, which then no longer serves
+     * requests. */
     if (request != NULL && check_done_locally(c, request)) {
         request->polled_ms = now_ms(c);
         *out = request->state;
@@ -274,8 +287,8 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
 
 /* ---- Frames and periodic work ---------------------------------------------------------------- */
 
-/* Handles a membership change request that another member has forwarded, and sends back its
- * progress. */
+/* Handles a request for a membership change that the member `p` has forwarded, and responds with
+ * the progress of the change. */
 void member_on_request(struct cluster *c, struct cluster_peer *p, const struct wire_change *request)
 {
     struct cluster_change_state st;
@@ -284,7 +297,9 @@ void member_on_request(struct cluster *c, struct cluster_peer *p, const struct w
     }
     member_respond(c, request, &st);
     if (st.stage == STAGE_ASKING) {
-        return; /* This node is not a ready leader, so it sends no response. */
+        /* This node is not the leader, or cannot propose entries right now. It sends no response,
+         * and the peer will ask again. */
+        return;
     }
     struct wire_change_state w = { .id = request->id,
                                    .match = st.match,
@@ -305,6 +320,8 @@ void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wir
 {
     struct change_request *request = find_request(c, s->id);
     if (request != NULL) {
+        /* This must precede the check of the sender below. A node that is transferring leadership
+         * may no longer be known as the leader. */
         remember_old_leader(request, s->stage, p->address);
     }
     /* Ignore a report for an unknown request, from a node other than the leader, or with an invalid
@@ -324,7 +341,8 @@ void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wir
     update_request_state(c, request, &st);
 }
 
-/* Cancels and frees the requests whose callers have stopped polling. */
+/* Runs periodically. Cancels and frees each membership change request whose caller has not polled
+ * for GONE_MS. Also makes member_run() check the running change again. */
 void member_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
@@ -332,22 +350,22 @@ void member_tick(struct cluster *c)
     for (struct change_request *request = c->members_state->requests, *next; request != NULL;
          request = next) {
         next = request->next;
-        uint64_t silent_ms = now - request->polled_ms;
-        if (silent_ms < GONE_MS) {
+        uint64_t since_poll_ms = now - request->polled_ms;
+        if (since_poll_ms < GONE_MS) {
             continue;
         }
-        /* No cancellation is needed if the change is over or never reached the log. After twice
-         * GONE_MS, this node stops trying to cancel it. */
-        bool finished =
-            request->state.stage == STAGE_DONE || !request->logged || silent_ms >= 2 * GONE_MS;
-        if (!finished && cluster_is_leader(c)) {
+        /* No cancellation is needed if the change has ended or never reached the log. This node
+         * also stops trying to cancel once the caller has not polled for 2 * GONE_MS. */
+        bool can_free =
+            request->state.stage == STAGE_DONE || !request->logged || since_poll_ms >= 2 * GONE_MS;
+        if (!can_free && cluster_is_leader(c)) {
             evaluate_locally(c, request, /*cancel=*/true);
-        } else if (!finished) {
+        } else if (!can_free) {
             /* Send the cancellation again on each of the next few ticks, in case a frame is
              * lost. */
             send_to_leader(c, request, /*cancel=*/true);
         }
-        if (finished) {
+        if (can_free) {
             LIST_UNLINK(&c->members_state->requests, request);
             mem_free(request);
         }

@@ -8,11 +8,13 @@
 enum bootstrap_state {
     /* This node has no cluster, and waits until one is created or an existing one contacts it. */
     BOOTSTRAP_WAIT,
-    BOOTSTRAP_GATHER, /* This node will create the cluster, and waits for the other listed nodes. */
+    /* This node will create the cluster, and waits for the other nodes that the profile lists. */
+    BOOTSTRAP_GATHER,
     /* This node has generated the cluster ID, and waits for the others to agree to join. */
     BOOTSTRAP_ASK,
-    BOOTSTRAP_PROMISED, /* This node has promised to join and waits for the initial configuration.
-                         */
+    /* This node has promised to join a new cluster, and waits for the initial Raft
+     * configuration. */
+    BOOTSTRAP_PROMISED,
     BOOTSTRAP_STRANGER, /* A cluster exists, but this node is not one of its members. */
     BOOTSTRAP_WRITING,  /* The initial configuration is being written to disk. */
     BOOTSTRAP_DONE,
@@ -44,7 +46,8 @@ struct members_state {
     uint64_t record_index; /* Log index of the last membership record that this node proposed. */
     /* ID and deadline of the membership change for which timeout_at_ms was computed. */
     uint64_t timed_id, timed_deadline_ms;
-    /* Monotonic time at which the running membership change times out at the latest. */
+    /* The deadline of the running membership change, converted to monotonic time. The change times
+     * out at this time even if the wall clocks have been set back. */
     uint64_t timeout_at_ms;
     /* ID of the membership change that round_goal and round_began_ms belong to. */
     uint64_t round_change_id;
@@ -68,8 +71,8 @@ void change_fail(struct cluster_change_state *st, int code, const char *hint, co
  * error is final and is stored in `st`. */
 int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
                     struct cluster_change_state *st);
-/* Like candidate_check(), but for a node with an erased disk that now runs at the address of the
- * member `old`. */
+/* Checks whether the member `old` can be replaced by a new node at the same address, such as the
+ * same machine after its disk was erased. The results are the same as for candidate_check(). */
 int candidate_check_replaced(struct cluster *c, const struct raft_server *old, uint64_t *node_id,
                              struct cluster_change_state *st);
 

@@ -61,7 +61,7 @@ static void cut_appends(struct cluster *c, uint64_t index)
 }
 
 /* Appends `n` entries to the in-memory log and the journal, replacing any existing entries from
- * `index` on. libraft is told later when they are durable. */
+ * `index` on. Once the entries are on disk, on_append_durable() reports that to libraft. */
 void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry *entries, size_t n)
 {
     struct driver_state *state = c->driver_state;
@@ -74,6 +74,8 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
         journal_truncate(c->journal, index); /* This must precede the append (invariant AP3). */
     }
     ASSERT(index == log_cache_last(&c->log) + 1);
+    /* `payload` is the reference-counted memory that holds the entries' data. state->submitting is
+     * set if this node is submitting an entry of its own. */
     struct log_payload *payload = state->submitting;
     if (payload == NULL) {
         /* These entries came from the leader or from libraft itself. Their data is in a single
@@ -89,6 +91,8 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
     a->since_ns = c->env->ops->mono_ns(c->env);
     a->refs = mem_must_alloc(n * sizeof(struct log_payload *));
     for (size_t i = 0; i < n; i++) {
+        /* Each entry takes two references to the payload: one for the in-memory log, and one that
+         * keeps the data alive until the journal has written it. */
         struct log_entry e = { .term = entries[i].term,
                                .data = entries[i].buf.base,
                                .len = entries[i].buf.len,

@@ -11,12 +11,14 @@
  * R2: While a snapshot is being sent to a follower, its rejections reach libraft with the fields
  *     `rejected` and `last_log_index` set to 0 (workaround 3).
  * R3: A term far above this node's never reaches libraft (workaround 11).
- * R4: Entries from before the start of the in-memory log never reach libraft. It no longer knows
- *     their terms, and would append them at the end or reject their successors forever.
- * R5: A learner votes, because the candidate's log may hold its promotion. So does an original
- *     member with an empty log, because an election may be impossible without it (workaround 13).
- * R6: A late rejection of an entry that the follower has since acknowledged also reaches libraft
- *     with those two fields set to 0 (workaround 15).
+ * R4: Entries from before the start of the in-memory log never reach libraft. libraft no longer
+ *     knows the terms at those indexes. It would append such entries at the end of the log, or
+ *     reject the entries after them forever.
+ * R5: A non-voting member (learner) responds to vote requests, because the candidate's log may
+ *     already have promoted it to voter. An original member with an empty log also votes, because a
+ *     majority may be impossible without its vote (workaround 13).
+ * R6: If a follower has acknowledged an entry, a delayed rejection of that entry reaches libraft
+ *     with `rejected` and `last_log_index` set to 0 (workaround 15).
  * R7: If libraft is waiting for a snapshot whose transfer has ended, the follower's next rejection
  *     is rewritten to refer to that snapshot (workaround 16). */
 #define LOG_MODULE "cluster"
@@ -51,20 +53,25 @@ static uint64_t message_term(const struct raft_message *m)
     }
 }
 
-/* Removes the already committed entries from an incoming AppendEntries if the message starts in the
- * part of the log that this node has compacted (invariant R4). libraft could not match such a
- * message, because it no longer knows the terms of compacted entries, except for the snapshot's
- * last entry. Skipping committed entries is safe because they are identical on all nodes. */
+/* Removes the committed entries from an incoming AppendEntries message, if the message starts in
+ * the part of the log that this node has discarded after a snapshot (invariant R4).
+ *
+ * libraft compares the message's prev_log_term with the term of its own entry at prev_log_index.
+ * That is impossible for a discarded entry, unless it is the snapshot's last entry. Skipping
+ * committed entries is safe because they are identical on all nodes. */
 static void skip_compacted_entries(struct cluster *c, struct raft_append_entries *a)
 {
     if (a->prev_log_index >= c->log.first || a->prev_log_index == c->log.snapshot_index) {
-        return; /* The term of the entry that precedes the message is still known. */
+        /* This node still knows the term at prev_log_index, so libraft can check the message as it
+         * is. */
+        return;
     }
     /* Rewrite the message so that it starts right after this node's last committed entry. */
-    uint64_t anchor = c->commit;
-    uint64_t skip = anchor - a->prev_log_index;
+    uint64_t last_committed = c->commit;
+    uint64_t skip = last_committed - a->prev_log_index;
     if (skip >= a->n_entries) {
         if (a->n_entries > 0) {
+            /* All entries are skipped. `batch` is the one allocation that holds their data. */
             raft_free(a->entries[0].batch);
             raft_free(a->entries);
             a->entries = NULL;
@@ -74,13 +81,14 @@ static void skip_compacted_entries(struct cluster *c, struct raft_append_entries
         a->n_entries -= (unsigned)skip;
         memmove(a->entries, a->entries + skip, a->n_entries * sizeof *a->entries);
     }
-    a->prev_log_index = anchor;
-    a->prev_log_term = log_cache_term(&c->log, anchor);
+    a->prev_log_index = last_committed;
+    a->prev_log_term = log_cache_term(&c->log, last_committed);
 }
 
-/* Returns true if this node is a candidate and `r` belongs to its current election phase (pre-vote
- * or vote). libraft does not check that it is still a candidate, so a late pre-vote result could
- * otherwise raise the term of a follower that already has a leader. */
+/* Returns true if this node is a candidate and the vote result `r` belongs to its current election
+ * phase (pre-vote or vote). libraft processes a result without checking that the node is still a
+ * candidate. A late pre-vote result could therefore raise the term of a node that already follows a
+ * leader. */
 static bool vote_result_is_expected(const struct cluster *c,
                                     const struct raft_request_vote_result *r)
 {
@@ -92,23 +100,30 @@ static bool vote_result_is_expected(const struct cluster *c,
 static bool should_ignore_rejection(const struct cluster *c, const struct cluster_peer *p,
                                     uint64_t follower_id, uint64_t rejected)
 {
-    /* A rejection is outdated if the follower has since acknowledged the rejected index. */
+    /* p->send is set while a snapshot is being sent. `match` receives the last log index that the
+     * follower has acknowledged. A rejection of that index or an earlier one is outdated. */
     raft_index match = 0;
     return p->send != NULL ||
            (c->raft.state == RAFT_LEADER && raft_match_index(&c->raft, follower_id, &match) == 0 &&
             rejected <= match);
 }
 
-/* Adjusts a follower's response to an AppendEntries before libraft sees it:
- * - A rejection is cleared if it is outdated or a snapshot is being sent (invariants R2 and R6).
- * - If a snapshot transfer has ended but libraft still waits for it, the rejected index is set to
- *   the snapshot's index, which makes libraft stop waiting (invariant R7). */
+/* Adjusts a follower's response to an AppendEntries message before libraft sees it.
+ *
+ * A rejection is turned into a response that acknowledges nothing if it is outdated, or if a
+ * snapshot is being sent to the follower (invariants R2 and R6).
+ *
+ * p->install_index is the index of the snapshot that libraft expects the follower to install, or 0.
+ * If it is still set after the transfer has ended, the next rejection is changed to refer to that
+ * index. This makes libraft stop waiting for the snapshot (invariant R7). */
 static void adjust_result(const struct cluster *c, struct cluster_peer *p, uint64_t follower_id,
                           struct raft_append_entries_result *r)
 {
     if (r->rejected == 0) { /* The follower accepted the message. */
         if (r->last_log_index >= p->install_index) {
-            p->install_index = 0; /* It no longer needs the snapshot, if it ever did. */
+            /* The follower's log reaches the index of any pending snapshot, so stop waiting for
+             * it. */
+            p->install_index = 0;
         }
     } else if (should_ignore_rejection(c, p, follower_id, r->rejected)) {
         r->rejected = 0;
@@ -145,18 +160,21 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
                       p->address);
             return false;
         }
+        /* A message from an older term needs no adjustment, because libraft rejects it. */
         if (m->append_entries.term >= raft_current_term(&c->raft)) {
             skip_compacted_entries(c, &m->append_entries);
         }
         return true;
     case RAFT_APPEND_ENTRIES_RESULT:
         adjust_result(c, p, m->server_id, &m->append_entries_result);
+        /* Record the follower's progress, which is used to rank the followers by speed. */
         pacing_on_stored(c, p, m->append_entries_result.last_log_index);
         return true;
     /* A node may request votes only for itself. */
     case RAFT_REQUEST_VOTE: return m->request_vote.candidate_id == m->server_id;
     case RAFT_REQUEST_VOTE_RESULT: return vote_result_is_expected(c, &m->request_vote_result);
-    /* snapshot_receive.c creates this message locally once all chunks have arrived. */
+    /* A peer never sends this message. Snapshots arrive in chunks, and snapshot_receive.c creates
+     * the message locally after the last chunk. */
     case RAFT_INSTALL_SNAPSHOT: return false;
     case RAFT_TIMEOUT_NOW: return true;
     default: return false;
@@ -196,34 +214,37 @@ static bool use_temporary_conf(struct cluster *c, const struct raft_message *m)
     }
     if (raft_configuration_add(conf, c->raft.id, c->o.address, RAFT_VOTER) != 0 ||
         raft_configuration_add(conf, m->server_id, m->server_address, RAFT_VOTER) != 0) {
-        clear_conf(c); /* Out of memory. The candidate will ask again. */
+        /* Memory ran out, so discard the partly built configuration. The candidate will request the
+         * vote again. */
+        clear_conf(c);
         return false;
     }
     return true;
 }
 
-/* Passes one message to libraft, with two workarounds for vote requests.
+/* Passes one message to libraft. A vote request needs two workarounds.
  *
- * libraft lets only voters vote. A learner or a node with an empty log is therefore made a voter
- * for the duration of the call. That is safe because the candidate decides which votes count
- * (invariant R5).
+ * First, libraft lets only voters vote. If this node is a non-voting member (learner) or has an
+ * empty log, it is made a voter for the duration of the call. This is safe because the candidate
+ * decides which votes count (invariant R5).
  *
- * libraft also rejects all candidates while it knows a leader, and forgets a failed leader only
- * when it starts an election itself. A node starts no election while it is a learner, has an empty
- * log or has a pending disk write. In those cases, this function makes libraft forget a leader that
- * has been silent for an election timeout. */
+ * Second, libraft rejects all candidates while it knows a leader. It forgets a failed leader only
+ * when this node starts an election. But this node starts no election while it is a learner, has an
+ * empty log or has a pending disk write. In those cases, this function clears libraft's leader if
+ * that leader has been silent for an election timeout. */
 static int deliver_message(struct cluster *c, struct raft_message *m)
 {
     struct raft_event event = { .type = RAFT_RECEIVE };
     event.receive.message = m;
     bool vote_request = m->type == RAFT_REQUEST_VOTE;
     bool learner = vote_request && swap_own_role(c, RAFT_STANDBY, RAFT_VOTER);
-    /* `founder` is true for one of the cluster's original members whose log is still empty. */
+    /* `founder` is true if this node is one of the cluster's original members and its log is still
+     * empty. It then votes with a temporary configuration, which is removed below. */
     bool founder = vote_request && use_temporary_conf(c, m);
     bool append_pending = vote_request && appends_oldest(c) != 0;
     if ((learner || founder || append_pending) && c->raft.state == RAFT_FOLLOWER &&
         leader_silent_ms(c) > c->election_ms) {
-        c->raft.follower_state.current_leader.id = 0;
+        c->raft.follower_state.current_leader.id = 0; /* Forget the silent leader. */
     }
     int rv = driver_step(c, &event);
     if (learner) {
@@ -235,30 +256,32 @@ static int deliver_message(struct cluster *c, struct raft_message *m)
     return rv;
 }
 
-/* Passes a message to libraft and frees it. An AppendEntries is first split so that each
- * configuration entry starts a message of its own. */
+/* Passes the message `m` to libraft, and then frees `m`. libraft mishandles a configuration entry
+ * that follows other entries in the same message. An AppendEntries message is therefore split
+ * before each such entry, and the parts are passed one by one. */
 static void deliver_parts(struct cluster *c, struct raft_message *m)
 {
     struct raft_message part = *m, rest;
     for (;;) {
-        int status = 0;
-        bool more = message_split(&part, &rest, &status);
-        if (status != 0) {
+        int split_status = 0;
+        bool has_rest = message_split(&part, &rest, &split_status);
+        if (split_status != 0) {
             message_release(&part); /* Out of memory. The leader will send the entries again. */
             return;
         }
-        bool append = part.type == RAFT_APPEND_ENTRIES;
-        uint64_t term = append ? part.append_entries.term : 0;
-        uint64_t commit = append ? part.append_entries.leader_commit : 0;
+        bool is_append = part.type == RAFT_APPEND_ENTRIES;
+        uint64_t term = is_append ? part.append_entries.term : 0;
+        uint64_t commit = is_append ? part.append_entries.leader_commit : 0;
         int rv = deliver_message(c, &part);
-        if (append) {
+        if (is_append) {
             caught_up_on_commit(c, term, commit);
         }
-        /* If libraft has rejected this part, the rest is dropped (invariant R1). */
-        bool stop = c->driver_state->step_rejected;
-        message_consumed(&part);
-        if (rv != 0 || stop || is_halted(c) || !more) {
-            if (more) {
+        /* If libraft has rejected this part of the split message, the remaining parts are dropped
+         * (invariant R1). */
+        bool rejected = c->driver_state->step_rejected;
+        message_consumed(&part); /* Frees the memory that libraft has not taken over. */
+        if (rv != 0 || rejected || is_halted(c) || !has_rest) {
+            if (has_rest) {
                 message_release(&rest);
             }
             driver_check(c, rv, "message");
@@ -291,8 +314,8 @@ void receive_raft(struct cluster *c, const struct transport_peer *from, const ui
     }
     m.server_id = from->node_id;
     m.server_address = from->address;
-    /* This comes before the check below, because contact from a leader makes a removed node a
-     * member again. */
+    /* Record the contact before calling is_removed(), because contact from a leader makes a removed
+     * node a member again. */
     if (m.type == RAFT_APPEND_ENTRIES && m.append_entries.term >= raft_current_term(&c->raft)) {
         record_leader_contact(c);
     }
@@ -303,12 +326,14 @@ void receive_raft(struct cluster *c, const struct transport_peer *from, const ui
     deliver_parts(c, &m);
 }
 
+/* Records that a leader has just contacted this node, and notifies the other submodules. */
 void record_leader_contact(struct cluster *c)
 {
     c->driver_state->leader_contact_ms = now_ms(c);
     c->announce->leader_contact(c);
 }
 
+/* Returns the milliseconds since a leader last contacted this node. */
 uint64_t leader_silent_ms(const struct cluster *c)
 {
     return now_ms(c) - c->driver_state->leader_contact_ms;

@@ -49,6 +49,8 @@ int driver_open(struct cluster *c, struct error *e)
  * if there is no valid configuration. */
 static bool newest_conf(const struct cluster *c, struct raft_configuration *out)
 {
+    /* At startup, c->conf holds the snapshot's configuration. Search the log backwards for a newer
+     * one. */
     struct raft_buffer b = { c->conf.data, c->conf.len };
     for (size_t i = c->log.count; i > 0; i--) {
         const struct log_entry *e = log_cache_get(&c->log, c->log.first + i - 1);
@@ -62,8 +64,10 @@ static bool newest_conf(const struct cluster *c, struct raft_configuration *out)
 }
 
 /* If this node is the only voter, advances the term and stores a vote for itself before libraft
- * starts. libraft would otherwise lead in the old term, in which the node may have sent different
- * entries before it crashed (workaround 2 in docs/internals/raft.md). */
+ * starts. Without this, libraft would make the node the leader in the same term as before the
+ * restart. The node may have sent entries in that term and then lost them in a crash, so it could
+ * create two different entries with the same index and term (workaround 2 in
+ * docs/internals/raft.md). */
 static int advance_term_if_sole_voter(struct cluster *c, uint64_t *term, uint64_t *vote,
                                       struct error *e)
 {
@@ -87,10 +91,12 @@ static int advance_term_if_sole_voter(struct cluster *c, uint64_t *term, uint64_
     return journal_set_vote_now(c->journal, *term, *vote, e);
 }
 
-/* Fills a RAFT_START event with the entries of the in-memory log. If libraft fails to start, it
- * frees the entry array and the memory that the entries' `batch` fields point to. To protect the
- * log from that, the event gets its own array, and `batch` points to a dummy allocation. After a
- * successful start, libraft keeps no pointers to either. */
+/* Fills a RAFT_START event with the entries of the in-memory log.
+ *
+ * If libraft fails to start, it frees the event's entry array and the memory that each entry's
+ * `batch` field points to. It must not free the log's own memory. The event therefore gets a newly
+ * allocated array, in which every `batch` points to one dummy allocation. After a successful start,
+ * libraft keeps no pointer to the array or the dummy. */
 static int fill_start_entries(const struct cluster *c, struct raft_event *event)
 {
     size_t n = c->log.count;
@@ -100,7 +106,7 @@ static int fill_start_entries(const struct cluster *c, struct raft_event *event)
         return 0;
     }
     struct raft_entry *entries = raft_malloc(n * sizeof *entries);
-    void *dummy = raft_malloc(8);
+    void *dummy = raft_malloc(8); /* The size is arbitrary. */
     if (entries == NULL || dummy == NULL) {
         raft_free(entries);
         raft_free(dummy);
@@ -144,8 +150,8 @@ int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     struct raft_entry *entries = event.start.entries;
-    /* fill_start_entries() made all entries share one dummy allocation. libraft frees it and the
-     * array if the start fails, and this function frees them otherwise. */
+    /* The `batch` fields of all entries point to one dummy allocation. If the start fails, libraft
+     * frees both `dummy` and `entries`. If it succeeds, this function frees them. */
     void *dummy = entries != NULL ? entries[0].batch : NULL;
     int rv = driver_step(c, &event);
     if (rv != 0) {
@@ -160,6 +166,7 @@ int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *
     return 0;
 }
 
+/* Returns true if the log already reached `index` when libraft was started. */
 bool driver_had_entry_at_start(const struct cluster *c, uint64_t index)
 {
     return index <= c->driver_state->started_last;
@@ -177,9 +184,9 @@ void driver_state_close(struct cluster *c)
         buf_free(&o->frame);
         mem_free(o);
     }
-    notice_close(c);
-    pacing_close(c);
-    timer_close(c);
+    notice_close(c); /* The timer that notifies followers of commits. */
+    pacing_close(c); /* The timer that sends delayed Raft messages. */
+    timer_close(c);  /* The timer for elections and heartbeats. */
     if (state->opened) {
         raft_close(&c->raft, NULL);
     }

@@ -18,8 +18,8 @@ struct append {
     struct journal_entry entries[];
 };
 
-/* An outgoing frame that is held until the term and the vote are durable (invariant C2 in
- * cluster.h). */
+/* An outgoing Raft message that waits in a queue until this node's term and vote are on disk
+ * (invariant C2 in cluster.h). */
 struct outbound {
     struct outbound *next;
     uint64_t needs; /* The frame is sent once driver_state.votes_durable has reached this value. */
@@ -32,9 +32,9 @@ struct driver_state {
     uint64_t started_last; /* The last log index at startup. */
 
     /* raft_step.c */
-    bool opened;         /* raft_init() has succeeded. */
-    unsigned state_seen; /* This node's Raft role and term after libraft's previous step. */
-    uint64_t term_seen;
+    bool opened;                    /* raft_init() has succeeded. */
+    unsigned state_seen;            /* This node's Raft role after libraft's previous step. */
+    uint64_t term_seen;             /* This node's term after libraft's previous step. */
     struct log_payload *submitting; /* Payload of the entry that is being submitted, or NULL. */
 
     /* raft_append.c */
@@ -42,20 +42,21 @@ struct driver_state {
     uint64_t unstored_bytes;      /* Total size of the pending appends. */
 
     /* raft_send.c */
-    /* Number of term and vote writes that were started, and that have completed. */
+    /* Counters for the writes of the term and vote to disk: how many have started, and how many
+     * have completed. */
     uint64_t votes_started, votes_durable;
     QUEUE(struct outbound) outbox;
     bool step_rejected; /* In its last step, libraft rejected an AppendEntries message. */
 
     /* pacing.c */
     struct env_timer *pace_timer;
-    uint64_t progress_count; /* Number of follower responses that have reported progress. */
+    uint64_t progress_count; /* Counts the follower responses that acknowledged new log entries. */
 
     /* raft_timer.c */
     struct env_timer *timer;
     uint64_t timer_at; /* The deadline for which the timer is armed, or 0 if it is not armed. */
-    /* The timer fired late, and the timeout has already been postponed once so that waiting
-     * messages could be read. */
+    /* True if the timer's last run was late and therefore postponed the Raft timeout, to let the
+     * event loop read pending messages first. The next run does not postpone the timeout again. */
     bool timer_was_late;
     /* Time at which this node last passed a RAFT_TIMEOUT event to libraft as the leader, or 0 if it
      * never has. */
@@ -80,8 +81,8 @@ struct driver_state {
     uint64_t required_index;
     /* The latest commit index that a leader announced, and that leader's term. */
     uint64_t leader_commit_index, leader_commit_term;
-    /* The latest monotonic time for which this node is known to be up to date: it has applied every
-     * entry that was committed by then. Initially 0. */
+    /* This node is known to have applied every entry that was committed before this monotonic time.
+     * Initially 0. */
     uint64_t current_ms;
     /* The commit index that a leader announced, and the time at which it did. Once this node has
      * applied goal_index, it has every entry that was committed at goal_ms. */
@@ -90,8 +91,8 @@ struct driver_state {
 
 /* ---- Sending Raft messages (raft_send.c) ----------------------------------------------------- */
 
-/* Writes the current term and vote to the journal. Later messages are held until that write is
- * durable. */
+/* Writes the current term and vote to the journal. Raft messages that are sent after this call wait
+ * in a queue until the write is on disk. */
 void persist_vote(struct cluster *c);
 /* Encodes and sends one of libraft's messages. `stale` is true if it responds to a message from an
  * older term. */
@@ -99,9 +100,9 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale);
 
 /* ---- libraft's timer (raft_timer.c) ---------------------------------------------------------- */
 
-/* Arms the timer for libraft's next deadline. A running timer is only moved to an earlier time, and
- * it re-arms itself if it fires too early. Otherwise, incoming messages would restart it hundreds
- * of times a second. */
+/* Arms the timer for libraft's next deadline. A timer that is already set to fire by then is left
+ * alone, and re-arms itself if it fires too early. This avoids restarting the timer for every
+ * incoming message, hundreds of times a second. */
 void timer_arm(struct cluster *c);
 
 int timer_open(struct cluster *c);

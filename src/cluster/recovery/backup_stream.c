@@ -6,18 +6,18 @@
  * - READING: Background jobs read the snapshot file, and add the backup's header and trailer.
  * - ENDED: The last piece or an error has been delivered.
  *
- * A backup holds the committed state at one index. It omits the configuration, because a restored
- * cluster gets its own.
+ * A backup holds the committed state at one index. It omits the Raft configuration, because a
+ * restored cluster gets a new one.
  *
- * A backup fails with NOQUORUM if no leader confirms the read index, or with the snapshot's error
- * if none can be written. A damaged snapshot is rewritten (SN4 in snapshot/snapshot_take.c). The
- * backup then uses the new one if it has not delivered any bytes yet, and fails with CORRUPT
- * otherwise.
+ * A backup fails with NOQUORUM if no leader confirms the read index, and with the error of the
+ * write if no snapshot can be written. A damaged snapshot is rewritten (SN4 in
+ * snapshot/snapshot_take.c). The backup then uses the new one if it has not delivered any bytes
+ * yet, and fails with CORRUPT otherwise.
  *
  * Invariants:
  * B1: The snapshot's index is at least the read index.
- * B2: While a callback or job is pending (`busy`), freeing the backup only marks it. It is
- *     destroyed when that work completes. */
+ * B2: While a callback or job is pending (`busy`), cluster_backup_free() only sets `freed`. The
+ *     backup is destroyed when that work completes. */
 #define LOG_MODULE "backup"
 
 #include "cluster/recovery/backup_stream.h"
@@ -73,7 +73,8 @@ static void backup_destroy(struct cluster_backup *b)
 }
 
 /* Marks the backup as no longer busy, after a callback or job has completed. If
- * cluster_backup_free() was called in the meantime, it destroys the backup and returns true. */
+ * cluster_backup_free() was called in the meantime, this function destroys the backup and returns
+ * true. */
 static bool destroy_if_freed(struct cluster_backup *b)
 {
     ASSERT(b->busy);
@@ -114,7 +115,8 @@ static void fail_backup(struct cluster_backup *b, int code)
         error_hint(&e, "use another node");
         break;
     default:
-        /* If the node is not ready, this call stores that reason in `e` instead. */
+        /* If the node is not ready, cluster_local_ready() fills `e` with the reason, and that error
+         * is reported. Otherwise `code` is reported. */
         if (cluster_local_ready(b->c, &e) == 0) {
             (void)error_set(&e, code, "no snapshot can be written now (%s)", error_text(code));
             error_hint(&e, code == ERR_NOSPACE
@@ -144,16 +146,21 @@ static void put_backup_header(struct cluster_backup *b)
     buf_put(&b->out, head, sizeof head);
 }
 
-/* Replaces the piece in b->out with its encrypted form. The first piece also gets the file's
- * header, and the last one is followed by an empty frame that marks the end. */
+/* Encrypts the piece of the backup in b->out, replacing the plain bytes. The file's header is put
+ * before the first piece. An empty frame is put after the last piece, to mark the end of the
+ * file. */
 static int encrypt_piece(struct cluster_backup *b, bool first)
 {
     struct buf plain = b->out;
     buf_init(&b->out);
-    int rc = first ? frame_file_create(&b->encrypted, FRAME_FILE_BACKUP, b->c->o.backup_keys,
-                                       b->salt, &b->out, &b->error)
-                   : 0;
-    rc = rc != 0 ? rc : frame_file_put(&b->encrypted, buf_span(&plain), &b->out, &b->error);
+    int rc = 0;
+    if (first) {
+        rc = frame_file_create(&b->encrypted, FRAME_FILE_BACKUP, b->c->o.backup_keys, b->salt,
+                               &b->out, &b->error);
+    }
+    if (rc == 0) {
+        rc = frame_file_put(&b->encrypted, buf_span(&plain), &b->out, &b->error);
+    }
     if (rc == 0 && b->last) {
         rc = frame_file_put(&b->encrypted, SPAN_EMPTY, &b->out, &b->error);
     }
@@ -165,29 +172,30 @@ static int encrypt_piece(struct cluster_backup *b, bool first)
 static void run_job(struct env_job *job)
 {
     struct cluster_backup *b = job->arg;
-    bool first = b->reader == NULL;
-    uint64_t bytes = 0;
-    size_t got = 0;
+    bool first_piece = b->reader == NULL;
+    uint64_t unused_size = 0;
+    size_t bytes_read = 0;
     b->status = 0;
-    if (first) {
+    if (first_piece) {
         b->status = journal_snapshot_open(b->c->journal, b->head.index, b->head.term, &b->reader,
-                                          &b->meta, &bytes, &b->error);
+                                          &b->meta, &unused_size, &b->error);
     }
     if (b->status == 0 && !buf_reserve(&b->raw, PIECE_BYTES)) {
         b->status = error_set(&b->error, ERR_NOMEM, "out of memory");
     }
     if (b->status == 0) {
-        b->status = journal_snapshot_read(b->reader, b->raw.data, PIECE_BYTES, &got, &b->error);
-        b->raw.len = got;
+        b->status =
+            journal_snapshot_read(b->reader, b->raw.data, PIECE_BYTES, &bytes_read, &b->error);
+        b->raw.len = bytes_read;
     }
-    if (b->status == 0 && first) {
+    if (b->status == 0 && first_piece) {
         put_backup_header(b);
     }
     if (b->status != 0) {
         return;
     }
-    if (got > 0) {
-        backup_put_blocks(&b->out, &b->head, &b->written, b->raw.data, got);
+    if (bytes_read > 0) {
+        backup_put_blocks(&b->out, &b->head, &b->written, b->raw.data, bytes_read);
     } else {
         backup_put_trailer(&b->out, &b->head, &b->written);
         b->last = true;
@@ -196,18 +204,19 @@ static void run_job(struct env_job *job)
     if (b->out.failed) {
         b->status = error_set(&b->error, ERR_NOMEM, "out of memory");
     } else if (has_backup_key(b->c->o.backup_keys)) {
-        b->status = encrypt_piece(b, first);
+        b->status = encrypt_piece(b, first_piece);
     }
 }
 
 static void get_recent_snapshot(struct cluster_backup *b);
 
-/* Handles an error from reading the snapshot. Returns true if the backup was restarted to use a
- * replacement snapshot. */
+/* Handles an error from reading the snapshot file. If the file is damaged or missing, tries to
+ * restart the backup with a new snapshot. Returns true if the backup was restarted, and false if
+ * the caller must report the error. */
 static bool restart_with_new_snapshot(struct cluster_backup *b)
 {
     if (!snapshot_unreadable(b->c, b->head.index, b->status, &b->error)) {
-        return false;
+        return false; /* The error is temporary, and the file itself is not at fault. */
     }
     /* A backup cannot restart once some of its bytes have been delivered. */
     if (b->bytes > 0 || ++b->tries >= SNAPSHOT_ATTEMPTS_MAX) {
@@ -220,7 +229,9 @@ static bool restart_with_new_snapshot(struct cluster_backup *b)
     return true;
 }
 
-/* Delivers the piece that the background job has read, or handles its error. */
+/* Runs when the background job has finished, and passes the piece that it read to the backup's
+ * callback. If the job failed, the backup restarts with a new snapshot or ends with the error.
+ * Nothing is delivered if the backup was freed while the job ran. */
 static void on_job_done(struct env_job *job)
 {
     struct cluster_backup *b = job->arg;
@@ -282,8 +293,8 @@ static void read_newest(struct cluster_backup *b)
     read_piece(b);
 }
 
-/* Starts reading the newest snapshot if it is recent enough and intact, and requests a new one
- * otherwise. */
+/* Starts reading the newest snapshot if it is intact and includes the log entry b->min_index.
+ * Otherwise requests a new snapshot. */
 static void get_recent_snapshot(struct cluster_backup *b)
 {
     uint64_t newest = b->c->log.snapshot_index;
@@ -330,14 +341,15 @@ static void on_index(void *arg, int status, uint64_t index)
 }
 
 /* Starts a backup of this node's own state, without asking the leader whether that state is up to
- * date. */
+ * date. `status` is the result of check_local(). If it is an error, the backup fails. */
 static void begin_local(void *arg, int status)
 {
     on_index(arg, status, ((struct cluster_backup *)arg)->c->applied);
 }
 
-/* Returns 0 if this node can back up its own state without contacting the leader. For that, the
- * node must be running, be a member of the cluster and not be quarantined. */
+/* Returns 0 if this node can back up its own state without contacting the leader. The node must be
+ * a running member of the cluster. It must not be quarantined, which happens when its state differs
+ * from the majority's. */
 static int check_local(const struct cluster *c, struct error *e)
 {
     if (is_serving(c)) {
@@ -359,8 +371,8 @@ struct cluster_backup *cluster_backup_new(struct cluster *c, bool local)
 }
 
 /* Requests the next piece of a backup, which is passed to `cb`. The first call also determines the
- * log index that the backup must include. Unless the backup is local, it asks the leader for that
- * index. */
+ * log index that the backup must include (state BACKUP_PROVING). A local backup uses this node's
+ * applied index. Any other backup gets the index from the leader. */
 void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *arg)
 {
     ASSERT(!b->busy && b->cb == NULL && (b->state == BACKUP_NEW || b->state == BACKUP_READING));

@@ -12,8 +12,9 @@
 
 struct cluster_backup;
 
-/* Receives one piece of a backup. If `status` is 0, `b` holds the bytes, which the callback may
- * take over, and `last` marks the final piece. After an error, no more pieces follow. */
+/* Receives one piece of a backup. If `status` is 0, `b` holds the bytes, and `last` is true for the
+ * final piece. The callback may take ownership of the memory in `b`. After an error, no more pieces
+ * follow. */
 typedef void (*cluster_backup_cb)(void *arg, int status, const struct error *e, struct buf *b,
                                   bool last);
 
@@ -31,15 +32,14 @@ void cluster_backup_completed(const struct cluster_backup *b);
 /* Frees a backup stream. This is allowed at any time, and it cancels a pending callback. */
 void cluster_backup_free(struct cluster_backup *b);
 
-/* cluster_backup_file() writes a backup to backups/NAME in this node's data directory. NAME must be
- * a plain file name, and an existing file causes ERR_CONFLICT. If `keep` is not 0, older backups
- * whose names differ from NAME only in digits are deleted until `keep` files remain.
- *
- * This callback receives the result, once and on the event loop. `path` is the new file's path,
- * which starts with the data directory as it was given at startup. */
+/* Receives the result of writing a backup file. It is called once, on the event loop. `path` is the
+ * new file's path, which starts with the data directory as it was given at startup. */
 typedef void (*cluster_backup_file_cb)(void *arg, int status, const struct error *e,
                                        const struct backup_head *head, const char *path,
                                        uint64_t bytes);
+/* Writes a backup to the file `name` in backups/ in this node's data directory. `name` must be a
+ * plain file name, and an existing file causes ERR_CONFLICT. If `keep` is not 0, older backups
+ * whose names differ from `name` only in digits are deleted until `keep` files remain. */
 void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct span name,
                          cluster_backup_file_cb cb, void *arg);
 

@@ -2,8 +2,9 @@
  *
  * Invariants:
  * FF1: No byte of a frame is returned before its checksum and its authentication tag are verified.
- * FF2: A writer syncs each frame of a log file before it writes the next. An invalid frame is
- *      therefore torn only if no later frame follows it, and damaged otherwise.
+ * FF2: A writer syncs each frame of a log file before it writes the next. A crash can therefore
+ *      leave only the last frame incomplete (torn). An invalid frame that is followed by another
+ *      frame means that the file is damaged.
  * FF3: An encrypted backup ends with an empty frame, so that removing whole frames is detected. */
 #include "cluster/recovery/frame_file.h"
 
@@ -24,6 +25,10 @@
 #define LENGTH_SUM_AT 4
 #define BODY_SUM_AT   12
 
+/* How many frame numbers has_later_frame() tries after an invalid frame. */
+#define LATER_FRAMES_MAX 256
+
+/* Reads the little-endian 64-bit integer at `p`. */
 static uint64_t get_u64(const uint8_t *p)
 {
     struct reader r;
@@ -31,6 +36,7 @@ static uint64_t get_u64(const uint8_t *p)
     return reader_u64(&r);
 }
 
+/* Writes `v` at `p` as a little-endian 64-bit integer. */
 static void set_u64(uint8_t *p, uint64_t v)
 {
     for (size_t i = 0; i < 8; i++) {
@@ -43,8 +49,9 @@ static struct span header_span(const struct frame_file *f)
     return span_make((const char *)f->header, sizeof f->header);
 }
 
-/* Returns the checksum of a frame's number and length. The result is also the seed for the checksum
- * of the frame's payload. */
+/* Returns a checksum of a frame's number and length. The checksum of the file's header is mixed in,
+ * which ties the frame to this file. The result is also the seed for the checksum of the frame's
+ * payload. */
 static uint64_t length_checksum(const struct frame_file *f, uint64_t number, uint32_t len)
 {
     return hash_mix(hash_mix(get_u64(f->header + CHECKSUM_AT), number), len);
@@ -56,13 +63,13 @@ static int start_cipher(struct frame_file *f, const char *key, uint8_t check[KEY
                         struct error *e)
 {
     const struct span secret = span_of(key);
-    uint8_t extracted[KEY_BYTES], file_key[KEY_BYTES];
-    bool ok = crypto_derive(f->header + SALT_AT, "usher backup key", &secret, 1, extracted) &&
-              crypto_derive(extracted, "cipher", NULL, 0, file_key) &&
-              crypto_derive(extracted, "check", NULL, 0, check);
+    uint8_t salted_key[KEY_BYTES], file_key[KEY_BYTES];
+    bool ok = crypto_derive(f->header + SALT_AT, "usher backup key", &secret, 1, salted_key) &&
+              crypto_derive(salted_key, "cipher", NULL, 0, file_key) &&
+              crypto_derive(salted_key, "check", NULL, 0, check);
     frame_cipher_free(f->cipher);
     f->cipher = ok ? frame_cipher_new(file_key, CIPHER_ENCRYPT) : NULL;
-    crypto_wipe(extracted, sizeof extracted);
+    crypto_wipe(salted_key, sizeof salted_key);
     crypto_wipe(file_key, sizeof file_key);
     return f->cipher != NULL ? 0 : error_set(e, ERR_INTERNAL, "OpenSSL cannot set up the cipher");
 }
@@ -101,6 +108,8 @@ int frame_file_put(struct frame_file *f, struct span payload, struct buf *out, s
     if (!buf_reserve(out, FRAME_HEADER_BYTES + (size_t)len)) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
+    /* Write the body first, leaving room for the frame's header, which holds the body's
+     * checksum. */
     uint8_t *body = out->data + out->len + FRAME_HEADER_BYTES;
     if (f->cipher == NULL) {
         memcpy(body, payload.data, payload.len);
@@ -112,7 +121,7 @@ int frame_file_put(struct frame_file *f, struct span payload, struct buf *out, s
     buf_put_u32(out, len);
     buf_put_u64(out, seed);
     buf_put_u64(out, hash64_seed(body, len, seed));
-    out->len += len;
+    out->len += len; /* The body is already in place after the header. */
     return 0;
 }
 
@@ -140,7 +149,8 @@ static int find_key(struct frame_file *f, const char *const *keys, struct error 
     return ERR_BADARG;
 }
 
-/* Validates the header of the frame file in `data`, and prepares `f` for reading its frames. */
+/* Validates the header of the frame file in `data`, and prepares `f` for reading its frames. If
+ * `keys` is NULL, the frames of an encrypted file will be verified but not decrypted. */
 int frame_file_open(struct frame_file *f, enum frame_file_kind kind, const char *const *keys,
                     uint8_t *data, size_t len, struct error *e)
 {
@@ -149,6 +159,7 @@ int frame_file_open(struct frame_file *f, enum frame_file_kind kind, const char 
         get_u64(data + CHECKSUM_AT) != hash64(data, CHECKSUM_AT)) {
         return error_set(e, ERR_CORRUPT, "the header is damaged");
     }
+    /* The version field has 4 bytes. */
     if ((uint32_t)get_u64(data + VERSION_AT) != VERSION) {
         error_set(e, ERR_BADARG, "this version of usher does not support the file's format");
         error_hint(e, "use the version of usher that wrote it, or a newer one");
@@ -175,16 +186,18 @@ static bool has_frame_header(const struct frame_file *f, size_t at, uint64_t num
     return get_u64(f->data + at + LENGTH_SUM_AT) == length_checksum(f, number, *len);
 }
 
-/* Returns true if a valid frame header follows the invalid frame at f->at, which shows that the
- * file is damaged and not just cut short (invariant FF2). Damage can cover several frames, so any
- * of the next 256 frame numbers counts. */
+/* Returns true if there is a valid frame header anywhere after the invalid frame at f->at. The file
+ * is then damaged, and not just cut short (invariant FF2). A header's checksum depends on the
+ * frame's number, which is unknown because the damage may cover several frames. Each offset is
+ * therefore tried with the next LATER_FRAMES_MAX numbers. */
 static bool has_later_frame(const struct frame_file *f)
 {
     for (size_t at = f->at + 1; at + FRAME_HEADER_BYTES <= f->len; at++) {
-        /* A header at this offset would start with a 4-byte length. */
+        /* A frame header starts with a 4-byte length. Skip this offset if its first 4 bytes are not
+         * a possible length. */
         uint32_t len = (uint32_t)get_u64(f->data + at);
         bool plausible = len != 0 && len <= f->len - at - FRAME_HEADER_BYTES;
-        for (uint64_t n = 1; plausible && n <= 256; n++) {
+        for (uint64_t n = 1; plausible && n <= LATER_FRAMES_MAX; n++) {
             if (has_frame_header(f, at, f->frames + n, &len)) {
                 return true;
             }
@@ -193,8 +206,10 @@ static bool has_later_frame(const struct frame_file *f)
     return false;
 }
 
-/* Reads, verifies and decrypts the next frame of a file. Returns false at the end of the file, at
- * an incomplete last frame, or with `e` set if the file is damaged. */
+/* Reads, verifies and decrypts the next frame of a file. Returns false in three cases:
+ * - The end of the file has been reached.
+ * - The last frame is incomplete. f->torn is then set.
+ * - The file is damaged. `e` is then set. */
 bool frame_file_next(struct frame_file *f, struct span *payload, struct error *e)
 {
     uint32_t len = 0;
@@ -203,10 +218,12 @@ bool frame_file_next(struct frame_file *f, struct span *payload, struct error *e
         return false;
     }
     uint8_t *head = f->data + f->at;
-    if (!has_frame_header(f, f->at, f->frames, &len) || len > INT32_MAX ||
-        len > f->len - f->at - FRAME_HEADER_BYTES ||
-        get_u64(head + BODY_SUM_AT) !=
-            hash64_seed(head + FRAME_HEADER_BYTES, len, get_u64(head + LENGTH_SUM_AT))) {
+    bool complete = has_frame_header(f, f->at, f->frames, &len) && len <= INT32_MAX &&
+                    len <= f->len - f->at - FRAME_HEADER_BYTES;
+    bool intact =
+        complete && get_u64(head + BODY_SUM_AT) ==
+                        hash64_seed(head + FRAME_HEADER_BYTES, len, get_u64(head + LENGTH_SUM_AT));
+    if (!intact) {
         /* An invalid frame at the end is an interrupted (torn) write, and not damage. */
         f->torn = !has_later_frame(f);
         if (!f->torn) {
@@ -216,6 +233,9 @@ bool frame_file_next(struct frame_file *f, struct span *payload, struct error *e
     }
     uint8_t *body = head + FRAME_HEADER_BYTES;
     size_t mac_len = f->header[ENCRYPTED_AT] != 0 ? MAC_BYTES : 0;
+    /* Decrypt the body in place. An encrypted body ends with an authentication tag of mac_len
+     * bytes. If the file was opened without keys, there is no cipher and the body stays
+     * encrypted. */
     if (len < mac_len || (f->cipher != NULL && frame_cipher_open(f->cipher, header_span(f), body,
                                                                  len - mac_len, body) == NULL)) {
         error_set(e, ERR_CORRUPT, "the data at byte %zu was altered after it was encrypted", f->at);
@@ -234,7 +254,9 @@ int frame_file_decrypt_backup(struct buf *file, const char *const *keys, struct 
     struct span payload;
     bool ended = false;
     int rc = frame_file_open(&f, FRAME_FILE_BACKUP, keys, file->data, file->len, e);
-    file->len = 0; /* The decrypted payloads are moved to the start of the same buffer. */
+    /* Reuse the buffer for the output. Each frame is decrypted in place, and its payload is then
+     * moved to the end of the output so far. */
+    file->len = 0;
     while (rc == 0 && !ended && frame_file_next(&f, &payload, e)) {
         memmove(file->data + file->len, payload.data, payload.len);
         file->len += payload.len;
@@ -249,6 +271,8 @@ int frame_file_decrypt_backup(struct buf *file, const char *const *keys, struct 
     return rc;
 }
 
+/* Reads a file into the empty buffer `out`. If the file is longer than `bytes_max`, only that many
+ * bytes are read, which is not an error. */
 int read_whole_file(struct env *env, const char *path, size_t bytes_max, struct buf *out,
                     struct error *e)
 {

@@ -1,7 +1,8 @@
 /* Reconstructs the state from a data directory, offline.
  *
- * It loads the oldest snapshot that the log continues from, and replays the log entry by entry. At
- * the index of each later snapshot, it loads that snapshot and compares digests. Finally it runs
+ * The inspection loads the oldest snapshot for which the log still has all later entries, and
+ * replays those entries one by one. At the index of each newer snapshot, it loads that snapshot and
+ * compares its state checksum (digest) with that of the replayed state. Finally it runs
  * store_check().
  *
  * An unreadable snapshot, an invalid entry or a digest mismatch is recorded as damage, with its
@@ -89,7 +90,7 @@ static int load_snapshot(struct journal_inspection *in, const struct inspected_s
     return rc;
 }
 
-/* Applies one log entry to the reconstructed state. If it is invalid, records the damage and
+/* Applies one log entry to the reconstructed state. If the entry is invalid, records the damage and
  * returns false. */
 static bool replay_entry(struct journal_inspection *in, struct cluster_inspection *out,
                          uint64_t index, const struct journal_entry *entry)
@@ -127,23 +128,25 @@ static bool replay_entry(struct journal_inspection *in, struct cluster_inspectio
 static int compare_snapshot(struct journal_inspection *in, const struct cluster_inspection *out,
                             const struct inspected_snapshot *s, struct error *e)
 {
-    struct store *other = NULL;
-    int rc = load_snapshot(in, s, &other, NULL, e);
-    if (rc == 0 && other != NULL && store_digest(other) != store_digest(out->store)) {
+    struct store *snapshot_store = NULL;
+    int rc = load_snapshot(in, s, &snapshot_store, NULL, e);
+    if (rc == 0 && snapshot_store != NULL &&
+        store_digest(snapshot_store) != store_digest(out->store)) {
         struct error why = { 0 };
         error_set(&why, ERR_CORRUPT, "its digest is %016llx, but the log gives %016llx",
-                  (unsigned long long)store_digest(other),
+                  (unsigned long long)store_digest(snapshot_store),
                   (unsigned long long)store_digest(out->store));
         record_damage(in, "the state in the snapshot of entry %llu", s->index, &why);
     }
-    store_free(other);
+    store_free(snapshot_store);
     return rc;
 }
 
-/* Loads the state from which the log is replayed. That is an empty store if the log starts at entry
- * 1, or if there is a log but no snapshot. Otherwise it is the oldest intact snapshot that the log
- * continues from. in->snapshots[*next] is then the first snapshot that is newer than the loaded
- * state. */
+/* Loads the state at which the replay of the log starts into out->store. This is an empty store if
+ * the log starts at entry 1, or if there is a log but no snapshot. Otherwise it is the oldest
+ * intact snapshot for which the log still has all later entries. out->store stays NULL if there is
+ * no such snapshot. Sets *next to the position in in->snapshots of the first snapshot that is newer
+ * than the loaded state. */
 static int load_starting_state(struct journal_inspection *in, struct cluster_inspection *out,
                                size_t *next, struct error *e)
 {
@@ -156,6 +159,7 @@ static int load_starting_state(struct journal_inspection *in, struct cluster_ins
     }
     for (; *next < in->snapshots_count && out->store == NULL && rc == 0; ++*next) {
         const struct inspected_snapshot *s = &in->snapshots[*next];
+        /* The file must be intact, and there must be no gap between the snapshot and the log. */
         if (s->whole && rec->first_index <= s->index + 1) {
             rc = load_snapshot(in, s, &out->store, out, e);
             out->index = s->index;
@@ -164,22 +168,24 @@ static int load_starting_state(struct journal_inspection *in, struct cluster_ins
     return rc;
 }
 
-/* Rebuilds the state of a stopped node by replaying its log, and compares it with each snapshot on
- * the way. Inconsistencies are added to the damage list of `in`. */
+/* Rebuilds the state of a stopped node by replaying its log. Whenever the replay reaches the index
+ * of a snapshot, the rebuilt state is compared with that snapshot. Inconsistencies are added to the
+ * damage list of `in`. */
 int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *out, struct error *e)
 {
-    const struct journal_recovery *rec = &in->found;
-    struct error local = { 0 };
-    e = e != NULL ? e : &local;
+    const struct journal_recovery *found = &in->found;
+    struct error ignored_error = { 0 };
+    e = e != NULL ? e : &ignored_error;
     *out = (struct cluster_inspection){ 0 };
     size_t next_snapshot;
     int rc = load_starting_state(in, out, &next_snapshot, e);
     bool replaying = rc == 0 && out->store != NULL;
-    for (size_t i = 0; i < rec->entries_count && replaying && rc == 0; i++) {
-        uint64_t index = rec->first_index + i;
+    for (size_t i = 0; i < found->entries_count && replaying && rc == 0; i++) {
+        uint64_t index = found->first_index + i;
         /* Skip the entries that the starting snapshot already includes. */
-        replaying = index <= out->index || replay_entry(in, out, index, &rec->entries[i]);
-        /* If an intact snapshot ends at this entry, compare the state with it. */
+        replaying = index <= out->index || replay_entry(in, out, index, &found->entries[i]);
+        /* Advance past the snapshots up to this index. If one was taken at exactly this index and
+         * its file is intact (`whole`), compare it with the replayed state. */
         while (replaying && rc == 0 && next_snapshot < in->snapshots_count &&
                in->snapshots[next_snapshot].index <= index) {
             const struct inspected_snapshot *s = &in->snapshots[next_snapshot++];

@@ -9,10 +9,14 @@
 struct cluster_inspection {
     /* The state as far as it could be reconstructed, or NULL if that was impossible. */
     struct store *store;
-    uint64_t index;  /* Index of the last entry applied to `store`. */
-    struct buf conf; /* The newest encoded configuration. It is empty if there is none. */
+    uint64_t index; /* Index of the last entry applied to `store`. */
+    /* The newest Raft configuration (the list of members) in encoded form, or empty if none was
+     * found. */
+    struct buf conf;
     uint64_t conf_index;
-    uint64_t commands, changes, barriers; /* Number of replayed entries of each type. */
+    /* Numbers of replayed log entries by type: commands, Raft configuration changes, and barriers
+     * (entries that change nothing). */
+    uint64_t commands, changes, barriers;
 };
 
 /* Replays the whole local log, including uncommitted entries, and checks the store's invariants. It
@@ -21,8 +25,9 @@ struct cluster_inspection {
  * ERR_NOMEM or ERR_IO. */
 int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *out, struct error *e);
 void cluster_inspection_free(struct cluster_inspection *out);
-/* Appends the members as a JSON array, such as [{"node":"HEX","address":"a:1","role":"voter"}]. The
- * array is empty if there is no configuration. */
+/* Appends the cluster's members to `json` as an array, such as
+ * [{"node":"HEX","address":"a:1","role":"voter"}]. The array is empty if the inspection found no
+ * Raft configuration. */
 void cluster_inspection_members(const struct cluster_inspection *in, struct buf *json);
 
 #endif

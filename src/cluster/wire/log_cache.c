@@ -12,6 +12,8 @@
 #include "base/assert.h"
 #include "base/mem.h"
 
+#define INITIAL_SLOTS 256
+
 /* Wraps the allocation `base` in a reference-counted payload. `of_raft` is true if libraft's
  * allocator made it. */
 static struct log_payload *payload_new(void *base, bool of_raft)
@@ -104,9 +106,10 @@ void log_cache_begin(struct log_cache *l, uint64_t first)
 
 uint64_t log_cache_last(const struct log_cache *l) { return l->first + l->count - 1; }
 
+/* Doubles the capacity of the ring buffer, and moves the oldest entry to slot 0. */
 static void grow_ring(struct log_cache *l)
 {
-    size_t cap = l->cap == 0 ? 256 : l->cap * 2;
+    size_t cap = l->cap == 0 ? INITIAL_SLOTS : l->cap * 2;
     struct log_entry *slots = mem_must_alloc(cap * sizeof *slots);
     for (size_t i = 0; i < l->count; i++) {
         slots[i] = *slot_at(l, i);
@@ -146,6 +149,7 @@ uint64_t log_cache_term(const struct log_cache *l, uint64_t index)
     return index != 0 && index == l->snapshot_index ? l->snapshot_term : 0;
 }
 
+/* Removes the entry at `index` and all later entries. */
 void log_cache_truncate(struct log_cache *l, uint64_t index)
 {
     ASSERT(index >= l->first);
