@@ -8,9 +8,10 @@ local native = require("engine.codecs").crypto
 
 local M = {}
 
---- A key or password from the profile. Printing a secret shows only its name, and a secret cannot be stored or encoded
---- as JSON. This module, `mail` and the headers and body of `http` accept a secret in place of a string. Joining a
---- secret to a string, as in `"Bearer " .. secret`, gives another secret.
+--- A key or password from the cluster's configuration. Printing a secret shows only its name, and a secret cannot be
+--- stored or encoded as JSON. A secret can replace a string in the functions of this module, in `mail`, and in the
+--- headers and body of an `http` request. Joining a secret to a string, as in `"Bearer " .. secret`, gives another
+--- secret.
 ---@class Secret
 
 --- Returns the SHA-256 hash of the data.
@@ -53,8 +54,8 @@ function M.equal(a, b) return native.equal(a, b) end
 ---@return string bytes The random bytes.
 function M.random(count) return native.random(count) end
 
---- Signs data with an Ed25519 key, or with SHA-256 and an ECDSA or RSA key. RSA uses PKCS #1 v1.5 padding and at most
---- 4,096 bits. ECDSA signatures are in DER.
+--- Signs data with an Ed25519 key, or with SHA-256 and an ECDSA or RSA key. An RSA key may have at most 4,096 bits, and
+--- its signatures use PKCS #1 v1.5 padding. ECDSA signatures are DER-encoded.
 ---@param private_key string|Secret An unencrypted private key in PEM format.
 ---@param data string The data to sign.
 ---@return string signature The signature.
@@ -63,7 +64,7 @@ function M.sign(private_key, data)
         or error("crypto.sign: the key must be an unencrypted Ed25519, ECDSA or RSA private key in PEM format", 2)
 end
 
---- Checks a signature of the kind that `sign` creates.
+--- Checks a signature of the kind that `sign` creates. An invalid public key raises an error.
 ---@param public_key string|Secret A public key in PEM format, which starts with `-----BEGIN PUBLIC KEY-----`.
 ---@param data string The signed data.
 ---@param signature string The signature.
@@ -86,7 +87,8 @@ function M.hex(bytes) return native.hex(bytes) end
 ---@param text string The digits.
 ---@return string|nil bytes The bytes, or nil if the text is malformed.
 function M.from_hex(text)
-    if #text % 2 ~= 0 or text:find "%X" then return nil end
+    if #text % 2 ~= 0 or text:find "%X" then return nil end -- %X matches anything but a hexadecimal digit.
+    -- Replace each pair of digits with its byte.
     return (text:lower():gsub("..", BYTE_OF))
 end
 
@@ -112,7 +114,7 @@ end
 ---@return string|nil bytes The bytes, or nil if the text is malformed.
 function M.from_base64url(text)
     if text:find "[+/]" then return nil end
-    local padding = ("="):rep(-#text % 4) -- Up to a multiple of 4 characters.
+    local padding = ("="):rep(-#text % 4) -- Adds 0 to 3 characters, to make the length a multiple of 4.
     return (native.unbase64(text:gsub("[-_]", { ["-"] = "+", ["_"] = "/" }) .. padding))
 end
 

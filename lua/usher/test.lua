@@ -1,5 +1,5 @@
---- Helpers for testing a policy (docs/guides/write-policy.md). They run the real policy VM and the real store in this
---- process, without a cluster.
+--- Helpers for testing a policy (docs/guides/write-policy.md). They run the policy in this process, without a cluster,
+--- using the server's real Lua VM and data store.
 ---
 ---     local test = require "usher.test"
 ---     local house = test.house { policy = "policy.lua", rows = { "A stalls: ....|......" } }
@@ -8,16 +8,16 @@
 ---     house:pass "16m"
 ---
 --- `usher policy test DIR` runs a policy's *_spec.lua files. Plain `busted` can run them too, if it finds
---- usher_house.so through package.cpath or next to the binary that $USHER names.
+--- usher_house.so through package.cpath or in the folder of the `usher` binary whose path is in $USHER.
 local house = require "usher.test.house"
 local property = require "usher.test.property"
 
--- The language server's own types for busted lack negations such as `assert.not_equal`.
+-- Tells the Lua language server to accept any field of `assert`, because its types omit some, such as `not_equal`.
 ---@class (partial) luassert
 ---@field [string] function
 
--- Lets specs require Usher's modules by the older names that engine/former_names.lua lists. `usher policy test` does
--- this in C, so only plain busted needs this searcher.
+-- Adds a module searcher, so that specs can still require renamed modules by their old names (engine/former_names.lua).
+-- The searcher is needed only when `busted` is run directly, because `usher policy test` resolves old names in C.
 table.insert(package.searchers, function(module)
     local name = require("engine.former_names")[module:gsub("%.", "/")]
     if not name then return nil end

@@ -16,15 +16,16 @@
 --- `{ seat = seat, type = "child" }` or `{ area = area, count = 3 }`.
 ---@alias SeatLike Seat|Place|Area|string|{ seat?: any, area?: any, event?: Event, type?: string, count?: integer }
 
---- A ranking of blocks of seats for `tx:best`. It is either a value from `usher.scores`, or a function that receives
---- the seats of a block and returns a number. The block with the highest number wins.
+--- Tells `tx:best` how to rank blocks (groups of adjacent seats). It is either a value from `usher.scores`, or a
+--- function that receives the seats of a block and returns a number. The block with the highest number wins.
 ---@alias Score { by: string, x?: number, y?: number }|fun(seats: Seat[]): number
 
 --- The current transaction. Commands, rules, price functions and hooks read and change the state through it. Rules
 --- and price functions may only read.
 ---@class Tx
----@field plugin? { name: string, settings: table } In a plugin, its name and its settings. A plugin's `tx` has its own
---- key-value data, and only the changing methods that the plugin [declares](../guides/write-plugin.md#permissions).
+---@field plugin? { name: string, settings: table } The name and settings of the running plugin, if any. Each plugin has
+--- its own key-value data. Of the methods that change the state, its `tx` has only those that the plugin
+--- [declares](../guides/write-plugin.md#permissions).
 ---@field now integer The time of the log entry, or the node's time in a read. This is a policy's only clock.
 ---@field index integer The log index that the entry will have.
 ---@field user User The user who sent the request.
@@ -65,8 +66,8 @@ function Tx:events(after, limit) end
 ---@class StartFilter
 ---@field from? integer Begin at this start time. Backwards, begin before it.
 ---@field after? Event|string Begin after this event instead, to get the next page.
----@field ends_after? integer Omit events that have ended by this time. An event lasts for the minutes in its attribute
---- `duration`, or for three hours if it has no such attribute.
+---@field ends_after? integer Omit events that have ended by this time. An event's `duration` attribute gives its length
+--- in minutes. The default length is three hours.
 ---@field backwards? boolean List the latest event first.
 ---@field limit? integer The maximum number of results. The default and the upper limit are 1,000.
 
@@ -82,7 +83,8 @@ function Tx:events_by_start(filter) end
 ---@return string[] ids The chart IDs.
 function Tx:charts(after, limit) end
 
---- Counts the places that a customer has at an event, in all of the customer's held and booked orders.
+--- Counts the seats and standing places that a customer has at an event, in all of the customer's held and booked
+--- orders.
 ---@param event Event The event.
 ---@param customer string The customer's ID.
 ---@param category? string Count only places of this category.
@@ -90,8 +92,8 @@ function Tx:charts(after, limit) end
 ---@return integer booked The number of booked places.
 function Tx:count(event, customer, category) end
 
---- Counts the tickets of one type at an event, over all customers. The store maintains this count, so the cost does
---- not depend on the number of orders.
+--- Counts the tickets of one type at an event, over all customers. Usher keeps a running count, so the cost does not
+--- depend on the number of orders.
 ---@param event Event The event.
 ---@param type string The ticket type.
 ---@return integer held The number of held tickets.
@@ -135,7 +137,7 @@ function Tx:set(key, value) end
 ---@return string[] keys The keys.
 function Tx:keys(prefix, after, limit) end
 
---- Returns the key at a position in the sorted list of keys with a prefix, without reading the keys before it.
+--- Returns the nth key, in sorted order, among the keys that start with `prefix`. The earlier keys are not read.
 ---@param prefix string Count only keys that start with this text. It must not be empty.
 ---@param position integer The position, starting at 1.
 ---@return string? key The key, or nil if there are fewer keys.
@@ -167,14 +169,14 @@ function Tx:codes(order) end
 function Tx:code_applied(code) end
 
 --- Makes the rules see the given voucher or access codes instead of the current request's codes. The method also hides
---- the current user from the rules. Use this method when one client's command carries out another customer's earlier
---- request. For example, the waiting list uses it to offer freed seats to a waiting customer.
+--- the current user from the rules. Use this method when a command carries out a request that a different customer made
+--- earlier. For example, the waiting list uses it to offer freed seats to a waiting customer.
 ---@param codes string[]|nil The codes. Nil restores the request's real codes and user.
 ---@param since? integer The time of the earlier request. Rules see it as `ask.waiting`.
 function Tx:with_codes(codes, since) end
 
---- Calls a function, and protects the command from that function's failure. If the function raises an
---- error, or would need more than three quarters of the command's budget, its effects are undone and the command
+--- Calls a function, and protects the command from that function's failure. If the function raises an error, or would
+--- need more than three quarters of the command's budget, the changes that the function made are undone and the command
 --- continues.
 ---@param f function The function to call.
 ---@param ... any Its arguments.
@@ -186,8 +188,8 @@ function Tx:attempt(f, ...) end
 ---@return integer percent The percentage of the instruction limit or of the time limit, whichever is higher.
 function Tx:used() end
 
---- Creates an order for seats that are still available. The rules evaluate the request, the order is priced, and the
---- hook `take` runs.
+--- Creates an order for seats that are still available. The method checks the policy's rules, calculates the price, and
+--- runs the `take` hook.
 ---@param t TakeOptions The customer, the seats and further options.
 ---@return Order order The order.
 function Tx:take(t) end
@@ -198,20 +200,21 @@ function Tx:take(t) end
 ---@return Order order The booked order.
 function Tx:confirm(order, options) end
 
---- Changes when a hold expires. The rules that have `extend` in their `on` list evaluate the request.
+--- Changes when a hold expires. The change is checked by each policy rule whose `on` field lists `extend`.
 ---@param order Order The hold.
 ---@param until_ms integer The new expiry time. It is at most `hold_max` after the seats were first held.
 ---@param options? { rules?: boolean } `rules = false` bypasses the rules and `hold_max`.
 ---@return Order order The extended order.
 function Tx:extend(order, until_ms, options) end
 
---- Ends an order, or removes some of its places. If places remain in the order, their price is calculated again.
+--- Ends an order, or removes some of its seats or standing places. If the order still has tickets, it is priced again.
 ---@param order Order The order.
 ---@param how "released"|"cancelled"|"expired" How the order or the places end.
 ---@param seats? SeatLike[] The places to remove. By default the whole order ends.
----@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean, keep?: integer } `refund_fees` also
---- refunds the non-refundable charges. `owed` records the refund as owed even if the order was paid elsewhere. With
---- `force`, a hook cannot reject the change. `keep` withholds up to this amount of a booking's refund, such as a fee.
+---@param options? { refund_fees?: boolean, owed?: boolean, force?: boolean, keep?: integer } `refund_fees` also refunds
+--- the non-refundable charges. `owed` records the refund as still to be paid, even if the order's payment was handled
+--- outside Usher. With `force`, a hook cannot reject the change. `keep` is the maximum amount to withhold from a
+--- booking's refund, for example as a cancellation fee.
 ---@return Order order The order after the change.
 function Tx:finish(order, how, seats, options) end
 
@@ -252,7 +255,7 @@ function Tx:ledger(order) end
 ---@return integer? after If there are more entries, the `after` of the next page.
 function Tx:ledger_page(filter) end
 
---- Moves an order to other places. The rules evaluate the move, and the order is priced again.
+--- Moves an order to other seats or standing places. The policy's rules check the move, and the order is priced again.
 ---@param order Order The order.
 ---@param seats SeatLike[] All places that the order has after the move.
 ---@param options? { rules?: boolean, overbook?: boolean } `rules = false` bypasses the rules. `overbook` lets an area
@@ -261,8 +264,8 @@ function Tx:ledger_page(filter) end
 function Tx:reseat(order, seats, options) end
 
 --- Exchanges seats between two orders. The policy's rules are checked for both orders. Each order keeps its ticket
---- types and is priced again for its new seats. A seat cannot move from an older hold to a newer hold, because the seat
---- could then stay held beyond its time limit.
+--- types and is priced again for its new seats. If both orders are holds, a seat cannot move to the hold that was
+--- created later, because the seat could then stay held beyond its time limit.
 ---@param one Order The first order.
 ---@param seats SeatLike[] The seats that the first order gives up.
 ---@param other Order The second order.
@@ -272,17 +275,18 @@ function Tx:reseat(order, seats, options) end
 ---@return Order other The second order after the swap.
 function Tx:swap(one, seats, other, other_seats, options) end
 
---- Transfers a live order to another customer. The rules that have `give` in their `on` list evaluate the request, with
---- the new customer as `ask.customer`. The method needs feature level 2, and fails with `CONFLICT` at feature level 1.
+--- Transfers a held or booked order to another customer. The transfer is checked by each policy rule whose `on` field
+--- lists `give`, with the new customer as `ask.customer`. The method needs feature level 2, and fails with `CONFLICT`
+--- at feature level 1.
 ---@param order Order The order.
 ---@param customer string The ID of the new customer.
 ---@param options? { rules?: boolean } `rules = false` bypasses the rules.
 ---@return Order order The order after the transfer.
 function Tx:give(order, customer, options) end
 
---- Moves some of an order's places into a new order, without freeing them in between. The price and the payments are
---- divided between the two orders. If the order is a hold, both orders are then priced again. The rules that have
---- `split` in their `on` list evaluate the request.
+--- Moves some of an order's seats or standing places into a new order, without freeing them in between. The price and
+--- the payments are divided between the two orders. If the order is a hold, both orders are then priced again. The
+--- split is checked by each policy rule whose `on` field lists `split`.
 ---@param order Order The order to split.
 ---@param seats SeatLike[] The places for the new order.
 ---@param options? { rules?: boolean, hook?: boolean } `rules = false` bypasses the rules, and `hook = false` skips the
@@ -304,14 +308,14 @@ function Tx:amend(order, changes) end
 ---@return Order order The order after the change.
 function Tx:set_contact(order, contact) end
 
---- Replaces the answers that are stored with an order. A ticket keeps its answers when it is moved or split off. The
---- commands `give` and `forget` erase all answers. The call fails with `CONFLICT` as long as any node runs a version
---- before 0.3.0.
+--- Replaces the buyer's answers to checkout questions, which are stored with the order. A ticket keeps its answers when
+--- it is moved or split off. The commands `give` and `forget` erase all answers. The call fails with `CONFLICT` as long
+--- as any node runs a version before 0.3.0.
 ---@param order Order The order.
----@param answers table|nil The answers for the whole order, at most 64 KB as JSON. Nil keeps them, and `{}` erases
---- them.
----@param ticket_answers? (table|false)[] The answers for each ticket, as in `order.ticket_answers`, with the same
---- limit. Nil keeps them, and `{}` erases them.
+---@param answers table|nil The buyer's answers to the questions about the whole order, at most 64 KB as JSON. Nil keeps
+--- the stored answers, and `{}` erases them.
+---@param ticket_answers? (table|false)[] The buyer's answers for each ticket, in the format of `order.ticket_answers`,
+--- at most 64 KB as JSON. Nil keeps the stored answers, and `{}` erases them.
 ---@return Order order The order after the change.
 function Tx:set_answers(order, answers, ticket_answers) end
 
@@ -328,12 +332,13 @@ function Tx:order_field(order, name) end
 ---@return Order order The order after the change.
 function Tx:set_order_field(order, name, value) end
 
---- Finds the ticket that a code identifies. For an order that was booked before feature level 3, the order's ID also
---- works as a code for all of its tickets, until the order is given away or reissued.
+--- Finds the ticket that a code identifies. If an order was booked while the cluster was below feature level 3, the
+--- order's ID also works as a code for all of its tickets, until the order is given away or reissued.
 ---@param code string A ticket's code as it was typed, or an order's ID.
 ---@return Order|nil order The order that has the ticket. The ticket is valid only if that order is booked.
----@return integer|string|nil position The ticket's position in `order.tickets`, or nil for an order's ID. Without an
---- order, it is the reason: `"void"`, `"unknown"`, or `"order_id"` for the ID of an order that needs ticket codes.
+---@return integer|string|nil position The ticket's position in `order.tickets`, or nil if `code` is an order's ID. If
+--- the first result is nil, this result is the reason: `"void"`, `"unknown"` or `"order_id"`. `"order_id"` means that
+--- `code` is the ID of an order whose tickets must be identified by their own codes.
 function Tx:ticket(code) end
 
 --- Gives all tickets of a booked order new codes, and voids the old ones.
@@ -341,14 +346,15 @@ function Tx:ticket(code) end
 ---@return Order order The same order.
 function Tx:reissue(order) end
 
---- Creates a signed key for the link `/orders/ID#KEY`. Any browser that opens the link can act as that guest in the
---- shop. The key does not expire, so send it only to that guest.
+--- Creates a signed key for the link `/orders/ID#KEY`. Any browser that opens the link can act in the shop as the guest
+--- whose ID is `customer`. The key does not expire, so send it only to that guest.
 ---@param customer string The guest's customer ID.
 ---@return string|nil key The key, or nil if the customer is not a guest or the cluster is below feature level 3.
 function Tx:guest_key(customer) end
 
---- Derives a value from the cluster's ticket key, for use as a signature or a secret seed. Every node derives the same
---- value from the same text. The method needs feature level 3, and plugins cannot call it.
+--- Derives a value from `text` and the secret key that protects the cluster's ticket codes. Use the value as a
+--- signature or a secret seed. Every node derives the same value from the same text. The method needs feature level 3,
+--- and plugins cannot call it.
 ---@param text string Start it with a name for its purpose, so that two uses never share a value.
 ---@return string bytes 32 bytes.
 function Tx:derive(text) end
@@ -429,12 +435,14 @@ function Tx:chart_remove(id) end
 
 --- Switches an event to another seating chart. Occupied seats are matched by alias, then by section, row and number,
 --- and then by label. If an occupied seat has no match in the new chart, it is listed in `lost` and nothing changes.
---- Look up the event's seats, rows, areas and places again afterwards. Using an older object raises an error, unless
---- the new chart has the same label or name at the same position. This also applies to `tx:event_set` with `chart`.
+--- After the switch, look up the event's seat, row, area and place objects again. Using an object from before the
+--- switch raises an error, unless the new chart has the same label or name at the same position. Changing `chart` with
+--- `tx:event_set` invalidates these objects too.
 ---@param event Event The event.
 ---@param chart string The ID of the new chart.
----@return { kept: integer, moved: table[], renamed: table[], lost: table[] }|nil changes The affected seats, each as
---- `{ seat, to, order, customer }`. The result is nil if the cluster is below feature level 2.
+---@return { kept: integer, moved: table[], renamed: table[], lost: table[] }|nil changes `kept` counts the occupied
+--- seats that did not change. The three lists contain the affected seats, each as `{ seat, to, order, customer }`. The
+--- result is nil if the cluster is below feature level 2.
 function Tx:event_rechart(event, chart) end
 
 --- Adds an event.
@@ -449,13 +457,12 @@ function Tx:event_put(t) end
 --- values. Omitted properties do not change.
 function Tx:event_set(event, changes) end
 
---- Removes an event. It fails while the event has live orders.
+--- Removes an event. The call fails if the event has held or booked orders.
 ---@param event Event The event.
 function Tx:event_remove(event) end
 
---- Restores a booking that was cancelled when its event was removed, and cancels any refunds for that booking that have
---- not been paid out yet. The `take` and `booked` hooks run, but cannot reject the change. The method needs feature
---- level 3.
+--- Restores a booking that was cancelled because its event was removed. The booking's unpaid refunds are cancelled. The
+--- `take` and `booked` hooks run, but cannot reject the change. The method needs feature level 3.
 ---@param order Order The order. If it is still booked, only its payments change.
 ---@param event Event The event, which has been added again with the same ID.
 ---@param kept integer The non-refundable fees that the cancellation kept.
@@ -465,7 +472,7 @@ function Tx:reinstate(order, event, kept) end
 ---@param order Order The order.
 function Tx:order_drop(order) end
 
---- Anonymizes a customer: replaces the customer's ID in all orders and deletes their metadata.
+--- Anonymizes a customer: replaces the customer's ID in all orders and deletes the metadata of those orders.
 ---@param customer string The customer's ID.
 ---@param replacement? string The ID to use instead. The default is a random ID.
 ---@return string replacement The ID that was used.
@@ -493,19 +500,19 @@ function Tx:policy_record(version) end
 ---@return table<string, string>|nil files The text of each file by name, or nil if the version is not stored.
 function Tx:policy_files(version) end
 
---- Returns the source files of the default policy: its `policy.lua`, and each file that defines built-in commands, as a
---- module.
+--- Returns the source files of the default policy: `policy.lua`, and the Lua modules that define the built-in commands.
 ---@return table<string, string> files The text of each file by name.
 function Tx:policy_default() end
 
---- Returns the `complete` function of a transaction command's argument or option. It fails with `NOPERM` if the user
---- may not run the command.
+--- Returns the `complete` function of a transaction command's argument or option. `tx:completion` fails with `NOPERM`
+--- if the user may not run the command.
 ---@param command string The command's name.
 ---@param argument string The name of the argument or option.
 ---@return nil|fun(tx: Tx, prefix: string): string[] complete The function, or nil if there is none.
 function Tx:completion(command, argument) end
 
---- Returns the commands that have a form in the shop. The command `guest-forms` builds the forms from them.
+--- Returns the commands that guests can run through a form in the shop. The command `guest-forms` builds the forms from
+--- this list.
 ---@return table[] commands For each command, its `guest` declaration, and its `definition` as `commands` lists it.
 function Tx:guest_forms() end
 

@@ -23,15 +23,16 @@
 ---@field customer? string The customer's ID. It is required unless `late` is given.
 ---@field seats? SeatLike|SeatLike[] The places to reserve. They are required unless `late` is given.
 ---@field event? Event The event in which labels such as `"A1"` are looked up.
----@field hold? integer|string|boolean How long to hold the seats: a duration such as `"15m"`, milliseconds, or true
---- for the shortest `hold_ttl` of their events. If it is omitted, the seats are booked at once.
+---@field hold? integer|string|boolean How long to hold the seats: a duration such as `"15m"`, milliseconds, or true for
+--- the event's `hold_ttl` setting (the shortest one, if there are several events). If `hold` is omitted, the seats are
+--- booked at once.
 ---@field metadata? string JSON text to store with the order.
 ---@field rules? boolean False bypasses the rules. The order records this in `unjudged`.
 ---@field overbook? boolean Whether an area may exceed its capacity.
----@field late? Order An expired hold to confirm. Its seats must be free, their events must be open, and the rules must
---- allow the request.
+---@field late? Order An expired hold to confirm. Its seats must still be free, each of its events must be open, and the
+--- policy's rules must allow the request.
 ---@field method? string How the booking was paid, such as `"cash"`. If neither `method` nor `unpaid` is given, a
---- guest's booking is unpaid, and any other booking counts as paid elsewhere.
+--- guest's booking is unpaid, and any other booking counts as paid outside Usher ("paid elsewhere").
 ---@field reference? string The provider's ID of the payment, or a receipt number. It needs `method`.
 ---@field unpaid? boolean Whether the booking has an open balance.
 ---@field price? integer For an import, the total price. It replaces the policy's prices and charges, and is divided
@@ -57,25 +58,25 @@
 --- The argument of `tx:best`.
 ---@class BestOptions: Closed
 ---@field event Event|Event[] The event. With a list, the same seats must be free at every event, and the result
---- contains the seats of all of them.
+--- contains those seats once for each event.
 ---@field count integer The number of seats.
 ---@field customer? string The customer for whom the rules evaluate the seats.
 ---@field category? string Search only this category.
 ---@field also? Event[] Further events at which the same seats must be free. Their seats are not returned.
----@field types? string[] The ticket type of each person, with `""` for none. Without it, seats are evaluated and
---- priced without ticket types, and a `BADARG` from the price function does not exclude them.
+---@field types? string[] The ticket type of each person, with `""` for none. If `types` is omitted, seats are checked
+--- and priced without a ticket type. A seat then remains a candidate even if the price function fails with `BADARG`.
 ---@field hold? integer|string Evaluate the seats as a hold of this duration, as in `tx:take`. By default they are
 --- evaluated as a booking.
----@field leaves? SeatLike[] For a move, the places that the order gives up. They count as free, and the rules evaluate
---- the new seats together with those that the order keeps.
+---@field leaves? SeatLike[] When an order moves, the seats or standing places that it gives up. The search treats these
+--- as free. The rules check the new seats together with the seats that the order keeps.
 ---@field order? Order The order that moves. The default is the order that has the seats in `leaves`.
 ---@field avoid? SeatLike[] A list of seats that the search does not choose, although they are free.
 ---@field score? Score The ranking of blocks.
----@field orphans? boolean Whether a block may leave a single free seat next to it. If false, such blocks are never
---- chosen. If true, they count like any other. By default, they are avoided if possible.
+---@field orphans? boolean Whether the chosen seats may leave an isolated free seat beside them. False forbids this, and
+--- true allows it without penalty. By default, the search avoids it if possible.
 ---@field split? boolean Whether the party may be split into groups of at least two if no block is large enough.
----@field tries? integer The maximum number of blocks to evaluate. The default is 1,000. The rules' `seat` functions are
---- called for at most 32 times as many seats.
+---@field tries? integer The maximum number of blocks (groups of adjacent seats) to evaluate. The default is 1,000. The
+--- search also checks at most `32 * tries` seats with the rules' `seat` functions.
 
 --- Describes why `tx:best` found no seats.
 ---@class BestFailure
@@ -102,8 +103,8 @@
 --- The options of `tx:near` for a seat.
 ---@class NearOptions: Closed
 ---@field most? integer The maximum number of blocks to return, up to 16.
----@field singles? "never"|"ends" `"never"` excludes blocks that leave a single free seat. `"ends"` allows a single
---- seat only next to an aisle or at the end of a row.
+---@field singles? "never"|"ends" `"never"` excludes any group of seats that would leave an isolated free seat. `"ends"`
+--- allows an isolated seat only next to an aisle or at the end of a row.
 ---@field section? boolean Whether to search only the seat's section.
 ---@field far? boolean Whether to search the whole chart, however long that takes.
 ---@field any? boolean Whether to accept seats of any category.
