@@ -36,6 +36,8 @@ void buf_recycle(struct buf *b, size_t kept)
     }
 }
 
+/* Returns a copy of the buffer without spare capacity. The copy's `failed` flag is set if b->failed
+ * is set or if memory runs out. */
 struct buf buf_copy(const struct buf *b)
 {
     uint8_t *data = b->failed ? NULL : mem_alloc(b->len);
@@ -54,6 +56,7 @@ bool buf_grow(struct buf *b, size_t more)
         return false;
     }
     size_t want = b->len + more;
+    /* Start with at least 64 bytes and grow by about half each time, to keep reallocations rare. */
     size_t cap = b->cap < 64 ? 64 : b->cap;
     while (cap < want) {
         cap += cap / 2 + 16;
@@ -75,7 +78,8 @@ void buf_vprintf(struct buf *b, const char *fmt, va_list args)
 {
     va_list again;
     va_copy(again, args);
-    /* Formatting is slow, so the first attempt writes into the buffer's unused space. */
+    /* Try to format directly into the buffer's unused space, which avoids a slow extra pass to
+     * measure the text. If the text does not fit, enlarge the buffer and format it again. */
     size_t space = b->failed ? 0 : b->cap - b->len;
     int n = vsnprintf(space > 0 ? (char *)b->data + b->len : NULL, space, fmt, args);
     if (n >= 0 && (size_t)n < space) {
@@ -130,6 +134,7 @@ static uint8_t *write_varint(uint8_t *to, uint64_t v)
 /* Appends a varint of any length. This is the slow path of buf_put_varint(). */
 void buf_put_varint_long(struct buf *b, uint64_t v)
 {
+    /* A 64-bit value needs at most 10 bytes, at 7 bits per byte. */
     if (buf_reserve(b, 10)) {
         b->len = (size_t)(write_varint(b->data + b->len, v) - b->data);
     }
@@ -142,6 +147,7 @@ void buf_put_svarint(struct buf *b, int64_t v)
     buf_put_varint(b, ((uint64_t)v << 1) ^ (v < 0 ? UINT64_MAX : 0));
 }
 
+/* Appends `len` as a varint, followed by the bytes. */
 void buf_put_bytes(struct buf *b, const void *data, size_t len)
 {
     buf_put_varint(b, len);
@@ -219,8 +225,8 @@ uint64_t reader_varint_long(struct reader *r)
 {
     uint64_t v = 0;
     const uint8_t *p = r->failed ? r->end : r->p;
-    /* Each byte adds 7 bits, and its top bit says that more follow. The tenth byte may add only 1
-     * bit. */
+    /* Each byte holds 7 bits of the value. Its top bit is set if another byte follows. At the tenth
+     * byte (shift 63), only one of the 64 bits is left, so that byte must be 0 or 1. */
     for (unsigned shift = 0; p < r->end && (shift < 63 || *p <= 1); shift += 7) {
         v |= (uint64_t)(*p & 0x7f) << shift;
         if (*p++ < 0x80) {

@@ -25,7 +25,8 @@ const struct embed_file *embed_find(const char *name); /* Returns NULL if there 
 /* These functions find a built-in Lua file or folder by its path in the source tree, such as
  * "lua/hooks/mirror.lua", so that such paths also work with an installed binary. The result is NULL
  * if no built-in file matches. For a folder, the result is its first file, and the other files
- * follow it in embed_files. */
+ * follow it in embed_files. *name_len is set to the length of the prefix that their names share,
+ * which is the folder's name and a slash. */
 const struct embed_file *embed_find_path(const char *path);
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len);
 

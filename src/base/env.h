@@ -45,15 +45,15 @@ struct env_job {
     void (*run)(struct env_job *job);
     void (*done)(struct env_job *job); /* Runs on the event loop, exactly once. */
     void *arg;
-    /* True if requests are waiting for this job. The implementation may then give it its own
-     * thread. */
+    /* True if requests are waiting for this job. The env implementation may then run the job on a
+     * dedicated thread. */
     bool urgent;
     /* The job is long and no request waits for it, so it has the lowest priority. Its `run`
      * function must call env_ops.rest() often. */
     bool background;
-    /* Optional. Set it if the job consists of a single durable write. `run` must then do nothing
-     * but perform that write and store the result. The env implementation may skip `run` and
-     * perform the write itself. */
+    /* If the job consists of a single durable write, this member may describe that write. Otherwise
+     * it is NULL. If it is set, `run` must only perform the write and store the result in
+     * write->status, because the env implementation may perform the write itself and skip `run`. */
     struct env_write *write;
     struct env_job *next; /* `next` and the members below are private to the env implementation. */
     void *naps;
@@ -82,8 +82,8 @@ enum env_open {
     ENV_CREATE = 4,    /* Creates the file if it does not exist. */
     ENV_EXCLUSIVE = 8, /* With ENV_CREATE, fails if the file exists. */
     ENV_TRUNCATE = 16,
-    /* Opens the file for direct, durable writes (struct env_write). Synced data does not stay in
-     * the page cache. */
+    /* Opens the file for durable writes that may bypass the page cache (see struct env_write). Data
+     * does not stay in the page cache once it has been synced. */
     ENV_DIRECT = 32,
 };
 
@@ -123,14 +123,14 @@ struct env_ops {
     void (*defer)(struct env *env, struct env_defer *d);
     void (*undefer)(struct env *env, struct env_defer *d);
     /* Hints that I/O is expected soon, so the event loop should keep polling, without sleeping,
-     * until the monotonic time `until_ns`. If it is called several times, the latest time
-     * applies. */
+     * until the monotonic time `until_ns`. After several calls, the largest `until_ns` applies. */
     void (*stay_awake)(struct env *env, uint64_t until_ns);
 
     /* Starts a job on a worker thread. Jobs run concurrently and finish in any order. */
     void (*job)(struct env *env, struct env_job *job);
-    /* Lets a low-priority job sleep briefly if it has worked long enough, so that it does not slow
-     * down requests. The job's `run` function should call this every few dozen microseconds. */
+    /* Makes a low-priority job pause briefly from time to time, so that the job does not slow down
+     * requests. The job's `run` function should call rest() every few dozen microseconds. Most
+     * calls return at once. */
     void (*rest)(struct env *env, struct env_job *job);
 
     /* The file functions block. They return 0, ERR_IO, ERR_NOSPACE, ERR_NOTFOUND, ERR_NOPERM or
@@ -140,15 +140,17 @@ struct env_ops {
     int (*file_open)(struct env *env, const char *path, int flags, struct env_file **out,
                      struct error *e);
     void (*file_close)(struct env_file *f);
+    /* Reads `len` bytes at offset `at`. *got is less than `len` only at the end of the file. */
     int (*file_read)(struct env_file *f, uint64_t at, void *out, size_t len, size_t *got,
-                     struct error *e); /* Reads fewer bytes only at the end of the file. */
+                     struct error *e);
     int (*file_write)(struct env_file *f, uint64_t at, const void *data, size_t len,
                       struct error *e);
     /* Syncs the data and the metadata needed to read it. */
     int (*file_sync)(struct env_file *f, struct error *e);
     int (*file_size)(struct env_file *f, uint64_t *bytes, struct error *e);
     int (*file_truncate)(struct env_file *f, uint64_t bytes, struct error *e);
-    /* Allocates and zeroes the first `bytes` bytes, so that later syncs need not write metadata. */
+    /* Allocates disk space for the start of the file, up to offset `bytes`, and fills it with
+     * zeros. Syncing later writes to that range then needs no metadata update. */
     int (*file_allocate)(struct env_file *f, uint64_t bytes, struct error *e);
     /* Takes an exclusive lock for the life of the process. Returns ERR_CONFLICT if another process
      * holds it. */
@@ -156,8 +158,8 @@ struct env_ops {
     int (*rename)(struct env *env, const char *from, const char *to, struct error *e);
     int (*remove)(struct env *env, const char *path,
                   struct error *e); /* Removes a file or an empty directory. */
-    int (*make_dir)(struct env *env, const char *path,
-                    struct error *e); /* Also creates parents. The directory may exist. */
+    /* Creates a directory and any missing parents. It succeeds if the directory already exists. */
+    int (*make_dir)(struct env *env, const char *path, struct error *e);
     int (*sync_dir)(struct env *env, const char *path, struct error *e);
     int (*list_dir)(struct env *env, const char *path, env_names_cb cb, void *arg, struct error *e);
     int (*free_bytes)(struct env *env, const char *path, uint64_t *bytes, struct error *e);

@@ -43,7 +43,8 @@ const char *error_text(int code)
     return error_known(code) ? errors[code].text : "internal error";
 }
 
-/* Returns the error code that has a protocol name such as "NOTFOUND", or 0 for an unknown name. */
+/* Converts an error name as clients see it, such as "NOTFOUND", to its code. Returns 0 for an
+ * unknown name. */
 int error_from_wire(const char *wire, size_t len)
 {
     for (int code = 1; code < ERR_COUNT_; code++) {
@@ -100,6 +101,8 @@ void error_hint(struct error *e, const char *fmt, ...)
     replace_control_bytes(e->hint);
 }
 
+/* Prepends the formatted text and ": " to the message of `e`, which may be NULL. If the result is
+ * too long, its end is cut off. */
 void error_prefix(struct error *e, const char *fmt, ...)
 {
     if (e == NULL) {
@@ -116,9 +119,9 @@ void error_prefix(struct error *e, const char *fmt, ...)
     for (const char *part = ": "; *part != 0 && room > 0; part++, room--) {
         e->message[used++] = *part;
     }
-    size_t more = strnlen(old, room);
-    memcpy(e->message + used, old, more);
-    e->message[used + more] = 0;
+    size_t old_len = strnlen(old, room);
+    memcpy(e->message + used, old, old_len);
+    e->message[used + old_len] = 0;
     replace_control_bytes(e->message);
 }
 
@@ -133,6 +136,8 @@ void error_clear(struct error *e)
     }
 }
 
+/* Writes "CODE message; hint" to `out`, truncated to fit, and returns the length written. An empty
+ * message is replaced by the default text for the code. An empty hint is omitted. */
 size_t error_format(const struct error *e, char *out, size_t cap)
 {
     const char *message = e->message[0] != 0 ? e->message : error_text(e->code);

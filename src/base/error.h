@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/*        name         wire          HTTP  text */
+/* The columns are: C name, name that clients see, HTTP status, default message. */
 #define ERROR_MAP(X)                                                                               \
     X(ERR_BADARG, "BADARG", 400, "bad argument")                                                   \
     X(ERR_NOTFOUND, "NOTFOUND", 404, "not found")                                                  \
@@ -29,9 +29,8 @@
     X(ERR_TOOBIG, "TOOBIG", 413, "too big")                                                        \
     X(ERR_NOSPACE, "NOSPACE", 503, "the disk is full")                                             \
     X(ERR_INTERNAL, "INTERNAL", 500, "internal error")                                             \
-    /* The remaining codes are internal. error_wire() maps each to one of the                      \
-     * codes above (NOMEM, CORRUPT, IO -> INTERNAL, NOTLEADER, UNREACHABLE ->                      \
-     * NOTREADY, CANCELED -> UNKNOWN). */                                                          \
+    /* The remaining codes are internal. Clients see each of them as one of the codes above,       \
+     * which is named in the second column. */                                                     \
     X(ERR_NOMEM, "INTERNAL", 500, "out of memory")                                                 \
     X(ERR_IO, "INTERNAL", 500, "input/output error")                                               \
     X(ERR_CORRUPT, "INTERNAL", 500, "damaged data")                                                \

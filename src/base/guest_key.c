@@ -1,5 +1,6 @@
-/* Signs and verifies guest keys. A key encodes 30 bytes: the 16 bytes of the customer ID, and the
- * first 14 bytes of that ID's HMAC-SHA256. */
+/* Signs and verifies guest keys. A guest's customer ID is "guest-" followed by 32 hexadecimal
+ * digits. A key encodes 30 bytes: those digits as 16 binary bytes, and the first 14 bytes of the
+ * HMAC-SHA256 of the customer ID. */
 #include "base/guest_key.h"
 
 #include <openssl/crypto.h>
@@ -15,12 +16,13 @@
 
 static const char hex_digits[] = "0123456789abcdef";
 
-/* Replaces from[0] with to[0] and from[1] with to[1] throughout a key, which converts between
- * base64 and base64url. */
+/* Converts a key between base64 and base64url, in place. `from` and `to` each hold the two
+ * characters in which the alphabets differ: from[0] becomes to[0], and from[1] becomes to[1]. */
 static void translate(char *key, const char *from, const char *to)
 {
     for (size_t i = 0; i < GUEST_KEY_BYTES; i++) {
         if (key[i] == from[0] || key[i] == from[1]) {
+            /* The comparison gives the index into `to`: 0 or 1. */
             key[i] = to[key[i] == from[1]];
         }
     }
@@ -36,6 +38,8 @@ bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY
         memcmp(customer.data, PREFIX, PREFIX_BYTES) != 0) {
         return false;
     }
+    /* Decode the hexadecimal digits after the prefix into `raw`, two per byte. A NUL needs its own
+     * test, because strchr() would match the terminator of hex_digits. */
     for (size_t i = 0; i < GUEST_CUSTOMER_BYTES - PREFIX_BYTES; i++) {
         const char *digit = customer.data[PREFIX_BYTES + i] != 0
                                 ? strchr(hex_digits, customer.data[PREFIX_BYTES + i])
@@ -48,6 +52,7 @@ bool guest_key_sign(struct span secret, struct span customer, char key[GUEST_KEY
     if (!hash_hmac_sha256(secret.data, secret.len, customer.data, customer.len, raw + ID_BYTES)) {
         return false;
     }
+    /* Encoding only the first RAW_BYTES of `raw` truncates the HMAC. */
     (void)EVP_EncodeBlock((unsigned char *)key, raw, RAW_BYTES);
     translate(key, "+/", "-_");
     return true;
@@ -67,12 +72,14 @@ bool guest_key_verify(struct span secret, struct span key, char customer[GUEST_C
     if (EVP_DecodeBlock(raw, (const unsigned char *)text, GUEST_KEY_BYTES) != RAW_BYTES) {
         return false;
     }
+    /* Rebuild the customer ID: the prefix, and then the first ID_BYTES in hexadecimal. */
     memcpy(customer, PREFIX, PREFIX_BYTES);
     for (size_t i = 0; i < ID_BYTES; i++) {
         customer[PREFIX_BYTES + 2 * i] = hex_digits[raw[i] >> 4];
         customer[PREFIX_BYTES + 2 * i + 1] = hex_digits[raw[i] & 15];
     }
     customer[GUEST_CUSTOMER_BYTES] = 0;
+    /* Overwrite `text` with the correct key for this customer, and compare in constant time. */
     return guest_key_sign(secret, span_of(customer), text) &&
            CRYPTO_memcmp(text, key.data, GUEST_KEY_BYTES) == 0;
 }

@@ -1,9 +1,10 @@
 /* Signs and verifies guest keys. A link that contains such a key lets a browser act as a particular
  * guest of the shop.
  *
- * The link cannot contain the secret token from the guest's cookie, because the cluster knows only
- * the token's hash, which is the customer ID. A guest key instead contains the customer ID and a
- * MAC of it. The MAC uses the same secret as ticket codes, so nothing more has to be stored. */
+ * A guest is normally identified by a secret token in a cookie, and the guest's customer ID is
+ * derived from the hash of that token. The cluster does not store the token, so it cannot put the
+ * token in a link. A guest key instead contains the customer ID and a MAC of it. The MAC uses the
+ * secret that also protects ticket codes, so no additional secret has to be stored. */
 #ifndef USHER_BASE_GUEST_KEY_H
 #define USHER_BASE_GUEST_KEY_H
 

@@ -1,5 +1,6 @@
-/* Hash functions. XXH3 (from Yann Collet's xxHash) is used for tables, checksums and the state
- * digest. SHA-256 is used for hashes that users compare with their own files. */
+/* Hash functions. XXH3 (from Yann Collet's xxHash) is used for hash tables and checksums, including
+ * the checksum of a node's whole state (the digest). SHA-256 is used for hashes that users compare
+ * with their own files. */
 #ifndef USHER_BASE_HASH_H
 #define USHER_BASE_HASH_H
 
@@ -20,7 +21,8 @@ bool hash_hmac_sha256(const void *key, size_t key_len, const void *data, size_t 
 const struct evp_md_st *hash_sha256_algorithm(void);
 /* Writes `len` bytes to `out` as 2 * len lowercase hexadecimal digits, without a NUL. */
 void hash_put_hex(const void *data, size_t len, char *out);
-/* Combines two 64-bit values into one hash. The state digest uses this for small records. */
+/* Combines two 64-bit values into one hash. The checksum of a node's state (the digest) uses this
+ * function to hash small records. */
 static inline uint64_t hash_mix(uint64_t a, uint64_t b)
 {
     uint64_t x = a ^ (b + 0x9e3779b97f4a7c15ull + (a << 6) + (a >> 2));

@@ -18,8 +18,8 @@
 struct heap_rules {
     size_t item_bytes;
     bool (*before)(const void *context, const void *a, const void *b);
-    /* Called with an item's new index whenever the item moves, so that the owner can remove it
-     * later. May be NULL. */
+    /* Called with an item's new index whenever the item moves, so that the heap's owner knows the
+     * index when it needs to remove the item. May be NULL. */
     void (*moved)(void *context, const void *item, size_t at);
 };
 
@@ -33,7 +33,7 @@ heap_place(const struct heap_rules *r, void *context, char *place, const void *i
 }
 
 /* Inserts *item into the heap and restores the heap order. The array `items` has `count` slots, and
- * `at` is the index of the empty one. `item` must not point into the array. */
+ * exactly one of them, at index `at`, must be vacant. `item` must not point into the array. */
 static inline __attribute__((always_inline)) void heap_put(const struct heap_rules *r,
                                                            void *context, void *items, size_t count,
                                                            size_t at, const void *item)

@@ -24,16 +24,22 @@ static void put_escape(struct buf *b, unsigned char c)
  * validation. */
 static bool is_plain(unsigned char c) { return c >= 0x20 && c != '"' && c != '\\' && c < 0x7f; }
 
-/* Returns true if all eight bytes of `word` are plain. Each of the terms sets the top bit of some
- * byte if the word has a byte of one kind. */
+/* Returns true if all eight bytes of `word` can be copied into a JSON string unchanged. This is the
+ * test of is_plain(), applied to eight bytes at once. */
 static bool is_plain_word(uint64_t word)
 {
     const uint64_t ones = 0x0101010101010101;
+    /* `ones * x` repeats the byte x eight times. Subtracting 0x20 sets the top bit of a byte below
+     * 0x20. `above_ascii` has the top bit set for a byte of 0x7f or more. */
     uint64_t control = word - ones * 0x20, above_ascii = word | (word + ones);
+    /* The XOR turns a matching byte into 0, and subtracting 1 then sets its top bit. */
     uint64_t quote = (word ^ ones * '"') - ones, backslash = (word ^ ones * '\\') - ones;
+    /* If every byte is acceptable, none of the four values has a top bit set. */
     return ((control | above_ascii | quote | backslash) & ones * 0x80) == 0;
 }
 
+/* Returns the number of bytes at the start of `s` that are printable ASCII and need no escape. It
+ * tests eight bytes at a time, and then the remaining bytes one by one. */
 size_t json_plain_length(struct span s)
 {
     size_t at = 0;
@@ -52,6 +58,7 @@ size_t json_plain_length(struct span s)
 /* Returns the length of the multi-byte UTF-8 sequence at `p`, or 0 if it is invalid. */
 static size_t utf8_length(const char *p, size_t left)
 {
+    /* The first byte is not ASCII, so the shortest valid prefix is exactly one character. */
     for (size_t n = 2; n <= 4 && n <= left; n++) {
         if (text_is_utf8(span_make(p, n))) {
             return n;
@@ -118,6 +125,7 @@ void json_put_int(struct buf *b, int64_t v)
         at -= 2;
         memcpy(text + at, digit_pairs + u % 100 * 2, 2);
     }
+    /* One or two digits remain. Write the ones digit, and then the tens digit if there is one. */
     text[--at] = digit_pairs[u * 2 + 1];
     if (u >= 10) {
         text[--at] = digit_pairs[u * 2];

@@ -2,22 +2,25 @@
  * missing. */
 #include "base/json_find.h"
 
-/* Sets *raw to the JSON text of the object's member `name`. Returns false if there is none. */
+/* Finds the member of a JSON object whose key equals `name`, and sets *raw to the JSON text of its
+ * value. Returns false if there is no such member, or if the text up to that value is malformed. */
 bool json_find(struct span object, const char *name, struct span *raw)
 {
     struct json_scan s;
     json_scan_init(&s, object);
-    bool valid = json_next(&s) == JSON_OBJECT, found = false;
-    while (valid && !found && json_next(&s) == JSON_KEY) {
+    bool well_formed = json_next(&s) == JSON_OBJECT, found = false;
+    while (well_formed && !found && json_next(&s) == JSON_KEY) {
         found = span_is(s.text, name);
         const char *from = s.p;
-        valid = json_skip(&s, json_next(&s), from, raw);
+        well_formed = json_skip(&s, json_next(&s), from, raw);
     }
     json_scan_free(&s);
-    return valid && found;
+    return well_formed && found;
 }
 
-/* Copies a string member to `out`. Returns false if it is missing, not a string or too long. */
+/* Finds the member of a JSON object whose key equals `name`, and copies its string value to `out`.
+ * Returns false if the member is missing, is not a string, or does not fit in `cap` bytes with a
+ * NUL. */
 bool json_find_string(struct span object, const char *name, char *out, size_t cap)
 {
     struct span raw;
@@ -35,6 +38,8 @@ bool json_find_string(struct span object, const char *name, char *out, size_t ca
     return fits;
 }
 
+/* Returns the value of the member of a JSON object whose key equals `name`. Returns `fallback` if
+ * the member is missing or is not an integer. */
 int64_t json_find_int(struct span object, const char *name, int64_t fallback)
 {
     struct span raw;
@@ -57,12 +62,14 @@ bool json_next_element(struct json_scan *s, struct span *raw)
     if (token == JSON_LIST_END || token == JSON_FAILED || token == JSON_DONE) {
         return false;
     }
+    /* Skip the comma and whitespace before the element, so that *raw does not include them. */
     while (*from == ',' || *from == ' ' || *from == '\t' || *from == '\n' || *from == '\r') {
         from++;
     }
     return json_skip(s, token, from, raw);
 }
 
+/* Returns the JSON text of an array's last element, or an empty span if there is none. */
 struct span json_last_element(struct span list)
 {
     struct json_scan s;

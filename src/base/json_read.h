@@ -21,7 +21,7 @@ enum json_token {
     JSON_OBJECT_END,
     JSON_KEY,    /* The key is in `text`, and the next token is its value. */
     JSON_STRING, /* The value is in `text`. */
-    JSON_INT,    /* A number without fraction or exponent that fits in `integer`. */
+    JSON_INT,    /* An integer literal that fits in int64_t. The value is in `integer`. */
     JSON_FLOAT,  /* Any other finite number. The value is in `number`. */
     JSON_TRUE,
     JSON_FALSE,
@@ -49,9 +49,9 @@ enum json_token json_next(struct json_scan *s);
 bool json_skip(struct json_scan *s, enum json_token first, const char *from, struct span *raw);
 
 /* Returns 0 if `text` is exactly one JSON value in UTF-8, with finite numbers and at most
- * JSON_DEPTH_MAX levels. Otherwise it returns ERR_BADARG or ERR_NOMEM. Unlike the scanner, it
- * rejects a byte order mark, because callers store the text as it is. To accept one, call
- * text_without_mark() first. */
+ * JSON_DEPTH_MAX levels. Otherwise it returns ERR_BADARG or ERR_NOMEM. Unlike json_next(), this
+ * function rejects a byte order mark, because callers store the text unchanged. To allow a byte
+ * order mark, remove it with text_without_mark() first. */
 int json_check(struct span text, struct error *e);
 
 #endif

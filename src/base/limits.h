@@ -2,8 +2,8 @@
 #ifndef USHER_BASE_LIMITS_H
 #define USHER_BASE_LIMITS_H
 
-/* The longest ID. IDs appear in commands, logs and URLs, and 128 bytes are enough for any UUID
- * scheme. */
+/* The longest ID. IDs must be short, because they appear in commands, logs and URLs. 128 bytes are
+ * enough for any form of UUID. */
 #define ID_BYTES_MAX            128
 /* The longest seat label. Labels are printed on tickets, so they are short. */
 #define SEAT_LABEL_BYTES_MAX    64
@@ -36,19 +36,21 @@
 /* The largest request. It must hold the chart of a large stadium as JSON. */
 #define REQUEST_BYTES_MAX       (16 * 1024 * 1024)
 #define REQUEST_ARGS_MAX        4096
-/* The largest log entry, which holds a whole batch. A single request that exceeds it fails with
- * TOOBIG. */
+/* The largest log entry, which holds a whole batch of requests. A request that would exceed this
+ * size on its own fails with TOOBIG. */
 #define ENTRY_BYTES_MAX         (32 * 1024 * 1024)
 /* The leader groups requests into batches, each of which becomes one log entry. A batch stops
  * growing at this size, so that writing the entry takes about 1 ms. */
 #define BATCH_BYTES_SOFT        (256 * 1024)
 #define BATCH_REQUESTS_MAX      1024
-/* The maximum number of log entries in flight: one being written, one being sent, and one spare. */
+/* The maximum number of log entries that the leader has created but not yet committed. This allows
+ * one entry to be written to disk while another is sent to the followers, and leaves one spare. */
 #define PIPELINE_ENTRIES_MAX    3
 /* The limit on the size of the log entries that the leader has not written to its own disk yet. The
- * leader's disk can lag because the followers alone can commit an entry. The limit equals about two
- * seconds of the heaviest load. A disk that is further behind has stalled, and waiting for it would
- * only use more memory. */
+ * leader's disk can fall behind, because an entry commits as soon as a majority has stored it, and
+ * that majority need not include the leader. The limit equals about two seconds of the heaviest
+ * load. A disk that is further behind has stalled, and waiting for it would only use more
+ * memory. */
 #define UNSTORED_BYTES_MAX      (64 * 1024 * 1024)
 /* The maximum number of requests that may wait for evaluation on one node. Further ones fail with
  * BUSY. */
@@ -63,27 +65,28 @@
 /* The time limit for evaluating reads in one event loop iteration, so that they cannot delay
  * heartbeats. */
 #define READS_TIME_NS           (5ull * 1000 * 1000)
-/* The limit per log entry on the expired holds that the leader releases. The same limit applies to
- * the ended orders that it deletes. */
+/* In one log entry, the leader releases at most this many expired holds, and deletes at most this
+ * many ended orders. */
 #define BATCH_EXPIRE_MAX        256
 /* The default deadline of a request. It matches the timeout of the console and of most clients. */
 #define REQUEST_DEADLINE_MS     30000
-/* Requests fail with an error after this long without a leader. An election takes at most two
- * election timeouts. */
+/* Waiting requests fail once the cluster has had no leader for this long. The wait is long enough
+ * for an election, which takes at most two election timeouts. */
 #define LEADERLESS_MS           1500
-/* The delay before a forwarded request is resent to the same leader. It doubles with each
- * attempt. */
+/* How long a follower waits for the response to a forwarded request before it resends the request
+ * to the same leader. The wait doubles with each of the first four resends. */
 #define RESEND_MS               2000
-/* Several forwarded requests are sent in one frame. The frame is sent early once it reaches this
- * size. */
+/* A follower collects the requests that it forwards to the leader, and sends them together in one
+ * frame. Once the frame reaches this size, it is sent without waiting for more requests. */
 #define FORWARD_BYTES_SOFT      (1024 * 1024)
-/* The maximum number of listeners for the service's events. They are the node itself, metrics,
- * script hooks, webhooks and an embedding program. */
+/* The maximum number of callback sets that can be registered with service_listen(). There is one
+ * each for the node itself, metrics, script hooks, webhooks and a program that embeds Usher. */
 #define SERVICE_LISTENERS_MAX   5
-/* Ended orders are kept for this long, so that `order` and `explain` can still show them. */
+/* Ended orders are kept for this long, so that the commands `order` and `explain` can still show
+ * them. */
 #define ENDED_KEEP_MS           (30ull * 24 * 60 * 60 * 1000)
 /* How many request results are stored, and for how long. A request that is repeated within a day
- * gets the stored result, so it takes effect only once. */
+ * gets the stored result and is not executed again. */
 #define RESULTS_MAX             1000000
 #define RESULTS_KEEP_MS         (24ull * 60 * 60 * 1000)
 /* The maximum number of items in one list response. A longer list ends with a marker for the next
@@ -101,9 +104,9 @@
 /* The maximum amount of memory that a loaded policy may keep. The rest of POLICY_MEMORY_BYTES is
  * for requests. */
 #define POLICY_LOADED_BYTES_MAX (64u * 1024 * 1024)
-/* The limits for plugins, which share the policy VM and its table of commands. A plugin's name must
- * fit into the nodes' status reports. lua/engine/plugin.lua and lua/commands/plugins.lua contain
- * copies of these limits. */
+/* The limits for plugins. All plugins share the policy's Lua VM and its table of commands. Plugin
+ * names are short, because they must fit into a node's status report. lua/engine/plugin.lua and
+ * lua/commands/plugins.lua contain copies of these limits. */
 #define PLUGINS_MAX             32
 #define PLUGIN_COMMANDS_MAX     32
 #define PLUGIN_NAME_BYTES_MAX   32
@@ -118,8 +121,8 @@
  * is waiting to be written. */
 #define REFUSALS_FILE_BYTES     (4u * 1024 * 1024)
 #define REFUSALS_PENDING_BYTES  (1024 * 1024)
-/* The maximum number of members of a cluster, which is far above the 3 to 7 voters that make sense.
- */
+/* The maximum number of members of a cluster. In practice, a cluster has only 3 to 7 voting
+ * members. */
 #define CLUSTER_MEMBERS_MAX     64
 /* The maximum number of entries accepted in one AppendEntries message. libraft itself sends at
  * most 32. */
@@ -132,22 +135,23 @@
 /* The timeout of a name lookup. Resolvers give up on their own after 5 to 10 s. */
 #define LOOKUP_TIMEOUT_MS       5000
 
-/* The largest memory block that a script may allocate. It is large enough for a buffer that grows
- * by doubling to hold the largest request, and small enough that copying or comparing any string
- * takes only a few milliseconds. */
+/* The largest memory block that a script may allocate. A buffer that doubles in size as it grows
+ * can still hold the largest request. The limit is also small enough that copying or comparing any
+ * string takes only a few milliseconds. */
 #define SANDBOX_BLOCK_BYTES_MAX        (64u * 1024 * 1024)
 /* The CPU time limit of one script run, in case the instruction budget does not stop it. */
 #define SANDBOX_CPU_MS_MAX             5000
 /* The maximum number of values that functions such as table.unpack and string.byte may return at
  * once. */
 #define SANDBOX_UNPACK_MAX             10000
-/* The CPU time limit of a client's transaction, during which all other requests wait. It is half
- * the default election timeout, so that the followers do not mistake a busy leader for a dead one,
- * even if they run an older version that cannot tell the difference. Operators' commands, such as
- * adding a chart of a million seats, may use SANDBOX_CPU_MS_MAX instead. */
+/* The CPU time limit of a client's transaction. All other requests wait while a transaction runs.
+ * The limit is half the default election timeout, because followers that run an older version
+ * cannot tell a busy leader from a dead one. Operators' commands, such as adding a chart of a
+ * million seats, may use SANDBOX_CPU_MS_MAX instead. */
 #define POLICY_CPU_MS_MAX              250
-/* The deepest nesting of Lua calls. Each level slows the garbage collector and the budget hook, and
- * reaching Lua's own limit of about 200,000 levels would take a quarter of a second. */
+/* The deepest nesting of Lua calls. Each level slows the garbage collector and the hook that
+ * enforces the instruction budget. Reaching Lua's own limit of about 200,000 levels would take a
+ * quarter of a second. */
 #define SANDBOX_CALLS_MAX              10000
 /* The default instruction budget and memory limit of the policy VM. A booking takes about 300
  * instructions. */
@@ -156,10 +160,10 @@
 /* The policy's instruction budget grows by this much per byte of the request, because a request may
  * contain a whole chart. */
 #define POLICY_INSTRUCTIONS_PER_BYTE   50
-/* Each change to the state (an effect) costs this many instructions of the policy's budget. The
- * cost bounds the memory for undo records and log data, because the sandbox's memory limit does not
- * cover that memory. A transaction with 100,000 effects already blocks the node for half a
- * second. */
+/* Each change to the state (an effect) is charged as this many instructions against the policy's
+ * budget, which limits the number of changes in a transaction. The limit is needed because the undo
+ * record and log data of a change do not count toward the sandbox's memory limit. A transaction
+ * with 100,000 changes already blocks the node for half a second. */
 #define POLICY_INSTRUCTIONS_PER_EFFECT 100
 /* The maximum number of candidate seat groups that the search for the best seats (tx:best) passes
  * to the policy's rules and score function. */
@@ -167,8 +171,8 @@
 /* tx:attempt(f) stops the function f once this percentage of the instruction budget has been used.
  * The rest of the budget is left for the caller. */
 #define POLICY_ATTEMPT_PERCENT         75
-/* A hook's effects can trigger further hooks. Nesting deeper than this is treated as an infinite
- * loop. */
+/* The changes that a policy hook makes can trigger further hooks. Nesting deeper than this is
+ * treated as an infinite loop. */
 #define POLICY_HOOK_DEPTH_MAX          8
 /* A rule that calls tx:best or tx:judge causes the rules to be evaluated again. Nesting deeper than
  * this is treated as an infinite loop. */
@@ -186,10 +190,10 @@
  * power. */
 #define LINK_KEEP_MS                   1000
 #define LINK_SILENT_MS                 10000
-/* The time limits for receiving one frame from another node. It must be complete within
- * LINK_FRAME_MS (40 MB at 1.3 MB/s). After the first LINK_PACE_MS, it must also arrive at
- * LINK_PACE_BYTES_PER_S or faster. Otherwise a corrupted length field could make the link wait
- * forever, or read the following frames as part of this one. */
+/* The time limits for receiving one frame from another node. The frame must be complete within
+ * LINK_FRAME_MS (enough for 40 MB at 1.3 MB/s). After the first LINK_PACE_MS, its bytes must also
+ * arrive at LINK_PACE_BYTES_PER_S or faster. Otherwise a corrupted length field could make the link
+ * wait forever, or read the following frames as part of this one. */
 #define LINK_FRAME_MS                  30000
 #define LINK_PACE_MS                   2000
 #define LINK_PACE_BYTES_PER_S          (32 * 1024)
@@ -197,16 +201,17 @@
 #define LINK_RETRY_MIN_MS              20
 #define LINK_RETRY_MAX_MS              1000
 
-/* A node script runs in time slices of about a third of a millisecond. The memory limit applies to
- * all scripts of a node together. The limits for a single script are set in the configuration. */
+/* A node script runs in time slices of about a third of a millisecond. SCRIPTS_MEMORY_BYTES_MAX
+ * limits the memory of all scripts of a node together. The limits for a single script are set in
+ * the configuration. */
 #define SCRIPT_SLICE_INSTRUCTIONS 50000
 #define SCRIPT_SLICE_NS           (300ull * 1000)
 #define SCRIPTS_MEMORY_BYTES_MAX  ((size_t)1024 * 1024 * 1024)
 /* The time that all scripts together may use in one event loop iteration, which bounds how long
  * they delay a booking. */
 #define SCRIPTS_TURN_NS           (2ull * 1000 * 1000)
-/* The budget for loading a script, which only defines commands and hooks: about a tenth of a
- * second. */
+/* The instruction budget for loading a script: about a tenth of a second. Loading needs little
+ * time, because it only defines commands and hooks. */
 #define SCRIPT_LOAD_INSTRUCTIONS  20000000ull
 /* The budget for one run of a hook or timer: about three seconds of computing. */
 #define SCRIPT_HOOK_INSTRUCTIONS  200000000ull
@@ -214,8 +219,8 @@
  * hook is notified of how many it missed. */
 #define HOOK_QUEUE_MAX            1000
 #define HOOK_QUEUE_BYTES_MAX      (8 * 1024 * 1024)
-/* The interval of the script engine's timer. The timer checks for new snapshots, and once a second
- * saves the log index up to which the hooks have run. */
+/* The interval of the script engine's timer. The timer checks for new snapshots. Once a second, it
+ * also saves the index of the last log entry that the hooks have processed. */
 #define SCRIPTS_TICK_MS           200
 /* The time allowed for `stop` hooks, out of the 5 s that a node has for shutting down. */
 #define HOOK_STOP_MS              1500
@@ -238,7 +243,8 @@
  * PLUGIN_TASKS_MAX, so that the plugin's jobs and timers can still start. */
 #define PLUGIN_REQUESTS_MAX       512
 /* How many more requests a plugin accepts once it has reached PLUGIN_REQUESTS_MAX. This reserve is
- * only for buyers, staff and routes that have `priority` set. */
+ * only for logged-in users, guests who are in the middle of a purchase, and routes that have
+ * `priority` set. */
 #define PLUGIN_REQUESTS_RESERVE   256
 #define PLUGIN_OUTGOING_CALLS_MAX 64
 /* The largest response that a plugin's HTTP route can return at once. A larger one must be
@@ -258,17 +264,18 @@
 /* The maximum number of connections per protocol: enough for 10,000 people watching a sale, plus
  * other clients. */
 #define CONNECTIONS_MAX           12000
-/* The number of file descriptors that clients may not use, so that enough are left for the log,
- * snapshots and other nodes (including HANDSHAKES_MAX handshakes). The reserve is at most a quarter
- * of all descriptors. New connections whose protocol is still unknown may use half of the
- * reserve. */
+/* The number of file descriptors that clients may not use, so that enough are left for the Raft
+ * log, snapshots and connections to other nodes (including HANDSHAKES_MAX handshakes). The reserve
+ * is at most a quarter of all descriptors. New connections whose protocol is still unknown may use
+ * half of the reserve. */
 #define DESCRIPTORS_KEPT          128
 /* The maximum number of connections that have not sent a byte yet. A new one evicts the oldest. */
 #define SILENT_MAX                1024
 /* How long a new connection may wait before sending its first byte. This is enough for connection
  * pools, which open connections shortly before they use them. */
 #define SILENT_MS                 30000
-/* How long an unauthenticated connection may stay idle if the cluster's profile defines users. */
+/* How long an unauthenticated connection may stay idle if the cluster's configuration defines
+ * users. */
 #define UNAUTHENTICATED_MS        60000
 /* The time allowed for receiving one request, which is enough for 16 MiB at 300 KiB/s. */
 #define PARTIAL_MS                60000
@@ -281,9 +288,9 @@
  * it. */
 #define PIPELINE_REQUESTS_MAX     4096
 #define PIPELINE_BYTES_MAX        (4 * 1024 * 1024)
-/* The maximum value of a user's `resends` setting. An identical request within that time counts as
- * a retry. Client libraries reconnect within seconds, and a longer window could merge identical
- * requests of two different customers. */
+/* The maximum value of a user's `resends` setting, which is the time window in which an identical
+ * request counts as a retry. Client libraries reconnect within seconds. With a longer window, the
+ * identical request of a different customer could be mistaken for a retry. */
 #define RESENDS_MS_MAX            60000
 /* The maximum number of requests between MULTI and EXEC. By default, some client libraries wrap a
  * whole import in one such block. */
@@ -297,12 +304,14 @@
 #define OUT_BYTES_ALL_MAX         (256 * 1024 * 1024)
 /* The maximum number of bytes of pushed change messages that a subscriber may leave unread. */
 #define PUSH_BYTES_MAX            (8 * 1024 * 1024)
-/* The size of the history of committed changes that is kept for clients that reconnect. It covers
- * about ten minutes at 100 bookings a second, and a few seconds at the peak of a ticket sale. */
+/* A node keeps recently committed changes, so that a client that reconnects can catch up. This is
+ * the size of that history, which covers about ten minutes at 100 bookings a second, and a few
+ * seconds at the peak of a ticket sale. */
 #define CHANGES_KEPT_BYTES        (32 * 1024 * 1024)
-/* If one log entry changes more than this many seats of an event that no client is watching, the
- * changes are not kept in the history. Blocking all seats of a chart then adds nothing to the
- * history. A client that resumes watching later gets the status of all seats instead. */
+/* A node keeps a history of seat changes for clients that reconnect. If one log entry changes more
+ * than this many seats of an event, and no client is watching the event, those changes are left
+ * out. Withdrawing all seats from sale therefore does not fill the history. A client that resumes
+ * watching later gets the status of all seats instead. */
 #define EVENT_CHANGES_MAX         10000
 /* If a client that watches an event has missed more than this many bytes of changes, it gets the
  * event's whole state instead. For most venues, the state is smaller than those changes. */
@@ -314,7 +323,7 @@
 /* The maximum number of bytes of unread changes that are buffered for a script's change feed
  * (node.feed). Beyond this size, the script gets an error and must open a new feed. */
 #define FEED_BYTES_MAX            (4 * 1024 * 1024)
-/* A script pauses when its console has this much unread output. */
+/* A script pauses when this many bytes of its output are waiting to be read by the console. */
 #define STREAM_BYTES_SOFT         (256 * 1024)
 /* The largest request before authentication. AUTH and HELLO are short. */
 #define UNAUTHENTICATED_BYTES_MAX (16 * 1024)
@@ -339,17 +348,19 @@
  * IP address. Other people's failures from the same address then cannot lock the user out. */
 #define AUTH_KNOWN_MS             ((uint64_t)7 * 24 * 3600 * 1000)
 /* The maximum number of counters for failed logins, at 40 bytes each. There is one counter for each
- * IP address, and one for each user who has recently logged in from an address. */
+ * IP address, and one for each pair of a user and an address from which that user has recently
+ * logged in. */
 #define AUTH_COUNTERS_MAX         16384
 
 /* ---- TLS (src/net/tls) ---- */
 /* The maximum number of TLS connections that are in the handshake or have sent nothing since
  * completing it. Each uses about 20 KiB. A new one evicts the oldest. */
 #define TLS_WAITING_MAX        1024
-/* The timeout of a TLS handshake, which allows two round trips over a slow mobile connection. */
+/* The timeout of a TLS handshake. It is long enough for two round trips over a slow mobile
+ * connection. */
 #define TLS_HANDSHAKE_MS       10000
-/* Once TLS handshakes have run for this long, they pause for the same time, so that the event loop
- * can do other work. */
+/* The longest time that the event loop spends on queued TLS handshakes in one go. The remaining
+ * handshakes wait briefly, so that the loop can do other work. */
 #define TLS_SHAKE_NS           (1ull * 1000 * 1000)
 /* The maximum number of encrypted bytes that may be queued for one client. The rest of a response
  * is encrypted once the client has read some. */
@@ -375,8 +386,8 @@
 #define HTTP_EXTRA_BYTES_MAX   4096
 /* When this many requests of one connection await responses, the node stops reading from it. */
 #define HTTP_PIPELINE_MAX      256
-/* The maximum number of requests in one HTTP batch, which equals the number that fit in one log
- * entry. */
+/* The maximum number of commands that a client can send in one HTTP batch request. It equals the
+ * number of requests that fit in one log entry. */
 #define HTTP_BATCH_MAX         BATCH_REQUESTS_MAX
 /* The total memory for requests in progress, across all HTTP connections. Beyond this limit, large
  * requests are rejected. */
@@ -399,38 +410,41 @@
 /* If a client of a stream of server-sent events has this many unread bytes, the node stops sending
  * changes to it. Once the client has caught up, it gets the newest state instead. */
 #define HTTP_STREAM_BYTES      (64 * 1024)
-/* Streams of server-sent events are written in rounds, with one system call per stream. These
- * constants set the streams per round, the bytes per round and the interval between rounds. A round
- * delays a booking by 1 to 2 ms, and 2,000 streams are served in 50 ms. */
+/* The node writes to streams of server-sent events in rounds, with one system call per stream. A
+ * round normally serves up to HTTP_STREAMS_TURN streams, and stops once it has written
+ * HTTP_STREAMS_BYTES. Rounds are HTTP_STREAMS_MS apart. With these values, a round delays a booking
+ * by 1 to 2 ms, and serving 2,000 streams takes 50 ms. */
 #define HTTP_STREAMS_TURN      64
 #define HTTP_STREAMS_BYTES     ((size_t)2 * 1024 * 1024)
 #define HTTP_STREAMS_MS        1
-/* The defaults of `web.capacity.requests` and `web.capacity.lag_ms`. HTTP_PENDING_MAX is well below
- * INDEX_WAITS_MAX and CONNECTIONS_MAX, so that capacity remains for buyers even with twice as many
- * pending requests. */
+/* The defaults of `web.capacity.requests` and `web.capacity.lag_ms`. A node rejects new visitors
+ * when this many requests are pending, or when its event loop runs this late. Guests who are
+ * already buying must still be served, so even twice HTTP_PENDING_MAX stays well below
+ * INDEX_WAITS_MAX and CONNECTIONS_MAX. */
 #define HTTP_PENDING_MAX       4000
 #define HTTP_LAG_MS            250
 /* The page that an overloaded node shows to waiting visitors reloads itself after a random number
  * of seconds in this range. */
 #define WAITING_PAGE_S_MIN     5
 #define WAITING_PAGE_S_MAX     15
-/* For this long after a booking, an overloaded node still lets the buyer fetch the tickets. */
+/* An overloaded node still serves a guest for this long after the guest has booked, so that the
+ * guest can fetch the tickets. */
 #define BUYER_AFTER_BOOKING_MS ((uint64_t)15 * 60000)
 /* The largest file in `web.files`. Photographs of the venue are the largest in practice. */
 #define PAGE_FILE_BYTES_MAX    (4 * 1024 * 1024)
-/* The maximum number of commands and events that get their own Prometheus series. Further ones are
- * omitted. */
+/* The maximum number of commands, and of ticketed events, that get their own time series in the
+ * Prometheus metrics. Any others are omitted from the metrics. */
 #define METRICS_COMMANDS_MAX   128
 #define METRICS_NAME_BYTES     64
 #define METRICS_EVENTS_MAX     500
-/* How long the node waits for an HTTP client to close the connection after the last response, whose
- * final bytes may still be in transit. */
+/* How long the node waits for an HTTP client to close the connection after the last response. The
+ * node waits because the end of that response may still be in transit. */
 #define HTTP_END_MS            5000
 
 /* ---- Guests of the page (src/net/page) ---- */
-/* The maximum number of visitor addresses that are tracked, which covers an on-sale with 100,000
- * visitors. An address needs 160 bytes, plus 24 per hold and 8 per code (such as a discount code)
- * that it has tried. The least recently seen address is evicted. */
+/* The maximum number of visitor IP addresses that are tracked, which is enough for a ticket sale
+ * with 100,000 visitors. An address needs 160 bytes, plus 24 per hold and 8 per code (such as a
+ * discount code) that it has tried. The least recently seen address is evicted. */
 #define VISITORS_MAX            131072
 /* The longest e-mail address that mail servers accept (RFC 5321). */
 #define CONTACT_EMAIL_BYTES_MAX 254
@@ -440,8 +454,8 @@
 
 /* ---- Durable jobs (src/store/jobs.h, src/script/jobs) ---------------------------------------- */
 /* The size limits of a job's name, key, data and error text, and the number of job names that one
- * plugin or the policy can use at a time. They are part of the stored format: a job must fit in one
- * key-value entry. */
+ * plugin or the policy can use at a time. The sizes are limited by the storage format, in which a
+ * whole job must fit in one key-value entry. */
 #define JOB_NAME_BYTES_MAX         64
 #define JOB_KEY_BYTES_MAX          256
 #define JOB_DATA_BYTES_MAX         (32 * 1024)
@@ -456,7 +470,7 @@
  * JOB_ATTEMPTS failed attempts take about a day. */
 #define JOB_ATTEMPTS               150
 #define JOB_ATTEMPTS_MAX           1000000
-/* A queue is reported as late if a job has been due for this long. */
+/* A job queue is reported as late if one of its jobs is overdue by this much. */
 #define JOB_LATE_MS                (5 * 60000)
 /* The maximum numbers of jobs that run at once: in total, per owner (a plugin or the policy) and
  * per queue. The total is below OUTGOING_CALLS_MAX, so that other scripts can still send HTTP
@@ -472,8 +486,8 @@
 #define JOBS_UNRECORDED_MAX        256
 
 /* ---- Outgoing requests (src/net/outgoing, src/net/webhooks) ---------------------------------- */
-/* The maximum number of concurrent HTTP requests from scripts. This slows down a hook that sends a
- * request for every booking. */
+/* The maximum number of concurrent HTTP requests from scripts. Further requests fail with BUSY, so
+ * a hook that sends a request for every booking cannot pile them up. */
 #define OUTGOING_CALLS_MAX        32
 #define OUTGOING_HEADERS_MAX      32
 /* The largest outgoing request body, which is enough for the report of a large venue. */
@@ -486,16 +500,16 @@
 #define OUTGOING_TIMEOUT_MS       20000
 #define OUTGOING_TIMEOUT_MS_MAX   300000
 #define OUTGOING_CONNECT_MS       10000
-/* The maximum number of e-mails that a node sends at once. Each uses a thread, and mail relays
- * limit the number of connections. */
+/* The maximum number of e-mails that a node sends at once. It is low because each e-mail needs a
+ * thread, and because mail relays limit the number of connections. */
 #define MAIL_OPEN_MAX             16
 /* The maximum number of recipients of one email. It is below the 100 that every mail relay must
  * accept (RFC 5321, 4.5.3.1.8). */
 #define MAIL_RECIPIENTS_MAX       50
 #define MAIL_TIMEOUT_MS           60000
-/* WEBHOOK_CALLS_MAX is the maximum number of concurrent deliveries to one webhook, each for a
- * different event. The next two constants limit how many pending messages are loaded into memory
- * for delivery. */
+/* WEBHOOK_CALLS_MAX is the maximum number of concurrent deliveries to one webhook, each about a
+ * different ticketed event. WEBHOOK_WINDOW and WEBHOOK_WINDOW_BYTES limit the number and total size
+ * of the pending messages that are loaded into memory for delivery. */
 #define WEBHOOK_CALLS_MAX         8
 #define WEBHOOK_WINDOW            256
 #define WEBHOOK_WINDOW_BYTES      (1024 * 1024)
@@ -503,8 +517,8 @@
  * down for a day gets its messages within ten minutes of coming back. */
 #define BACKOFF_MIN_MS            1000
 #define BACKOFF_MAX_MS            600000
-/* A webhook's delivery progress is saved in the replicated log at most this often. A new leader
- * resends the messages that were delivered after the last save. */
+/* A webhook's delivery progress is saved in the replicated log at most once in this interval. A new
+ * leader resends the messages that were delivered after the last save. */
 #define WEBHOOK_SAVE_MS           2000
 /* The status of a failing webhook is saved in the replicated log every WEBHOOK_TELL_MS, so that
  * other nodes can report it. The progress of a webhook that has nothing to deliver is saved every
@@ -534,15 +548,16 @@
 /* The longest key in the policy's key-value store. A key is typically a path of a few IDs. */
 #define KV_KEY_BYTES_MAX 512
 /* The limits on the size and the number of two kinds of stored names: ticket types, and reasons for
- * blocking seats. They need limits because they are never deleted. */
+ * blocking seats. The limits are needed because a stored name is never deleted. */
 #define NAME_BYTES_MAX   256
 #define NAMES_MAX        1000000
 /* The limits on the number and size of the cluster's internal records in the replicated state, such
  * as the key for ticket codes. The cluster needs only a few of them. */
 #define RECORDS_MAX      64
 #define RECORD_BYTES_MAX (64 * 1024)
-/* The maximum number of stored request results that one RESULT_DROP effect deletes. The limit keeps
- * the effect to about a millisecond. The leader repeats the effect to delete more. */
+/* The maximum number of stored request results that one RESULT_DROP operation in the log deletes,
+ * so that applying the operation takes about a millisecond. To delete more results, the leader logs
+ * further operations. */
 #define RESULTS_DROP_MAX 4096
 /* The limit on event numbers. Events are looked up by number in an array of pointers, which takes
  * 128 MB at this limit. */

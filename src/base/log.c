@@ -11,9 +11,9 @@
 static _Atomic int log_level = LOG_INFO;
 static log_sink_cb log_sink;
 static void *log_sink_arg;
-static _Atomic bool log_shares;
-static _Atomic unsigned log_shared;
-static _Atomic bool log_marks;
+static _Atomic bool terminal_has_prompt;
+static _Atomic unsigned prompt_erase_count;
+static _Atomic bool add_journal_priority;
 
 /* Sets the lowest level of message that is logged. */
 void log_set_level(enum log_level level) { atomic_store(&log_level, (int)level); }
@@ -27,13 +27,16 @@ void log_set_sink(log_sink_cb cb, void *arg)
 
 /* Declares whether an interactive console shows its prompt on the terminal that stderr writes to.
  * If it does, each log line first erases the prompt's line. */
-void log_share_terminal(bool on) { atomic_store(&log_shares, on && isatty(STDERR_FILENO) == 1); }
+void log_share_terminal(bool on)
+{
+    atomic_store(&terminal_has_prompt, on && isatty(STDERR_FILENO) == 1);
+}
 
-void log_mark_priority(bool on) { atomic_store(&log_marks, on); }
+void log_mark_priority(bool on) { atomic_store(&add_journal_priority, on); }
 
-/* Returns the number of log lines written over the console's prompt, so that the console knows when
- * to redraw it. */
-unsigned log_shared_lines(void) { return atomic_load(&log_shared); }
+/* Returns how many times a log line has erased the console's prompt. The console redraws the prompt
+ * when this number changes. */
+unsigned log_shared_lines(void) { return atomic_load(&prompt_erase_count); }
 
 static const char *const level_names[] = { "debug", "info", "warn", "error", "none" };
 
@@ -72,12 +75,13 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
         log_sink(log_sink_arg, level, module, text);
         return;
     }
-    /* The line starts with the terminal codes that erase the console's prompt. If there is no
-     * prompt, the text overwrites them. */
+    /* `line` is initialized with the terminal codes that erase the console's prompt. `n` is the
+     * length of the line so far. If there is no prompt, `n` starts at 0, which discards those
+     * codes. */
     char line[1200] = "\r\33[K";
-    bool erase_prompt = atomic_load(&log_shares);
+    bool erase_prompt = atomic_load(&terminal_has_prompt);
     size_t n = erase_prompt ? strlen(line) : 0;
-    if (atomic_load(&log_marks)) {
+    if (atomic_load(&add_journal_priority)) {
         memcpy(line + n, priorities[level], strlen(priorities[level]));
         n += strlen(priorities[level]);
     }
@@ -89,7 +93,7 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
         ssize_t ignored = write(STDERR_FILENO, line, n);
         (void)ignored;
     }
-    atomic_fetch_add(&log_shared, erase_prompt);
+    atomic_fetch_add(&prompt_erase_count, erase_prompt);
 }
 
 /* Rate-limits a log message. Returns true at most once every `every_ms`. */

@@ -20,8 +20,8 @@ typedef void (*log_sink_cb)(void *arg, enum log_level level, const char *module,
 void log_set_sink(log_sink_cb cb, void *arg);
 
 /* Declares that the console shows a prompt on the same terminal as stderr. Each log line then
- * clears the row first and increments log_shared_lines(), so the console knows when to redraw the
- * prompt. */
+ * erases the prompt first. log_shared_lines() counts how often that has happened, so that the
+ * console knows when to redraw the prompt. */
 void log_share_terminal(bool on);
 unsigned log_shared_lines(void);
 

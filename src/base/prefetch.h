@@ -1,8 +1,9 @@
 /* Prefetches memory that will be needed soon.
  *
- * In a large heap, a prefetch stalls the processor during the page table lookup, which takes as
- * long as the read itself. The lookups run in parallel if the prefetch instructions are adjacent,
- * so this module collects addresses and then prefetches them together. */
+ * In a large heap, a prefetch instruction usually needs a page table lookup. The processor waits
+ * for that lookup, which takes as long as reading the memory would, so a single prefetch gains
+ * little. Adjacent prefetch instructions do their lookups in parallel. This module therefore
+ * collects addresses and prefetches them together. */
 #ifndef USHER_BASE_PREFETCH_H
 #define USHER_BASE_PREFETCH_H
 

@@ -22,6 +22,7 @@ static size_t utf8_decode(const unsigned char *p, size_t left, uint32_t *cp)
     if (left < n) {
         return 0;
     }
+    /* The top n + 1 bits of the first byte encode the length, so mask them off. */
     uint32_t v = (uint32_t)(p[0] & (0xff >> (n + 1)));
     for (size_t i = 1; i < n; i++) {
         if ((p[i] & 0xc0) != 0x80) {
@@ -29,6 +30,7 @@ static size_t utf8_decode(const unsigned char *p, size_t left, uint32_t *cp)
         }
         v = (v << 6) | (p[i] & 0x3f);
     }
+    /* Reject overlong forms, values beyond Unicode, and surrogates (0xd800 to 0xdfff). */
     static const uint32_t min_for_length[] = { 0, 0, 0x80, 0x800, 0x10000 };
     if (v < min_for_length[n] || v > 0x10ffff || (v >= 0xd800 && v < 0xe000)) {
         return 0;
@@ -121,11 +123,14 @@ static bool is_name(struct span s, size_t max)
     const unsigned char *p = (const unsigned char *)s.data;
     for (size_t i = 0; i < s.len;) {
         uint32_t cp;
+        /* The table maps each allowed ASCII character to itself, and other bytes to a space or
+         * 0. */
         if (plain_name[p[i]] > ' ') {
             i++;
             continue;
         }
-        /* Any other ASCII character is forbidden. A non-ASCII one must be valid and printable. */
+        /* An ASCII character that is not in the table is forbidden (n = 0). A non-ASCII character
+         * must be valid UTF-8 and printable. */
         size_t n = p[i] < 0x80 ? 0 : utf8_decode(p + i, s.len - i, &cp);
         if (n == 0 || is_unprintable(cp)) {
             return false;
@@ -227,19 +232,20 @@ unsigned text_distance(struct span a, struct span b, unsigned most)
         rows[0][j] = (unsigned)j;
     }
     for (size_t i = 1; i <= a.len; i++) {
-        unsigned *now = rows[i % 3], *prev = rows[(i + 2) % 3], *before = rows[(i + 1) % 3];
-        now[0] = (unsigned)i;
+        unsigned *row = rows[i % 3], *one_above = rows[(i + 2) % 3], *two_above = rows[(i + 1) % 3];
+        row[0] = (unsigned)i;
         for (size_t j = 1; j <= b.len; j++) {
             char x = to_lower(a.data[i - 1]), y = to_lower(b.data[j - 1]);
-            /* Take the cheapest of a substitution, a deletion, an insertion and a swap. */
-            unsigned best = prev[j - 1] + (x != y);
-            best = prev[j] + 1 < best ? prev[j] + 1 : best;
-            best = now[j - 1] + 1 < best ? now[j - 1] + 1 : best;
+            /* Take the cheapest of a substitution, a deletion, an insertion, and a swap of two
+             * adjacent characters. */
+            unsigned best = one_above[j - 1] + (x != y);
+            best = one_above[j] + 1 < best ? one_above[j] + 1 : best;
+            best = row[j - 1] + 1 < best ? row[j - 1] + 1 : best;
             if (i > 1 && j > 1 && x == to_lower(b.data[j - 2]) && to_lower(a.data[i - 2]) == y &&
-                before[j - 2] + 1 < best) {
-                best = before[j - 2] + 1;
+                two_above[j - 2] + 1 < best) {
+                best = two_above[j - 2] + 1;
             }
-            now[j] = best;
+            row[j] = best;
         }
     }
     return rows[a.len % 3][b.len];
@@ -250,7 +256,8 @@ unsigned text_distance(struct span a, struct span b, unsigned most)
 const char *text_nearest(struct span word, const char *const *names)
 {
     const char *best = NULL;
-    /* Allow one edit, plus one more for every three bytes. The first of equal matches wins. */
+    /* A match may differ by one edit, plus one more for every three bytes of `word`. After the
+     * first match, only a strictly closer name replaces `best`. */
     unsigned best_distance = 1 + (unsigned)(word.len / 3);
     for (; *names != NULL; names++) {
         unsigned d = text_distance(word, span_of(*names), best_distance);

@@ -24,7 +24,7 @@ static bool find_byte_order_mark(const struct buf *b, struct encoding *found)
         const char *mark;
         struct encoding encoding;
     } marks[] = {
-        /* The mark, and then { mark_bytes, unit_bytes, big_endian }. */
+        /* Each row is: byte order mark, { mark_bytes, unit_bytes, big_endian }. */
         { "\xff\xfe\0\0", { 4, 4, false } },
         { "\0\0\xfe\xff", { 4, 4, true } },
         { "\xff\xfe", { 2, 2, false } },
@@ -40,8 +40,9 @@ static bool find_byte_order_mark(const struct buf *b, struct encoding *found)
     return false;
 }
 
-/* Detects UTF-16 without a byte order mark. Every file has some ASCII characters, and in UTF-16
- * their zero bytes are either all at even offsets or all at odd offsets. */
+/* Detects UTF-16 that has no byte order mark, and describes it in *found. The test assumes that the
+ * text has some ASCII characters. In UTF-16, each of them has one zero byte. These zero bytes are
+ * all at even offsets in big-endian text, and all at odd offsets in little-endian text. */
 static bool guess_utf16(const struct buf *b, struct encoding *found)
 {
     size_t zeros[2] = { 0, 0 }; /* The numbers of zero bytes at even and at odd offsets. */
@@ -51,8 +52,9 @@ static bool guess_utf16(const struct buf *b, struct encoding *found)
     for (size_t i = 0; i < b->len; i++) {
         zeros[i % 2] += b->data[i] == 0;
     }
+    /* Valid UTF-8 in which at most 1 byte in 16 is zero counts as UTF-8 with stray NULs. */
     if (zeros[0] + zeros[1] < b->len / 16 + 1 && text_is_utf8(buf_span(b))) {
-        return false; /* This is UTF-8 with a few stray NUL bytes. */
+        return false;
     }
     *found = (struct encoding){ .mark_bytes = 0, .unit_bytes = 2, .big_endian = zeros[0] > 0 };
     return zeros[0] == 0 || zeros[1] == 0;
@@ -70,7 +72,8 @@ static uint32_t read_unit(const uint8_t *p, const struct encoding *en)
 
 static bool is_control(uint32_t c) { return c < 0x20 && c != '\t' && c != '\n' && c != '\r'; }
 
-/* Appends the text to `out` as UTF-8. Returns false if it is not valid in the given encoding. */
+/* Converts the UTF-16 or UTF-32 text in `b` to UTF-8, and appends it to `out`. Returns false if `b`
+ * is not valid in the encoding `en`, or has a control character other than tab, CR and LF. */
 static bool convert(const struct buf *b, const struct encoding *en, struct buf *out)
 {
     size_t unit_bytes = en->unit_bytes;
@@ -79,7 +82,8 @@ static bool convert(const struct buf *b, const struct encoding *en, struct buf *
     }
     for (size_t i = en->mark_bytes; i < b->len; i += unit_bytes) {
         uint32_t c = read_unit(b->data + i, en);
-        /* In UTF-16, a high surrogate and the following low surrogate form one character. */
+        /* In UTF-16, a high surrogate (0xd800 to 0xdbff) and the following low surrogate (0xdc00 to
+         * 0xdfff) form one character. */
         if (unit_bytes == 2 && c >= 0xd800 && c < 0xdc00 && i + 2 * unit_bytes <= b->len) {
             uint32_t low = read_unit(b->data + i + unit_bytes, en);
             if (low >= 0xdc00 && low < 0xe000) {
@@ -128,8 +132,8 @@ static void put_word(const struct buf *b, size_t at, struct buf *word)
     }
 }
 
-/* Reports that the file `name` is not UTF-8. The message quotes the first word with invalid bytes,
- * decoded as Windows-1252. Returns ERR_BADARG. */
+/* Reports that the file contents in `b` are not UTF-8. `name` is the file's name. The message
+ * quotes the first word with invalid bytes, decoded as Windows-1252. Returns ERR_BADARG. */
 static int reject_not_utf8(const struct buf *b, const char *name, struct error *e)
 {
     struct span valid = text_utf8_beginning(buf_span(b));
@@ -154,6 +158,7 @@ static int reject_not_utf8(const struct buf *b, const char *name, struct error *
 
 /* ---- Public functions ------------------------------------------------------------------------ */
 
+/* Returns true if the data has a control character other than tab, CR and LF. */
 static bool is_binary(const struct buf *b)
 {
     for (size_t i = 0; i < b->len; i++) {
@@ -184,7 +189,9 @@ static int convert_wide_text(struct buf *text, const struct encoding *en, struct
 }
 
 /* Converts a text file's contents in place to UTF-8 without a byte order mark. UTF-16 and UTF-32
- * are detected and converted. With TEXT_REFUSE_LEGACY, other text that is not UTF-8 is an error. */
+ * are detected and converted. Other text that is not UTF-8 is an error with TEXT_REFUSE_LEGACY, and
+ * is otherwise not converted. Binary data (data with control characters) is not converted and is
+ * never an error. `name` is the file's name for error messages. */
 int text_decode(struct buf *text, const char *name, enum text_legacy legacy, struct error *e)
 {
     struct encoding en;
@@ -204,7 +211,9 @@ int text_decode(struct buf *text, const char *name, enum text_legacy legacy, str
 }
 
 /* Reads the whole file `in` into `text`, converts it to UTF-8, and closes `in` unless it is stdin.
- * `in` may be the NULL result of a failed fopen(). */
+ * `in` may be the NULL result of a failed fopen(), which is reported as an error. A file larger
+ * than REQUEST_BYTES_MAX is also an error. `name` is the file's name for error messages, and
+ * `legacy` says whether to reject text in a legacy code page. */
 int text_read(FILE *in, const char *name, enum text_legacy legacy, struct buf *text,
               struct error *e)
 {

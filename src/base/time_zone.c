@@ -1,12 +1,13 @@
 /* Loads and caches the system's time zone files.
  *
- * The cache belongs to the process, like the C library's. It holds at most one entry for each file
- * of tzdata and is never freed, so it uses malloc(). With mem_alloc(), tests would report its
- * blocks as leaks. The files are small and local, and they are read synchronously. If a file that
- * was loaded disappears or is damaged, the loaded copy stays in use.
+ * There is one cache for the whole process. It holds at most one entry for each file of tzdata, and
+ * is never freed. The cache uses malloc(), because tests would report blocks from mem_alloc() as
+ * leaks. The files are small and local, and they are read synchronously. If a file that was loaded
+ * disappears or is damaged, the loaded copy stays in use.
  *
- * tzdata.zi is optional. It provides the version, the spelling of names, and the targets of old
- * names such as Asia/Calcutta, whose files Debian ships in a separate package. */
+ * The index file tzdata.zi is optional. It provides the tzdata version and the correct letter case
+ * of each zone name. It also maps old names, such as Asia/Calcutta, to current ones. That mapping
+ * is needed because Debian ships the files for old names in a separate package. */
 #include "base/time_zone.h"
 
 #include <errno.h>
@@ -60,7 +61,8 @@ static const char *zone_folder(void)
     return folder != NULL && folder[0] != 0 ? folder : "/usr/share/zoneinfo";
 }
 
-/* Returns true at most once every RECHECK_MS, when the file should be checked for changes. */
+/* Returns true if it is time to check the file for changes. In that case, the next check is
+ * scheduled for RECHECK_MS later. */
 static bool recheck_is_due(struct cached_file *file)
 {
     struct timespec now;
@@ -88,9 +90,9 @@ static bool find_file(const char *name, char path[PATH_MAX], struct stat *st)
            stat(path, st) == 0 && S_ISREG(st->st_mode);
 }
 
-/* Reads the file `name` from the time zone folder into `out`. `loaded` is the cached copy. If the
- * file has not changed since, it is not read again and out->bytes stays NULL. Returns 0 or an errno
- * value. */
+/* Reads a file from the time zone folder into `out`. `loaded` is the cached copy of that file. If
+ * the cached copy is still up to date, the file is not read again and out->bytes stays NULL.
+ * Returns 0 or an errno value. */
 static int read_if_changed(const char *name, const struct cached_file *loaded,
                            struct cached_file *out)
 {
@@ -142,10 +144,12 @@ static void parse_index(char *text, const char **names, const char **targets)
             continue;
         }
         if (strcmp(kind, "#") == 0 && strcmp(first, "version") == 0) {
-            /* Drop any suffix that starts with a hyphen. */
+            /* Store the version up to its first hyphen, so that "2026a-dirty" becomes "2026a". */
             (void)snprintf(cache.version, sizeof cache.version, "%.*s", (int)strcspn(second, "-"),
                            second);
         } else if (strcmp(kind, "Z") == 0 || strcmp(kind, "L") == 0) {
+            /* "Z NAME" defines a zone, which is its own target. "L TARGET NAME" defines an alias.
+             * In both cases, `first` is the target. */
             *names++ = kind[0] == 'Z' ? first : second;
             *targets++ = first;
         }
@@ -157,16 +161,19 @@ static void parse_index(char *text, const char **names, const char **targets)
 static void refresh_index(void)
 {
     struct cached_file file;
+    /* read_if_changed() leaves file.bytes NULL if the file is unchanged. */
     if (!recheck_is_due(&cache.index) || read_if_changed("tzdata.zi", &cache.index, &file) != 0 ||
         file.bytes == NULL) {
         return;
     }
-    /* One extra slot is for a last line without a newline, and one for the final NULL. */
+    /* Each line needs at most one array slot. Count the newlines, and add two slots: one for a last
+     * line that has no newline, and one for the NULL that ends the array. */
     size_t slots = 2;
     for (const char *p = file.bytes; (p = strchr(p, '\n')) != NULL; p++) {
         slots++;
     }
-    /* One allocation holds two arrays: the names, and the zones that they refer to. */
+    /* One allocation holds two arrays of `slots` entries: first the names, and then the zone that
+     * each name refers to. */
     const char **names = (const char **)calloc(2 * slots, sizeof *names);
     if (names == NULL) {
         free(file.bytes);
@@ -213,6 +220,8 @@ static bool is_zone_name(const char *name, size_t len)
            strstr(name, "//") == NULL && strstr(name, "localtime") == NULL;
 }
 
+/* Reports that no time zone has this name, and returns ERR_NOTFOUND. A long name is truncated in
+ * the message. */
 static int unknown_zone(struct span name, struct error *e)
 {
     return error_set(e, ERR_NOTFOUND, "there is no time zone `%.*s`",
@@ -260,6 +269,7 @@ static int load_zone(struct cached_zone *zone, struct error *e)
     return 0;
 }
 
+/* Returns the cache entry that has exactly this name, or NULL if the zone is not cached. */
 static struct cached_zone *cached_zone(const char *name)
 {
     struct cached_zone *zone = cache.zones;
@@ -273,6 +283,7 @@ static struct cached_zone *cached_zone(const char *name)
  * until the lock is released. */
 static int find_zone(struct span name, struct tzif *out, struct error *e)
 {
+    /* If the zone is not cached yet, a copy of `wanted` becomes the head of the cache list. */
     struct cached_zone wanted = { .next = cache.zones };
     int32_t fixed_s = 0;
     if (span_is(name, "UTC") || text_utc_offset(name, &fixed_s)) {
@@ -312,6 +323,8 @@ static int find_zone(struct span name, struct tzif *out, struct error *e)
     return 0;
 }
 
+/* Checks that a zone exists and can be loaded. For an unknown name, the hint in `e` suggests a
+ * similar name if one is within TYPOS_MAX edits. */
 int time_zone_check(struct span name, struct error *e)
 {
     struct tzif tzif;
@@ -330,6 +343,7 @@ int time_zone_check(struct span name, struct error *e)
     return rc;
 }
 
+/* Sets *offset_s to the zone's UTC offset at the UTC time `utc_s`, or to 0 on an error. */
 int time_zone_offset(struct span name, int64_t utc_s, int32_t *offset_s, struct error *e)
 {
     struct tzif tzif;
@@ -359,13 +373,15 @@ int time_zone_parse(struct span text, struct span zone, struct parsed_time *out,
 {
     struct written_date date;
     if (!text_date_parse(text, &date)) {
+        /* The message quotes at most 60 bytes of the text. */
         return error_set(e, ERR_BADARG, "`%.*s` is not a time",
                          (int)(text.len < 60 ? text.len : 60), text.len > 0 ? text.data : "");
     }
     *out = (struct parsed_time){ .utc_ms = date.seconds * 1000 + date.fraction_ms,
                                  .local = !date.has_offset && date.zone.len == 0,
                                  .zone = date.zone };
-    /* A zone name in the text overrides `zone`. A text with an offset needs no zone at all. */
+    /* Use the parameter `zone` only if the text has neither an offset nor a zone name. Otherwise
+     * use date.zone, which is empty if the text has an offset. */
     zone = out->local ? zone : date.zone;
     if (zone.len == 0) {
         return 0;
@@ -378,6 +394,8 @@ int time_zone_parse(struct span text, struct span zone, struct parsed_time *out,
     return rc;
 }
 
+/* Copies the tzdata version, such as "2026a", to `out`. The result is "none" if tzdata is not
+ * installed, and "unknown" if no version could be read from tzdata.zi. */
 void time_zone_version(char out[TIME_ZONE_VERSION_BYTES])
 {
     (void)pthread_mutex_lock(&cache.lock);

@@ -5,7 +5,8 @@
  * change, so updating tzdata needs no restart. All functions are thread-safe, and `e` may be NULL.
  *
  * Errors: ERR_NOTFOUND if there is no such zone; ERR_IO if tzdata is not installed or the zone's
- * file is unreadable or damaged; ERR_NOMEM. Times are since 1970, and offsets are east of UTC. */
+ * file is unreadable or damaged; ERR_NOMEM. Times are counted from the start of 1970. An offset is
+ * positive east of UTC. */
 #ifndef USHER_BASE_TIME_ZONE_H
 #define USHER_BASE_TIME_ZONE_H
 
@@ -31,7 +32,7 @@ int time_zone_utc(struct span name, int64_t local_s, int64_t *utc_s, bool *skipp
 struct parsed_time {
     int64_t utc_ms;
     bool local;       /* The text has neither an offset nor a zone name. */
-    bool skipped;     /* The zone's clocks skip this time of day, so it was moved forward. */
+    bool skipped;     /* A clock change skips the given time, so a later time was used. */
     struct span zone; /* The zone name at the end of the text; empty if there is none. */
 };
 
@@ -42,7 +43,7 @@ struct parsed_time {
 int time_zone_parse(struct span text, struct span zone, struct parsed_time *out, struct error *e);
 
 /* Copies the version of tzdata, such as "2026a". It is "none" if tzdata is not installed, and
- * "unknown" if the folder has no tzdata.zi to state it. */
+ * "unknown" if the file tzdata.zi, which contains the version, is missing. */
 void time_zone_version(char out[TIME_ZONE_VERSION_BYTES]);
 /* Appends a line "NAME RULE\n" for each zone that tzdata.zi lists. RULE is its POSIX TZ string. */
 void time_zone_put_rules(struct buf *out);
