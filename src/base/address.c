@@ -4,7 +4,9 @@
 #include <string.h>
 #include <strings.h>
 
-/* Splits "host:port" or "[IPv6]:port" into its parts. Returns the port number, or 0 on failure. */
+/* Splits "host:port" or "[IPv6]:port" into the strings `host` and `port`. `cap` is the size of the
+ * `host` buffer. Returns the port number, or 0 if the address is invalid or the host does not
+ * fit. */
 unsigned address_split(const char *address, char *host, size_t cap, char port[ADDRESS_PORT_BYTES])
 {
     const char *colon = strrchr(address, ':');

@@ -37,7 +37,8 @@ struct span {
 void buf_init(struct buf *b);
 void buf_free(struct buf *b);  /* Frees the memory and leaves an empty buffer. */
 void buf_clear(struct buf *b); /* Empties the buffer but keeps its memory. */
-/* Empties the buffer for reuse. Its memory is freed if its capacity exceeds `kept` bytes. */
+/* Empties the buffer for reuse. `kept` is the largest capacity that the buffer may keep. If the
+ * capacity is larger, the memory is freed. */
 void buf_recycle(struct buf *b, size_t kept);
 /* Returns a copy of the buffer without spare capacity. The copy's `failed` flag is set if b->failed
  * is set or if memory runs out. */
@@ -91,7 +92,7 @@ void buf_put_svarint(struct buf *b, int64_t v);
 /* Writes a varint length, then the bytes. */
 void buf_put_bytes(struct buf *b, const void *data, size_t len);
 void buf_put_span(struct buf *b, struct span s);
-/* Overwrites 4 bytes at `at`, which must have been written already. */
+/* Overwrites the 4 bytes at offset `at` with `v`. The buffer must already contain those bytes. */
 void buf_set_u32(struct buf *b, size_t at, uint32_t v);
 
 struct reader {

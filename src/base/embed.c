@@ -13,8 +13,8 @@ const struct embed_file *embed_find(const char *name)
     return NULL;
 }
 
-/* Removes a leading "./" and "lua/" from *path. Returns the length of the rest, not counting
- * trailing slashes. */
+/* Advances *path past an optional "./" and then past an optional "lua/". Returns the length of the
+ * remaining path, not counting trailing slashes. */
 static size_t strip_lua_folder(const char **path)
 {
     const char *at = strncmp(*path, "./", 2) == 0 ? *path + 2 : *path;
@@ -42,8 +42,9 @@ const struct embed_file *embed_find_path(const char *path)
     return NULL;
 }
 
-/* Returns the first built-in file in the source folder `path`, or NULL. It sets *name_len to the
- * length of the "FOLDER/" prefix in that file's name. */
+/* Returns the first built-in Lua file in a folder of the source tree, or NULL if there is none.
+ * Sets *name_len to the length of the folder part of the file's name, including the slash. For the
+ * `path` "lua/hooks", the folder part is "hooks/". */
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len)
 {
     size_t len = strip_lua_folder(&path);

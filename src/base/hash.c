@@ -17,12 +17,15 @@ uint64_t hash64_seed(const void *data, size_t len, uint64_t seed)
     return XXH3_64bits_withSeed(data, len, seed);
 }
 
-/* With EVP_sha256(), OpenSSL looks up the implementation on every call, which takes longer than
- * hashing a short text. It is therefore looked up once, and kept until the process ends. */
+/* OpenSSL's SHA-256 implementation, which is looked up once and kept until the process ends. With
+ * EVP_sha256(), OpenSSL would repeat the lookup for every hash, and the lookup takes longer than
+ * hashing a short text. */
 static EVP_MD *sha256;
 
 static void fetch_sha256(void) { sha256 = EVP_MD_fetch(NULL, "SHA2-256", NULL); }
 
+/* Returns OpenSSL's SHA-256 implementation. The first call looks it up and caches it. If that
+ * lookup failed, the function returns the slower EVP_sha256(). */
 const struct evp_md_st *hash_sha256_algorithm(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -46,7 +49,8 @@ static EVP_MAC_CTX *new_hmac_context(void)
     return context;
 }
 
-/* Setting up a context takes longer than signing a short text, so all calls share one. */
+/* Writes the HMAC-SHA256 of the data to `out`. Returns false if memory runs out. All calls share
+ * one OpenSSL context, because creating a context takes longer than signing a short text. */
 bool hash_hmac_sha256(const void *key, size_t key_len, const void *data, size_t len,
                       unsigned char out[SHA256_BYTES])
 {
@@ -57,7 +61,7 @@ bool hash_hmac_sha256(const void *key, size_t key_len, const void *data, size_t 
     if (context == NULL) {
         context = new_hmac_context();
     }
-    /* With a NULL key, OpenSSL would use the key of the previous call. */
+    /* Pass "" instead of a NULL key. Given NULL, OpenSSL would reuse the previous call's key. */
     bool ok = context != NULL &&
               EVP_MAC_init(context, key != NULL ? key : "", key_len, NULL) == 1 &&
               EVP_MAC_update(context, data, len) == 1 &&
@@ -66,6 +70,7 @@ bool hash_hmac_sha256(const void *key, size_t key_len, const void *data, size_t 
     return ok;
 }
 
+/* Writes `len` bytes to `out` as 2 * len lowercase hex digits, without a terminating NUL. */
 void hash_put_hex(const void *data, size_t len, char *out)
 {
     static const char digits[] = "0123456789abcdef";

@@ -4,8 +4,9 @@
 
 #include "base/json_read.h"
 
-/* Sets *raw to the JSON text of the top-level member `name`, which points into `object`. Returns
- * false if `object` is not a JSON object or has no such member. */
+/* Finds the top-level member whose key equals `name`, and sets *raw to the JSON text of its value.
+ * *raw is a slice of `object`, not a copy. Returns false if `object` is not a JSON object or has no
+ * such member. */
 bool json_find(struct span object, const char *name, struct span *raw);
 /* Copies a string member to `out`, unescaped and NUL-terminated. Returns false and leaves `out`
  * unchanged if the member is missing, is not a string, or needs more than `cap` bytes. */
@@ -13,8 +14,9 @@ bool json_find_string(struct span object, const char *name, char *out, size_t ca
 /* Returns an integer member, or `fallback` if it is missing or is not an integer. */
 int64_t json_find_int(struct span object, const char *name, int64_t fallback);
 
-/* Sets *raw to the JSON text of the next element of the list that `s` is in: call it after
- * json_next() has returned JSON_LIST. Returns false at the end of the list or on malformed text. */
+/* Reads the next element of a list, and sets *raw to the element's JSON text. The scanner `s` must
+ * be inside the list, which means that json_next() has already returned JSON_LIST. Returns false at
+ * the end of the list or if the text is malformed. */
 bool json_next_element(struct json_scan *s, struct span *raw);
 /* Returns the JSON text of a list's last element, or an empty span if there is none. It scans the
  * whole list. */

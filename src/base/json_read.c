@@ -4,10 +4,12 @@
  * distinguishes objects from arrays. All syntax errors go through scan_fail(), which reports the
  * line and column.
  *
- * Invariants:
- *   1. depth <= JSON_DEPTH_MAX, and the bits of `objects` below `depth` describe the open levels.
+ * Invariants of struct json_scan:
+ *   1. depth <= JSON_DEPTH_MAX. For each i < depth, bit i of `objects` is set if the container at
+ *      nesting level i is an object.
  *   2. After JSON_FAILED, every call returns JSON_FAILED.
- *   3. `p` never passes `end`, and `text` points into the input or into `unescaped`. */
+ *   3. The read position `p` never passes `end`.
+ *   4. The string `text` points into the input or into the buffer `unescaped`. */
 #include "base/json_read.h"
 
 #include <locale.h>
@@ -25,7 +27,7 @@ enum state {
     WANT_VALUE_OR_END,
     WANT_KEY,
     WANT_KEY_OR_END,
-    WANT_MORE,
+    WANT_COMMA_OR_END,
     FINISHED,
     BROKEN
 };
@@ -38,6 +40,7 @@ void json_scan_init(struct json_scan *s, struct span text)
     memset(s, 0, sizeof *s);
     text = text_without_mark(text);
     s->start = s->p = text.data;
+    /* An empty text may have a NULL pointer, and adding even 0 to NULL is undefined. */
     s->end = text.len > 0 ? text.data + text.len : text.data;
     s->state = WANT_VALUE;
 }
@@ -61,7 +64,8 @@ static enum json_token scan_fail(struct json_scan *s, const char *what)
         for (const char *p = s->start; p < s->p; p++) {
             line += *p == '\n';
             /* Count characters, not bytes: UTF-8 continuation bytes (10xxxxxx) add no column. */
-            column = *p == '\n' ? 1 : column + (((unsigned char)*p & 0xc0) != 0x80);
+            bool starts_character = ((unsigned char)*p & 0xc0) != 0x80;
+            column = *p == '\n' ? 1 : column + starts_character;
         }
         error_set(&s->error, ERR_BADARG, "JSON: %s at line %zu, column %zu", what, line, column);
         s->state = BROKEN;
@@ -80,6 +84,7 @@ static void skip_blanks(struct json_scan *s)
 static bool in_object(const struct json_scan *s)
 {
     unsigned level = s->depth - 1;
+    /* s->objects has one bit per nesting level. The bit is set if that level is an object. */
     return (s->objects[level / 64] >> (level % 64)) & 1;
 }
 
@@ -96,7 +101,9 @@ static int read_hex4(const char *p, const char *end)
         if (digit == NULL) {
             return -1;
         }
-        v = v * 16 + (int)((digit - digits) % 16); /* `digits` lists both letter cases. */
+        /* `digits` has the 16 digits in lower case and then in upper case, so a digit's value is
+         * its position modulo 16. */
+        v = v * 16 + (int)((digit - digits) % 16);
     }
     return v;
 }
@@ -109,51 +116,56 @@ static bool read_unicode_escape(struct json_scan *s)
     if (v < 0) {
         return false;
     }
-    s->p += 5; /* The 'u' and four digits. */
-    uint32_t cp = (uint32_t)v;
-    /* A surrogate must be a high one (below 0xdc00), followed by the escape of a low one. */
-    if (cp >= 0xd800 && cp < 0xe000) {
-        if (cp >= 0xdc00 || s->end - s->p < 6 || s->p[0] != '\\' || s->p[1] != 'u') {
+    s->p += 5; /* Skip the 'u' and the four hex digits. */
+    uint32_t code_point = (uint32_t)v;
+    /* UTF-16 surrogates must come in pairs. A high surrogate (0xd800 to 0xdbff) must be followed by
+     * a second \u escape with a low surrogate (0xdc00 to 0xdfff). */
+    if (code_point >= 0xd800 && code_point < 0xe000) {
+        if (code_point >= 0xdc00 || s->end - s->p < 6 || s->p[0] != '\\' || s->p[1] != 'u') {
             return false;
         }
         int low = read_hex4(s->p + 2, s->end);
         if (low < 0xdc00 || low >= 0xe000) {
             return false;
         }
-        s->p += 6;
-        cp = 0x10000 + ((cp - 0xd800) << 10) + ((uint32_t)low - 0xdc00);
+        s->p += 6; /* Skip the second escape. */
+        /* Each surrogate supplies 10 bits of the code point. */
+        code_point = 0x10000 + ((code_point - 0xd800) << 10) + ((uint32_t)low - 0xdc00);
     }
-    text_put_character(&s->unescaped, cp);
+    text_put_character(&s->unescaped, code_point);
     return true;
 }
 
 /* Decodes an escape sequence, with s->p just after the backslash. */
 static bool read_escape(struct json_scan *s)
 {
-    static const char from[] = "\"\\/bfnrt", to[] = "\"\\/\b\f\n\r\t";
+    /* A backslash followed by letters[i] stands for the character decoded[i]. */
+    static const char letters[] = "\"\\/bfnrt", decoded[] = "\"\\/\b\f\n\r\t";
     if (s->p == s->end) {
         return false;
     }
     if (*s->p == 'u') {
         return read_unicode_escape(s);
     }
-    const char *at = *s->p != 0 ? strchr(from, *s->p) : NULL;
+    const char *at = *s->p != 0 ? strchr(letters, *s->p) : NULL;
     if (at == NULL) {
         return false;
     }
-    buf_put_u8(&s->unescaped, (uint8_t)to[at - from]);
+    buf_put_u8(&s->unescaped, (uint8_t)decoded[at - letters]);
     s->p++;
     return true;
 }
 
-/* Reads a string into s->text, with s->p at the opening quote. */
+/* Reads a string and stores its unescaped value in s->text. s->p must be at the opening quote.
+ * Returns false after recording an error. */
 static bool read_string(struct json_scan *s)
 {
-    /* `run` is the start of the bytes that have not been copied to s->unescaped. A string without
-     * escapes is never copied. */
-    const char *run = ++s->p;
+    /* A string with escapes is assembled in s->unescaped, and `uncopied` is the first input byte
+     * that has not been copied there yet. A string without escapes is never copied. */
+    const char *uncopied = ++s->p;
     bool escaped = false, ascii = true;
     buf_clear(&s->unescaped);
+    /* Quickly skip the leading characters that need no special handling. */
     s->p += json_plain_length(span_make(s->p, (size_t)(s->end - s->p)));
     while (s->p < s->end && *s->p != '"') {
         unsigned char c = (unsigned char)*s->p;
@@ -167,33 +179,34 @@ static bool read_string(struct json_scan *s)
             continue;
         }
         escaped = true;
-        buf_put(&s->unescaped, run, (size_t)(s->p - run));
+        buf_put(&s->unescaped, uncopied, (size_t)(s->p - uncopied));
         s->p++;
         if (!read_escape(s)) {
             scan_fail(s, "invalid escape sequence in a string");
             return false;
         }
-        run = s->p;
+        uncopied = s->p;
     }
     if (s->p == s->end) {
         scan_fail(s, "unterminated string");
         return false;
     }
-    struct span rest = span_make(run, (size_t)(s->p - run));
+    /* Without escapes, these bytes are the whole string. Otherwise they are its last part. */
+    struct span value = span_make(uncopied, (size_t)(s->p - uncopied));
     if (escaped) {
-        buf_put(&s->unescaped, rest.data, rest.len);
+        buf_put(&s->unescaped, value.data, value.len);
         if (s->unescaped.failed) {
             scan_no_memory(s);
             return false;
         }
-        rest = buf_span(&s->unescaped);
+        value = buf_span(&s->unescaped);
     }
-    if (!ascii && !text_is_utf8(rest)) {
+    if (!ascii && !text_is_utf8(value)) {
         scan_fail(s, "invalid UTF-8 in a string");
         return false;
     }
     s->p++;
-    s->text = rest;
+    s->text = value;
     return true;
 }
 
@@ -205,8 +218,9 @@ static const char *skip_digits(const char *p, const char *end)
     return p;
 }
 
-/* Parses a floating-point number in the C locale. The process may use a locale with another decimal
- * separator, because libedit switches to the user's locale. */
+/* Parses a floating-point number in the C locale, where the decimal separator is always a period.
+ * Plain strtod() might expect a comma, because libedit switches the process to the user's locale.
+ * Plain strtod() is used only if the C locale cannot be created. */
 static double to_double(const char *text)
 {
     static locale_t c_locale;
@@ -251,6 +265,7 @@ static enum json_token read_number(struct json_scan *s)
         s->p = p;
         return JSON_INT;
     }
+    /* to_double() needs a NUL-terminated string, so use s->unescaped for a temporary copy. */
     buf_clear(&s->unescaped);
     buf_put(&s->unescaped, text.data, text.len);
     buf_put_u8(&s->unescaped, 0);
@@ -282,6 +297,7 @@ static enum json_token open_level(struct json_scan *s, bool object)
     if (s->depth == JSON_DEPTH_MAX) {
         return scan_fail(s, "nested too deeply");
     }
+    /* s->objects has one bit per nesting level. The bit is set if that level is an object. */
     uint64_t bit = 1ull << (s->depth % 64);
     if (object) {
         s->objects[s->depth / 64] |= bit;
@@ -300,7 +316,7 @@ static enum json_token close_level(struct json_scan *s)
     bool object = in_object(s);
     s->depth--;
     s->p++;
-    s->state = s->depth > 0 ? WANT_MORE : FINISHED;
+    s->state = s->depth > 0 ? WANT_COMMA_OR_END : FINISHED;
     return object ? JSON_OBJECT_END : JSON_LIST_END;
 }
 
@@ -326,7 +342,8 @@ static const char *explain_unexpected(const struct json_scan *s, const char *fal
         return "a comment, which JSON does not allow,";
     }
     bool at_start = s->p == s->start;
-    /* UTF-16 starts with a byte order mark or, in big-endian order, with a zero byte. */
+    /* Recognize UTF-16 by its byte order mark (FF FE or FE FF), or by a leading zero byte. In
+     * big-endian UTF-16, every ASCII character starts with a zero byte. */
     if (at_start && (begins_with(s, "\xff\xfe") || begins_with(s, "\xfe\xff") || *s->p == 0)) {
         return "UTF-16 text instead of UTF-8";
     }
@@ -354,9 +371,10 @@ static enum json_token read_value(struct json_scan *s)
         break;
     }
     if (token == JSON_FAILED) {
+        /* If read_number() has already recorded an error, scan_fail() keeps that error. */
         return scan_fail(s, explain_unexpected(s, "expected a value"));
     }
-    s->state = s->depth > 0 ? WANT_MORE : FINISHED;
+    s->state = s->depth > 0 ? WANT_COMMA_OR_END : FINISHED;
     return token;
 }
 
@@ -392,7 +410,7 @@ enum json_token json_next(struct json_scan *s)
     if (s->p == s->end) {
         return scan_fail(s, s->start == s->end ? "empty text" : "the text ends too early");
     }
-    if (s->state == WANT_MORE) {
+    if (s->state == WANT_COMMA_OR_END) {
         if (*s->p == (in_object(s) ? '}' : ']')) {
             return close_level(s);
         }
@@ -424,15 +442,16 @@ enum json_token json_next(struct json_scan *s)
  * token. Returns false if the value is invalid. */
 bool json_skip(struct json_scan *s, enum json_token first, const char *from, struct span *raw)
 {
-    unsigned depth = s->depth;
     if (first == JSON_LIST || first == JSON_OBJECT) {
         /* Read until the scanner has left the list or object that `first` opened. */
-        for (depth--; s->depth > depth;) {
+        unsigned outer_depth = s->depth - 1;
+        while (s->depth > outer_depth) {
             if (json_next(s) == JSON_FAILED) {
                 return false;
             }
         }
     }
+    /* Leave the whitespace before the value out of *raw. */
     while (from < s->p && (*from == ' ' || *from == '\t' || *from == '\n' || *from == '\r')) {
         from++;
     }

@@ -11,7 +11,8 @@ static _Atomic int64_t live_blocks;
 static _Atomic uint64_t alloc_count;
 static _Atomic uint64_t alloc_fail_at;
 
-/* Counts an allocation, and returns nonzero if it is the one that a test has asked to fail. */
+/* Returns nonzero if a test has asked for the current allocation to fail. The function also counts
+ * the allocation, but only while a test has set alloc_fail_at. */
 static int is_test_failure(void)
 {
     uint64_t at = atomic_load_explicit(&alloc_fail_at, memory_order_relaxed);

@@ -21,11 +21,12 @@ enum text_legacy {
  * mark or by its zero bytes. Data with control characters is treated as binary and left unchanged.
  * `name` is the file's name for error messages.
  *
- * Returns ERR_NOMEM, or ERR_BADARG for a legacy code page. In that case `text` is unchanged, and
- * the error gives the position of the first invalid byte and explains how to save the file. */
+ * Returns 0, ERR_NOMEM or ERR_BADARG. With TEXT_REFUSE_LEGACY, text in a legacy code page such as
+ * Windows-1252 causes ERR_BADARG and is left unchanged. The error message then gives the position
+ * of the first invalid byte and explains how to save the file as UTF-8. */
 int text_decode(struct buf *text, const char *name, enum text_legacy legacy, struct error *e);
 /* Reads all of `in` into the empty buffer `text`, decodes it, and closes `in` unless it is stdin.
- * `in` may be the NULL result of a failed fopen(), which is reported using errno.
+ * `in` may be NULL because fopen() has just failed. The function then reports the error in errno.
  *
  * Returns the errors of text_decode(), ERR_BADARG if reading fails, or ERR_TOOBIG if the file
  * exceeds REQUEST_BYTES_MAX. */

@@ -37,7 +37,8 @@ static bool take_any(struct date_text *r, const char *any)
     return true;
 }
 
-/* Consumes one of the characters in `any`, or marks the parse as failed. */
+/* Consumes the next character if it occurs in the string `any`. Otherwise, marks the parse as
+ * failed. */
 static void expect_any(struct date_text *r, const char *any)
 {
     r->failed = !take_any(r, any) || r->failed;
@@ -65,11 +66,14 @@ static int take_number(struct date_text *r, int digits, int least, int most)
  * The algorithm counts years from March, so that a leap day is the last day of a year. */
 int64_t days_from_civil(int64_t year, int month, int day)
 {
-    /* An era is the 400-year cycle of 146097 days. March to July and August to December each have
-     * 153 days. 719468 is the number of days from 0000-03-01 to 1970-01-01. */
+    /* January and February count as the last months of the previous year. */
     year -= month <= 2;
+    /* The calendar repeats every 400 years. One such cycle is called an era and has 146097 days. */
     int64_t era = (year >= 0 ? year : year - 399) / 400, year_of_era = year - era * 400;
-    int64_t day_of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
+    int months_since_march = month + (month > 2 ? -3 : 9);
+    /* Starting in March, the month lengths repeat every 5 months, which have 153 days in total. */
+    int64_t day_of_year = (153 * months_since_march + 2) / 5 + day - 1;
+    /* 719468 is the number of days from 0000-03-01 to 1970-01-01. */
     return era * 146097 + year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year -
            719468;
 }
@@ -77,14 +81,14 @@ int64_t days_from_civil(int64_t year, int month, int day)
 /* Parses a date of the form YYYY-MM-DD, and returns it as days since 1970-01-01. */
 static int64_t take_days(struct date_text *r)
 {
-    static const int month_days[] = { 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 };
+    static const int month_days_max[] = { 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 };
     int year = take_number(r, 4, 0, 9999);
     expect_any(r, "-");
     int month = take_number(r, 2, 1, 12);
     expect_any(r, "-");
     int day = take_number(r, 2, 1, 31);
     bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-    if (r->failed || day > month_days[month - 1] || (month == 2 && day == 29 && !leap)) {
+    if (r->failed || day > month_days_max[month - 1] || (month == 2 && day == 29 && !leap)) {
         r->failed = true;
         return 0;
     }
@@ -101,8 +105,8 @@ static int64_t take_seconds(struct date_text *r)
     int64_t ms = take_number(r, 2, 0, 59) * 1000;
     if (take_any(r, ".,")) {
         int digits = 0;
-        /* `unit` is the digit's value in milliseconds. It reaches 0 at the fourth digit, so further
-         * digits are ignored. */
+        /* `unit` is the place value of the current digit in milliseconds: 100, 10, 1 and then 0.
+         * Digits after the third therefore add nothing. */
         for (int unit = 100; next_char(r) >= '0' && next_char(r) <= '9'; unit /= 10, digits++) {
             ms += unit * (next_char(r) - '0');
             skip_char(r);
@@ -137,7 +141,7 @@ static struct span take_zone(struct date_text *r)
         skip_char(r);
     }
     if (take_any(r, "[") && r->rest.len > 0 && r->rest.data[r->rest.len - 1] == ']') {
-        r->rest.len--;
+        r->rest.len--; /* Leave out the closing bracket. */
     }
     /* A zone name starts with a letter and has no spaces. */
     r->failed = r->failed || !isalpha((unsigned char)next_char(r)) ||
@@ -159,6 +163,7 @@ bool text_date_parse(struct span s, struct written_date *out)
         expect_any(&r, ":");
         out->seconds += take_number(&r, 2, 0, 59) * 60LL;
         int64_t ms = take_seconds(&r);
+        /* An offset must be the whole rest of the text, so r.rest is not advanced past it. */
         out->has_offset =
             span_is(r.rest, "Z") || span_is(r.rest, "z") || text_utc_offset(r.rest, &offset_s);
         out->seconds += ms / 1000 - offset_s;

@@ -8,8 +8,11 @@
 #include <openssl/evp.h>
 
 #define DIGITS       20
+#define HALF_DIGITS  (DIGITS / 2)
+#define DIGIT_BITS   5
+#define DIGIT_MASK   31
 #define GROUP_DIGITS 5
-#define HALF_MASK    ((UINT64_C(1) << (DIGITS / 2 * 5)) - 1)
+#define HALF_MASK    ((UINT64_C(1) << (HALF_DIGITS * DIGIT_BITS)) - 1)
 #define ROUNDS       10
 
 static const char alphabet[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -59,19 +62,20 @@ static EVP_CIPHER_CTX *open_aes(const uint8_t key[TICKET_KEY_BYTES])
  * reverses it. Returns false if AES fails. */
 static bool apply_round(EVP_CIPHER_CTX *aes, uint64_t halves[2], int round)
 {
-    /* Encrypt one half (bytes 0-7) together with the round number (byte 8), and XOR the result into
-     * the other half. The halves swap roles in each round. */
+    /* The AES input has the source half in bytes 0-7 and the round number in byte 8. The AES output
+     * is XORed into the target half. The two halves swap these roles in each round. */
+    int target = round % 2, source = 1 - target;
     uint8_t in[16] = { [8] = (uint8_t)round }, out[32] = { 0 };
     uint64_t mask = 0;
     int len = 0;
     for (int i = 0; i < 8; i++) {
-        in[i] = (uint8_t)(halves[1 - round % 2] >> (8 * i));
+        in[i] = (uint8_t)(halves[source] >> (8 * i));
     }
     bool ok = EVP_EncryptUpdate(aes, out, &len, in, sizeof in) == 1;
     for (int i = 0; i < 8; i++) {
         mask |= (uint64_t)out[i] << (8 * i);
     }
-    halves[round % 2] ^= mask & HALF_MASK;
+    halves[target] ^= mask & HALF_MASK;
     return ok;
 }
 
@@ -79,18 +83,19 @@ static bool apply_round(EVP_CIPHER_CTX *aes, uint64_t halves[2], int round)
  * AES fails. */
 static bool permute(EVP_CIPHER_CTX *aes, uint8_t digits[DIGITS], bool decrypt)
 {
-    /* The Feistel rounds work on the two halves of the code, packed at 5 bits per digit. */
+    /* Pack the first half of the digits into halves[0] and the second half into halves[1]. Then run
+     * the Feistel rounds on these two integers, and unpack the digits again. */
     uint64_t halves[2] = { 0, 0 };
     bool ok = true;
     for (int i = 0; i < DIGITS; i++) {
-        halves[i / (DIGITS / 2)] = halves[i / (DIGITS / 2)] << 5 | digits[i];
+        halves[i / HALF_DIGITS] = halves[i / HALF_DIGITS] << DIGIT_BITS | digits[i];
     }
     for (int i = 0; i < ROUNDS && ok; i++) {
         ok = apply_round(aes, halves, decrypt ? ROUNDS - 1 - i : i);
     }
     for (int i = DIGITS - 1; i >= 0; i--) {
-        digits[i] = halves[i / (DIGITS / 2)] & 31;
-        halves[i / (DIGITS / 2)] >>= 5;
+        digits[i] = halves[i / HALF_DIGITS] & DIGIT_MASK;
+        halves[i / HALF_DIGITS] >>= DIGIT_BITS;
     }
     return ok;
 }
@@ -100,12 +105,12 @@ static bool permute(EVP_CIPHER_CTX *aes, uint8_t digits[DIGITS], bool decrypt)
 static bool encrypt_one(EVP_CIPHER_CTX *aes, const struct ticket_id *id, char *code)
 {
     uint8_t digits[DIGITS];
-    /* The plain text is the order ID's base-32 digits, followed by the ticket's serial number at 5
-     * bits per digit, highest first. */
+    /* Build the digits to encrypt: first those of the order ID, and then the ticket's serial number
+     * in base 32, with its most significant digit first. */
     for (int i = 0; i < DIGITS; i++) {
-        int value = i < TICKET_ORDER_BYTES
-                        ? digit_value(id->order[i])
-                        : (int)((uint64_t)id->serial >> (DIGITS - 1 - i) * 5 & 31);
+        int shift = (DIGITS - 1 - i) * DIGIT_BITS;
+        int value = i < TICKET_ORDER_BYTES ? digit_value(id->order[i])
+                                           : (int)(((uint64_t)id->serial >> shift) & DIGIT_MASK);
         if (value < 0) {
             return false;
         }
@@ -152,7 +157,7 @@ bool ticket_decrypt(const uint8_t key[TICKET_KEY_BYTES], struct span text, struc
         if (i < TICKET_ORDER_BYTES) {
             out->order[i] = alphabet[digits[i]];
         } else {
-            out->serial = out->serial << 5 | digits[i];
+            out->serial = out->serial << DIGIT_BITS | digits[i];
         }
     }
     return ok;

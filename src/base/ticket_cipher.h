@@ -9,13 +9,13 @@
 
 #include "base/buf.h"
 
-/* Ticket codes are encrypted with a key that is stored under this name in the replicated state. The
- * key exists once the cluster has been upgraded to feature level 3. */
+/* The name under which the replicated state stores the encryption key for ticket codes. The key is
+ * created when the cluster reaches feature level 3 (version 3 of its data formats). */
 #define TICKET_KEY_RECORD  "ticket-key"
 #define TICKET_KEY_BYTES   16
 #define TICKET_ORDER_BYTES 13 /* The length of the order IDs that Usher generates. */
 #define TICKET_SERIAL_MAX  ((INT64_C(1) << 35) - 1)
-/* The length of a code such as "7H2KM-9X3TQ-B26H4-EH20A". It is not NUL-terminated. */
+/* The length of a ticket code such as "7H2KM-9X3TQ-B26H4-EH20A". Codes have no terminating NUL. */
 #define TICKET_CODE_BYTES  23
 
 struct ticket_id {

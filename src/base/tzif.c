@@ -1,5 +1,5 @@
-/* Validates TZif files and looks up offsets in them. tzif_read() checks every count, index and
- * offset, so the lookups cannot fail. */
+/* Parses time zone files in the TZif format, and looks up UTC offsets in them. tzif_read()
+ * validates every count, index and UTC offset in a file, so later lookups cannot fail. */
 #include "base/tzif.h"
 
 #include <string.h>
@@ -50,6 +50,7 @@ static bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 static bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
+/* Consumes the next character if it is `c`, and returns whether it did. */
 static bool accept_char(struct rule_parser *r, char c)
 {
     bool found = peek(r) == c;
@@ -70,7 +71,8 @@ static int parse_number(struct rule_parser *r, int min, int max)
     return n;
 }
 
-/* Skips an abbreviation such as "CET" or "<+03>". */
+/* Skips a time zone abbreviation such as "CET" or "<+03>". Digits and signs are allowed only inside
+ * angle brackets. The parse fails if the abbreviation is empty. */
 static void skip_abbreviation(struct rule_parser *r)
 {
     bool quoted = accept_char(r, '<');
@@ -85,12 +87,14 @@ static void skip_abbreviation(struct rule_parser *r)
     }
 }
 
-/* Parses [+-]h[:mm[:ss]] as seconds. */
+/* Parses a time of the form [+-]hours[:minutes[:seconds]], and returns it in seconds. The parse
+ * fails if the hours exceed hours_max. */
 static int32_t parse_clock(struct rule_parser *r, int hours_max)
 {
     bool negative = !accept_char(r, '+') && accept_char(r, '-');
     int32_t seconds = parse_number(r, 0, hours_max) * 3600;
-    /* The optional minutes (unit 60) and seconds (unit 1). */
+    /* Add the optional minutes and seconds. `unit` is 60 for the minutes and then 1 for the
+     * seconds. */
     for (int unit = 60; unit > 0 && accept_char(r, ':'); unit /= 60) {
         seconds += parse_number(r, 0, 59) * unit;
     }
@@ -127,11 +131,13 @@ static bool parse_rule(struct tzif *z)
 {
     struct rule_parser r = { .p = z->rule.data, .end = z->rule.data + z->rule.len };
     skip_abbreviation(&r);
+    /* POSIX allows offsets with up to 24 in the hours field. */
     z->standard_s = z->daylight_s = -parse_clock(&r, 24);
     z->has_daylight = r.p < r.end;
     if (z->has_daylight) {
         skip_abbreviation(&r);
-        /* Without an offset of its own, daylight saving time is one hour ahead. */
+        /* If the string gives no offset for daylight saving time, it is one hour ahead of standard
+         * time. */
         z->daylight_s = peek(&r) == ',' ? z->standard_s + 3600 : -parse_clock(&r, 24);
         z->daylight_start = parse_change(&r);
         z->daylight_end = parse_change(&r);
@@ -145,40 +151,48 @@ static int64_t change_time(const struct tzif_change *change, int64_t year)
 {
     int64_t day;
     if (change->form == 'M') {
-        int64_t first = days_from_civil(year, change->month, 1);
-        int64_t next = days_from_civil(year + change->month / 12, change->month % 12 + 1, 1);
-        int64_t weekday = (first % 7 + 11) % 7; /* 1970-01-01 was a Thursday, and Sunday is 0. */
-        day = first + (change->day - weekday + 7) % 7 + (change->week - 1) * 7LL;
-        /* Week 5 means the month's last week, so go back a week if the day is in the next month. */
-        day -= day >= next ? 7 : 0;
+        int64_t month_start = days_from_civil(year, change->month, 1);
+        int64_t next_month_start =
+            days_from_civil(year + change->month / 12, change->month % 12 + 1, 1);
+        /* Weekdays count from Sunday = 0. Day 0 (1970-01-01) was a Thursday, so add 4. Adding 7
+         * keeps the sum positive for dates before 1970. */
+        int64_t start_weekday = (month_start % 7 + 7 + 4) % 7;
+        /* Go to the first day of the month with the weekday change->day, then add whole weeks. */
+        day = month_start + (change->day - start_weekday + 7) % 7 + (change->week - 1) * 7LL;
+        /* Week 5 stands for the last such weekday of the month. If the month has only four of them,
+         * `day` is now in the next month, so go back a week. */
+        day -= day >= next_month_start ? 7 : 0;
     } else if (change->form == 'J' && change->day >= 60) {
         /* The form 'J' never counts February 29, so its day 60 is always March 1. */
         day = days_from_civil(year, 3, 1) + change->day - 60;
     } else {
-        /* The form 'J' counts days from 1, and the plain form from 0. */
+        /* change->day is a day of the year. It starts at 1 in the form 'J', and otherwise at 0. */
         day = days_from_civil(year, 1, 1) + change->day - (change->form == 'J');
     }
     return day * DAY_S + change->time_s;
 }
 
-/* Returns the UTC offset at `utc_s` according to the zone's yearly daylight saving rule, by finding
- * the most recent clock change. A change can fall outside its own year, so the neighboring years
- * are searched too. If one year's daylight saving time ends exactly when the next year's begins,
- * daylight saving time stays in effect. RFC 9636 expresses permanent daylight saving time that
- * way. */
+/* Returns the UTC offset at `utc_s` according to the zone's yearly daylight saving rule. The most
+ * recent clock change determines the offset. A zone without daylight saving time always has its
+ * standard offset.
+ *
+ * If one year's daylight saving time ends exactly when the next year's begins, daylight saving time
+ * stays in effect. RFC 9636 uses such a rule to express permanent daylight saving time. */
 static int32_t rule_offset(const struct tzif *z, int64_t utc_s)
 {
-    int64_t estimated_year = 1970 + utc_s / MEAN_YEAR_S, latest = INT64_MIN;
+    int64_t estimated_year = 1970 + utc_s / MEAN_YEAR_S, latest_change = INT64_MIN;
     int32_t offset = z->standard_s;
+    /* Search several years. The estimate may be off by a year, the most recent change may be in the
+     * year before, and a year's rule can place a change just outside that year. */
     for (int64_t year = estimated_year - 3; z->has_daylight && year <= estimated_year + 1; year++) {
         int64_t start = change_time(&z->daylight_start, year) - z->standard_s;
         int64_t end = change_time(&z->daylight_end, year) - z->daylight_s;
-        if (start <= utc_s && start >= latest) {
-            latest = start;
+        if (start <= utc_s && start >= latest_change) {
+            latest_change = start;
             offset = z->daylight_s;
         }
-        if (end <= utc_s && end >= latest) {
-            latest = end;
+        if (end <= utc_s && end >= latest_change) {
+            latest_change = end;
             offset = z->standard_s;
         }
     }
@@ -196,22 +210,24 @@ static bool read_block(struct span *rest, size_t time_bytes, struct tzif *z)
     if (rest->len < HEADER_BYTES || memcmp(header, "TZif", 4) != 0) {
         return false;
     }
-    /* The header's counts (RFC 9636, section 3.1): two arrays of one-byte indicators, the leap
-     * seconds, the transition times, the local time types and the bytes of abbreviations. */
-    uint64_t flags = (uint64_t)big_endian_32(header + 20) + big_endian_32(header + 24);
-    uint64_t leaps = big_endian_32(header + 28), times = big_endian_32(header + 32);
-    uint64_t types = big_endian_32(header + 36), chars = big_endian_32(header + 40);
-    uint64_t bytes = HEADER_BYTES + times * (time_bytes + 1) + types * TYPE_BYTES + chars + flags;
-    if (leaps != 0 || types == 0 || types > 256 || bytes > rest->len) {
+    /* The header ends with six 32-bit counts (RFC 9636, section 3.1). The first two are the lengths
+     * of two arrays of one-byte indicators, which this reader skips. */
+    uint64_t indicator_bytes = (uint64_t)big_endian_32(header + 20) + big_endian_32(header + 24);
+    uint64_t leap_seconds = big_endian_32(header + 28), transitions = big_endian_32(header + 32);
+    uint64_t types = big_endian_32(header + 36), abbreviation_bytes = big_endian_32(header + 40);
+    /* Each transition has a timestamp and a one-byte type index, which limits the types to 256. */
+    uint64_t total_bytes = HEADER_BYTES + transitions * (time_bytes + 1) + types * TYPE_BYTES +
+                           abbreviation_bytes + indicator_bytes;
+    if (leap_seconds != 0 || types == 0 || types > 256 || total_bytes > rest->len) {
         return false;
     }
     z->time_bytes = time_bytes;
-    z->time_count = (size_t)times;
+    z->time_count = (size_t)transitions;
     z->type_count = (size_t)types;
     z->times = header + HEADER_BYTES;
     z->type_indices = z->times + z->time_count * time_bytes;
     z->types = z->type_indices + z->time_count;
-    *rest = span_make(rest->data + bytes, rest->len - (size_t)bytes);
+    *rest = span_make(rest->data + total_bytes, rest->len - (size_t)total_bytes);
     return true;
 }
 
@@ -246,8 +262,9 @@ static bool read_footer(struct span rest, struct tzif *z)
     return z->rule.len == 0 || parse_rule(z);
 }
 
-/* Parses and validates a TZif file. It starts with a data block that has 4-byte times. From version
- * 2 on, a block with 8-byte times and a footer follow, and replace the first block. */
+/* Parses and validates a TZif file. Every file starts with a data block that has 4-byte times. In
+ * version 2 and later, a second block with 8-byte times and a footer follow. If there is a second
+ * block, it is used instead of the first. */
 bool tzif_read(struct span bytes, struct tzif *out)
 {
     struct span rest = bytes;
@@ -255,7 +272,7 @@ bool tzif_read(struct span bytes, struct tzif *out)
     if (!read_block(&rest, 4, out)) {
         return false;
     }
-    bool version_1 = bytes.data[4] == 0; /* Byte 4 is the format version. */
+    bool version_1 = bytes.data[4] == 0; /* Byte 4 is the version, with 0 for version 1. */
     return (version_1 || (read_block(&rest, 8, out) && read_footer(rest, out))) &&
            block_is_valid(out);
 }
@@ -274,6 +291,7 @@ static int64_t clamp_time(int64_t s)
  * the last transition, the zone's yearly daylight saving rule applies. */
 int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
 {
+    /* The search sets `passed` to the number of transitions at or before utc_s. */
     size_t passed = 0, high = z->time_count;
     while (passed < high) {
         size_t middle = passed + (high - passed) / 2;
@@ -283,8 +301,8 @@ int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
             high = middle;
         }
     }
-    /* `passed` is the number of transitions up to utc_s. A zone without time types is a fixed
-     * offset, which rule_offset() returns too. */
+    /* After the last transition, use the yearly rule if the zone has one. Also use rule_offset()
+     * for a zone that is only a fixed offset (type_count is 0). It then returns z->standard_s. */
     if (passed == z->time_count && (z->rule.len > 0 || z->type_count == 0)) {
         return rule_offset(z, clamp_time(utc_s));
     }
@@ -299,15 +317,21 @@ int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped)
 {
     const int32_t rule_offsets[] = { z->standard_s, z->daylight_s };
     local_s = clamp_time(local_s);
-    int64_t earliest = INT64_MAX, after_gap = local_s - tzif_offset(z, local_s - OFFSET_MAX_S);
-    /* Try the offsets of the zone's time types, and then the two in `rule_offsets`. */
+    int64_t earliest = INT64_MAX; /* The earliest UTC time at which the clocks show local_s. */
+    /* The result in case the clocks skip local_s. As a first guess, use the offset that applied at
+     * the earliest UTC time that local_s could stand for. */
+    int64_t after_gap = local_s - tzif_offset(z, local_s - OFFSET_MAX_S);
+    /* Try each offset in the file's table of local time types, and then the standard and daylight
+     * saving offsets of the yearly rule. An offset fits if the zone really uses it at the resulting
+     * UTC time. */
     for (size_t i = 0; i < z->type_count + 2; i++) {
         int32_t tried = i < z->type_count ? type_offset(z, i) : rule_offsets[i - z->type_count];
         int32_t actual = tzif_offset(z, local_s - tried);
         if (actual == tried && local_s - tried < earliest) {
             earliest = local_s - tried;
         } else if (actual > tried && tzif_offset(z, local_s - actual) == tried) {
-            /* The clocks jump from the offset `tried` to `actual` across this local time. */
+            /* The clocks skip local_s when they jump forward from the offset `tried` to the offset
+             * `actual`. */
             after_gap = local_s - tried;
         }
     }

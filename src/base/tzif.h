@@ -31,8 +31,9 @@ struct tzif {
     struct tzif_change daylight_start, daylight_end;
 };
 
-/* Validates a file. Returns false if it is malformed, or if it counts leap seconds (the "right/"
- * zones), because its times are then not POSIX times. */
+/* Parses and validates a TZif file, and stores the result in *out. Returns false if the file is
+ * malformed. It also rejects files that count leap seconds (the zones in the "right/" directory),
+ * because their times are not POSIX times. */
 bool tzif_read(struct span bytes, struct tzif *out);
 /* Returns the offset in force at a UTC time. */
 int32_t tzif_offset(const struct tzif *z, int64_t utc_s);
