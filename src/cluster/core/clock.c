@@ -1,15 +1,16 @@
 /* Compares the wall clocks of the nodes.
  *
  * Each entry carries the leader's wall clock time, which determines when holds expire. A leader
- * with a wrong clock would expire them early or late, so no single clock is trusted:
+ * with a wrong clock would release held seats too early or too late, so no single clock is trusted:
  *
  * - Every node sends its wall clock time to the others once a second. The network delay of a few
  *   milliseconds is negligible here.
- * - A sample is stored as an offset from the local monotonic clock, which never jumps, and is
- *   compared with the current wall clock. A change to the local clock is therefore noticed
- *   immediately.
- * - A leader creates entries only while it has recent samples from a majority of the voters,
- *   including itself, and its clock is within CLOCK_APART_MS of their median. */
+ * - The receiver stores that time as an offset from its own monotonic clock, which never jumps. It
+ *   can then compute the sender's current time at any moment. If the receiver's own wall clock
+ *   jumps, the difference shows immediately.
+ * - A leader creates entries only while it has recent times from a majority of the voters,
+ *   including itself. Its own clock must also be within CLOCK_APART_MS of the median of those
+ *   times. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/core/peers.h"
@@ -53,7 +54,7 @@ void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms
     if (wall_ms > SAMPLE_MS_MAX) {
         return; /* The time is absurd, and the subtraction below could overflow. */
     }
-    p->clock_ms = now_ms(c);
+    p->clock_ms = now_ms(c); /* The local monotonic time at which the report arrived. */
     p->clock_base_ms = (int64_t)(wall_ms - p->clock_ms);
     c->run_again = true;
 }
@@ -61,6 +62,7 @@ void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms
 /* Returns the peer's current wall clock minus this node's, in milliseconds. */
 int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p)
 {
+    /* p->clock_base_ms plus the local monotonic time is the peer's current wall clock time. */
     return p->clock_base_ms + (int64_t)now_ms(c) - (int64_t)c->env->ops->wall_ms(c->env);
 }
 
@@ -73,12 +75,14 @@ static int compare_offsets(const void *a, const void *b)
 /* Returns true if the peer is a voter that has recently reported its wall clock time. */
 static bool has_fresh_clock(const struct cluster *c, const struct cluster_peer *p)
 {
+    /* p->clock_ms is the time at which the peer's last report arrived, or 0 if none has. */
     return p->clock_ms != 0 && now_ms(c) - p->clock_ms <= CLOCK_FRESH_MS && is_voter(c, p->node_id);
 }
 
-/* Sorts the offsets of the nodes' clocks from the local clock, and returns their median. For an
- * even count, it picks whichever of the two middle values is closer to 0. In a two-node cluster,
- * the leader therefore never considers its own clock wrong. */
+/* Sorts `offsets` in place and returns the median. Each offset is a node's wall clock minus the
+ * local one. For an even count, the result is the middle value that is closer to 0. With two nodes,
+ * the result is always the local node's own offset of 0, so a leader never considers its own clock
+ * wrong. */
 static int64_t median_offset(int64_t *offsets, unsigned n)
 {
     qsort(offsets, n, sizeof *offsets, compare_offsets);
@@ -86,10 +90,12 @@ static int64_t median_offset(int64_t *offsets, unsigned n)
     return llabs(low) < llabs(high) ? low : high;
 }
 
-/* Compares this node's wall clock with the median of the voters' clocks. Returns 0 if they are
- * close. Returns ERR_NOTREADY with *apart set to true if they are too far apart, or with *apart set
- * to false if no majority has reported its time. *median_ms is set to the median minus this node's
- * clock. */
+/* Compares this node's wall clock with the median of the voters' clocks. There are three results:
+ * - If the difference is at most CLOCK_APART_MS, it returns 0.
+ * - If the difference is larger, it returns ERR_NOTREADY.
+ * - If it lacks recent times from a majority of the voters, it returns ERR_NOTREADY.
+ * *apart is set to true in the second case, and otherwise to false. In the first two cases,
+ * *median_ms is set to the median minus this node's clock. */
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms)
 {
     int64_t offsets[CLUSTER_MEMBERS_MAX + 1];
@@ -110,12 +116,14 @@ int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms)
     return *apart ? ERR_NOTREADY : 0;
 }
 
-/* Returns the ID of the other voter whose wall clock is closest to the median of the voters'
- * clocks, or 0 if there is none. */
+/* Chooses the peer that should take over from a leader with a wrong clock. Returns the ID of the
+ * voting peer whose wall clock is closest to the median of all voters' clocks. Returns 0 if no
+ * voting peer has reported its time recently. */
 uint64_t clock_best_successor(const struct cluster *c)
 {
     bool apart;
     int64_t median_ms = 0;
+    /* This call only computes the median. median_ms stays 0 if too few voters have reported. */
     (void)clock_agrees(c, &apart, &median_ms);
     const struct cluster_peer *best = NULL;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {

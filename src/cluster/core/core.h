@@ -26,14 +26,17 @@ enum membership {
     /* The node's state differs from the majority's. The node serves no requests until it is
      * rebuilt. */
     MEMBERSHIP_QUARANTINED,
-    MEMBERSHIP_EXPELLED, /* The node is both quarantined and removed. */
+    /* The node's state differs from the majority's, and the node has also been removed from the
+     * cluster. */
+    MEMBERSHIP_EXPELLED,
 };
 
 enum lifecycle {
     LIFECYCLE_RUNNING,
-    LIFECYCLE_TRANSFERRING, /* The node is transferring leadership before it stops. */
-    LIFECYCLE_FAILED,       /* The node has had a fatal error, and the process must exit. */
-    LIFECYCLE_STOPPING,     /* The node is shutting down and exchanges no more messages. */
+    /* The node is handing leadership to another node, and stops afterward. */
+    LIFECYCLE_TRANSFERRING,
+    LIFECYCLE_FAILED,   /* The node has had a fatal error, and the process must exit. */
+    LIFECYCLE_STOPPING, /* The node is shutting down and exchanges no more messages. */
 };
 
 struct cluster {
@@ -68,12 +71,14 @@ struct cluster {
     enum lifecycle lifecycle;
     /* This node is the leader and has applied its whole log, including an entry of its own term. */
     bool ready;
-    bool installing; /* A received snapshot is replacing the log and the store. */
-    bool run_again;  /* Something has changed, so the work loop must run another pass. */
-    /* Number of pending background jobs and snapshot writer callbacks that point to this cluster. A
-     * shutdown waits until this is 0 before it closes the journal. The journal's own log and vote
-     * writes are not counted, because on a full disk they would keep the shutdown waiting
-     * forever. */
+    bool installing; /* This node is replacing its log and store with the leader's snapshot. */
+    /* Set after a change of state to request another pass of the work loop, which applies entries
+     * and completes requests. */
+    bool run_again;
+    /* Number of pending background jobs and snapshot write callbacks that hold a pointer to this
+     * struct. A shutdown waits for this count to reach 0 before it closes the journal. Writes of
+     * log entries and votes are not counted, because they never finish on a full disk and would
+     * block the shutdown forever. */
     unsigned jobs;
 
     /* The private state of each submodule. */
@@ -102,9 +107,10 @@ struct announcements {
     /* Called when the work loop has nothing left to do. The callback may free the cluster. */
     void (*work_done)(struct cluster *c);
     /* Called when this node's Raft role or term has changed. `led` is true if this node was the
-     * leader until now. */
+     * leader before the change. `new_term` is true if the term has changed. */
     void (*state_changed)(struct cluster *c, bool led, bool new_term);
-    /* Called when a leader of the current term or a later one has contacted this node. */
+    /* Called when a leader has contacted this node, unless the leader's term is older than this
+     * node's term. */
     void (*leader_contact)(struct cluster *c);
     /* Called when a follower needs a snapshot. `m` is libraft's InstallSnapshot message. */
     void (*snapshot_wanted)(struct cluster *c, const struct raft_message *m);
@@ -125,7 +131,8 @@ struct announcements {
     void (*quarantined)(struct cluster *c);
 };
 
-/* The callbacks that every cluster uses. They are defined in loop/submodules.c. */
+/* The table of callbacks through which the submodules notify each other. All instances of struct
+ * cluster share it. It is defined in loop/submodules.c. */
 extern const struct announcements cluster_listeners;
 
 /* ---- Membership status and lifecycle (lifecycle.c) ----
@@ -134,9 +141,9 @@ extern const struct announcements cluster_listeners;
  * whether it is still running (enum lifecycle). For example, a node that is stopping is still a
  * member. lifecycle.c lists the allowed transitions. */
 
-/* Changes this node's membership status, and asserts that the transition is allowed.
- * set_lifecycle() changes the lifecycle state, with a similar assertion. */
+/* Changes this node's membership status, and asserts that the transition is allowed. */
 void set_membership(struct cluster *c, enum membership to);
+/* Changes this node's lifecycle state, and asserts that the transition is allowed. */
 void set_lifecycle(struct cluster *c, enum lifecycle to);
 
 /* Returns true if the node has bootstrapped or joined a cluster, which means that libraft is
@@ -169,8 +176,8 @@ static inline bool is_transferring_to_stop(const struct cluster *c)
     return c->lifecycle == LIFECYCLE_TRANSFERRING;
 }
 
-/* Returns true if this node passes events to libraft. A node that was removed from the cluster
- * still does, because it may be added again. */
+/* Returns true if this node is passing events to libraft. That includes a node that was removed
+ * from the cluster, because such a node may be added again. */
 static inline bool raft_is_running(const struct cluster *c)
 {
     return has_cluster(c) && !is_halted(c) && !is_quarantined(c);
@@ -199,8 +206,8 @@ const char *leader_address(struct cluster *c);
 
 /* Schedules the work loop for the end of the current event loop iteration. */
 void cluster_schedule(struct cluster *c);
-/* Schedules the work loop for the next event loop iteration, so that other work can run first. No
- * entries are applied until then. */
+/* Pauses the applying of log entries so that other work can run. The work loop, which applies the
+ * entries, resumes in the next event loop iteration. */
 void cluster_yield(struct cluster *c);
 bool cluster_is_yielding(const struct cluster *c);
 /* Runs the work loop now. This may free the cluster, so it must be the last thing that a callback
@@ -213,16 +220,18 @@ void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, in
 /* Returns true if deferred callbacks are still queued. */
 bool has_deferred_callbacks(const struct cluster *c);
 
-/* Logs a fatal error and reports it to the cluster's owner. If `stop_process` is true, the node
- * also stops exchanging messages and the process must exit. Later errors are ignored, except for
- * the first one that stops the process. */
+/* Logs a fatal error and reports it to the code that created the cluster. If `stop_process` is
+ * true, the node also stops exchanging messages and the process must exit. Normally only the first
+ * error is reported. The exception is the first error with `stop_process` set, which is reported
+ * even after other errors. */
 void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
-/* Copies the fatal error that has not been reported to the cluster's owner yet into *e, and marks
- * it as reported. Returns false if there is no such error. */
+/* Fetches the fatal error from cluster_fail() that is waiting to be reported, and marks it as
+ * reported. Copies the error to *e, and sets *stop_process to whether the process must exit.
+ * Returns false if no error is waiting. */
 bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_process);
-/* Makes cluster_fail() report its next error, although it normally reports only the first. This is
- * needed after an error that a node can recover from, such as being removed from the cluster. */
+/* Allows cluster_fail() to report one more error. Normally it ignores errors after the first. A
+ * node needs this to recover from an error, such as its removal from the cluster. */
 void allow_next_failure(struct cluster *c);
 
 int core_state_open(struct cluster *c);
@@ -230,16 +239,18 @@ void core_state_close(struct cluster *c);
 
 /* ---- Rejecting data and peers of an incompatible feature level (feature.c) ------------------- */
 
-/* Returns the highest feature level that this binary supports. */
+/* Returns the highest feature level (version of the data formats) that this binary supports. */
 uint32_t feature_supported_level(const struct cluster *c);
 uint32_t feature_of_store(const struct store *s);
 
 /* Returns ERR_CONFLICT, with a hint to upgrade, if the store was written in a format that needs a
- * newer binary. feature_check_entry() checks the format of a log entry. */
+ * newer binary. Otherwise returns 0. */
 int feature_check_store(const struct cluster *c, const struct store *s, struct error *e);
+/* Like feature_check_store(), but checks the format of the log entry in `data`. */
 int feature_check_entry(const struct cluster *c, uint64_t index, const void *data, size_t len,
                         struct error *e);
-/* Returns ERR_CONFLICT if the peer's binary is too old for the cluster's feature level. */
+/* Returns ERR_CONFLICT if the peer's binary is too old to support the data formats that the cluster
+ * uses. Otherwise returns 0. */
 int feature_admit(const struct cluster *c, const struct transport_peer *peer, struct error *e);
 
 #endif

@@ -15,13 +15,15 @@ struct health_state {
     uint64_t secret_id, second_secret_id;
 
     /* leader_disk.c */
-    /* Time since which this leader's disk has been full, or 0 if it has space. */
+    /* Time at which this node, as the leader, found its disk full. It is 0 while the disk has
+     * space. */
     uint64_t full_since_ms;
     /* Time at which this node last started a leadership transfer because its disk was stalled or
      * full, or 0 if it never has. */
     uint64_t disk_tried_ms;
 
-    /* The buffers that the last result of cluster_status() points to. */
+    /* Memory for the member list and the status text that cluster_status() returns. The next call
+     * of cluster_status() replaces both. */
     struct cluster_member *members;
     struct buf waiting;
 };

@@ -1,5 +1,6 @@
-/* Decodes CHANNEL_CLUSTER frames and passes them to their handlers. Most kinds consist of one to
- * three 64-bit numbers and are routed by a table. */
+/* Decodes the frames that peers send on CHANNEL_CLUSTER, and calls their handlers. Most kinds of
+ * frame consist of one to three 64-bit numbers. The handlers for those kinds are listed in the
+ * table number_frames. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/loop/loop_state.h"
@@ -42,8 +43,8 @@ static const struct number_frame number_frames[] = {
 };
 
 /* Decodes a frame whose fields are one to three 64-bit integers, and calls the frame's handler.
- * Returns false if the frame is malformed, or if only members may send it and the sender is not a
- * member. */
+ * Returns false if the frame is malformed. Also returns false if this kind of frame is restricted
+ * to cluster members and the sender `p` is not a member. */
 static bool deliver_numbers(struct cluster *c, struct cluster_peer *p, const struct number_frame *f,
                             struct reader *r)
 {
@@ -107,7 +108,8 @@ static bool deliver_structured(struct cluster *c, struct cluster_peer *p, uint8_
 /* Passes a CHANNEL_CLUSTER frame to the handler for its kind, or drops it if it is invalid. */
 void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *data, size_t len)
 {
-    /* Frames that consist only of 64-bit numbers have a row in the table number_frames. */
+    /* Look up the frame's kind in number_frames. That table lists only the frames that consist of
+     * 64-bit numbers, so table_row stays NULL for any other frame. */
     const struct number_frame *table_row = NULL;
     struct reader r;
     reader_init(&r, data, len);
@@ -117,17 +119,19 @@ void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *dat
     }
     bool delivered = table_row != NULL ? deliver_numbers(c, p, table_row, &r)
                                        : deliver_structured(c, p, kind, &r);
-    /* Dropped leadership checks (WIRE_ROUND and WIRE_ECHO) are not logged, because a node with an
-     * outdated configuration gets many of them from a leader that it does not know. */
+    /* Log a dropped frame, unless it is WIRE_ROUND or WIRE_ECHO. A leader uses those two to confirm
+     * that it still leads. A node whose outdated configuration lacks that leader would drop many
+     * such frames and flood the log. */
     if (!delivered && !is_halted(c) && kind != WIRE_ROUND && kind != WIRE_ECHO) {
         log_debug("a frame of kind %u from %s was dropped", kind, p->address);
     }
 }
 
-/* Returns true for the kinds of frame that a leader needs to bring an outdated node up to date.
- * That node's configuration may still list a previous node at the leader's address, so these frames
- * are accepted even if the sender's node ID does not match. This is safe because none of these
- * frames counts toward a majority. */
+/* Returns true for the kinds of frame that a leader needs to bring a lagging node up to date. These
+ * frames are accepted even if the sender does not have the expected node ID. The reason is that the
+ * leader may have replaced another node at the same address, while the lagging node's configuration
+ * still has the old ID. Accepting the frames is safe because none of them counts toward a
+ * majority. */
 bool frame_is_for_lagging_node(uint8_t kind)
 {
     return kind == WIRE_HELLO || kind == WIRE_ROUND || kind == WIRE_SNAP_BEGIN ||

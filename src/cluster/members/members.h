@@ -8,7 +8,8 @@
 /* ---- Bootstrapping a new cluster or joining one (bootstrap.c) -------------------------------- */
 
 void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote);
-/* Marks bootstrapping as finished for a node that already has a cluster at startup. */
+/* Marks bootstrapping as finished. Call this at startup if the node already belongs to a
+ * cluster. */
 void bootstrap_skip(struct cluster *c);
 void bootstrap_tick(struct cluster *c);
 void bootstrap_on_connect(struct cluster *c, struct cluster_peer *p);
@@ -21,16 +22,18 @@ void bootstrap_on_promise(struct cluster *c, struct cluster_peer *p, uint64_t cl
 void bootstrap_on_config(struct cluster *c, struct cluster_peer *p, struct reader *r);
 
 bool bootstrap_is_founder(const struct cluster *c);
-/* Returns true if the peer can be part of the new cluster's initial configuration. The peer must be
- * in the profile's node list, be connected, and have the same node list. It must also have no
- * cluster yet, and must not have agreed to join one that another node is creating. */
+/* Returns true if the peer can be an initial member of the cluster that this node is creating. The
+ * peer must be connected and appear in this node's configured list of nodes, and its own list must
+ * be the same. It must not belong to a cluster, or have agreed to join one that another node is
+ * creating. */
 bool bootstrap_peer_is_eligible(const struct cluster *c, const struct cluster_peer *p);
 
 /* ---- Explaining what a bootstrapping node is waiting for (bootstrap_status.c) ---------------- */
 
 void bootstrap_log_status(struct cluster *c);
-/* Appends a description of what this node is waiting for to `out`. If the text ends with advice for
- * the operator, returns the offset of that advice, and otherwise 0. */
+/* Appends a description of what this bootstrapping node is waiting for to `out`. The description
+ * may end with advice for the operator. Returns the position in `out` at which the advice starts,
+ * or 0 if there is no advice. */
 size_t bootstrap_describe_wait(struct cluster *c, struct buf *out);
 /* Stores a message in p->rejection that shows both this node's list of nodes and the peer's. */
 void bootstrap_note_list_mismatch(struct cluster *c, struct cluster_peer *p,
@@ -43,21 +46,21 @@ void bootstrap_note_list_mismatch(struct cluster *c, struct cluster_peer *p,
 
 enum member_step {
     MEMBER_IDLE,    /* No change is running. The record holds only past results. */
-    MEMBER_RUNNING, /* The change is being performed. */
-    MEMBER_UNDOING  /* The change has failed, and its new node is being removed again. */
+    MEMBER_RUNNING, /* A membership change is in progress. */
+    MEMBER_UNDOING  /* The change has failed, and the node that it added is being removed. */
 };
 
 struct member_result {
     uint64_t id;
-    uint8_t failed; /* An enum member_failure, which is 0 on success. */
+    uint8_t failed; /* An enum member_failure. It is MEMBER_DONE (0) if the change succeeded. */
     char text[MEMBER_TEXT_BYTES];
 };
 enum member_failure {
     MEMBER_DONE,
     MEMBER_FAILED, /* The change failed and left the voters unchanged. */
     MEMBER_CANCELED,
-    /* Replacing a node timed out halfway: the new node was added or the old one was removed, but
-     * not both. The result's text says how to finish the replacement. */
+    /* The replacement of a node timed out after only one of its two steps: adding the new node and
+     * removing the old one. member_result.text tells the operator how to finish the replacement. */
     MEMBER_HALF_DONE,
 };
 
@@ -68,18 +71,20 @@ struct member_op {
      * node. */
     uint64_t node_id, old_id;
     char address[ADDRESS_BYTES_MAX + 1], old[ADDRESS_BYTES_MAX + 1];
-    /* The result to record once a failed membership change has been undone. It is used only in the
-     * step MEMBER_UNDOING. */
+    /* While a failed membership change is being undone (step MEMBER_UNDOING), this holds the result
+     * that will be added to `results` afterward. It is unused in the other steps. */
     struct member_result now;
     /* Results of recent changes, newest first. Unused slots have ID 0. */
     struct member_result results[MEMBER_RESULTS_KEPT];
 };
 
-/* Reads the membership record from the store, including this leader's uncommitted changes. If there
- * is no record, *op is idle. */
+/* Reads the running membership change and the recent results from the store into *op. On the
+ * leader, this includes writes that have not committed yet. If the store has no such record, *op is
+ * zeroed, which means that no change is running. */
 void member_load(const struct cluster *c, struct member_op *op);
-/* Proposes `op` as the new membership record. Returns 0 or an error of
- * cluster_batch_open(). If that error is ERR_BUSY, the caller should try again later. */
+/* Proposes a log entry that saves `op`, the state of the membership change, in the store. Returns
+ * 0, or the error that cluster_batch_open() returned. After ERR_BUSY, the caller should try again
+ * later. */
 int member_save(struct cluster *c, const struct member_op *op);
 /* Returns the recorded result of the change with this ID, or NULL if there is none. */
 const struct member_result *member_result_of(const struct member_op *op, uint64_t id);
@@ -97,7 +102,7 @@ void member_tick(struct cluster *c);
 /* ---- Performing a membership change on the leader (member_operation.c) ----------------------- */
 
 void member_run(struct cluster *c);
-/* Makes the next member_run() check the membership change again. */
+/* Makes the next call of member_run() check whether the running membership change can advance. */
 void member_recheck(struct cluster *c);
 /* Fills `st` with the progress of the running membership change `op`. */
 void member_progress(struct cluster *c, const struct member_op *op,
@@ -108,16 +113,18 @@ uint64_t member_time(const struct cluster *c);
 
 /* ---- Submitting and reporting configurations (member_configuration.c) ------------------------ */
 
-/* Returns the number of reachable voters, including this node but excluding the node without_id. */
+/* Returns the number of voters that this node can reach, including itself. The voter whose ID
+ * equals `without_id` is not counted. */
 unsigned conf_reachable(const struct cluster *c, uint64_t without_id);
 
 #define CONF_ROLE_REMOVED (-1)
-/* Proposes a new Raft configuration that gives the node `node_id` the libraft role `role`. The role
- * CONF_ROLE_REMOVED removes the node. Returns false if the configuration cannot be proposed right
- * now. */
+/* Proposes a new Raft configuration in which the node `node_id` has the given role. `role` is a
+ * libraft role such as RAFT_VOTER, or CONF_ROLE_REMOVED to remove the node. Returns false if the
+ * configuration cannot be proposed right now. */
 bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int role);
-/* Logs the differences between two encoded configurations, and reports them to the cluster's owner
- * and to any removed nodes. `index` is the entry that made the change. */
+/* Logs the differences between two encoded Raft configurations, and reports them to the code that
+ * created the cluster. It also notifies each node that was removed. `index` is the index of the log
+ * entry that made the change. */
 void conf_report_changes(struct cluster *c, uint64_t index, struct span before, struct span after);
 
 /* ---- Notifying removed nodes (member_removed.c) ---------------------------------------------- */
@@ -125,7 +132,9 @@ void conf_report_changes(struct cluster *c, uint64_t index, struct span before, 
 /* Tells the peer that it has been removed from the cluster, if `node_id` is not in this node's
  * committed Raft configuration. */
 void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id);
-/* Handles a peer's notice that this node has not been a member since the entry at conf_index. */
+/* Handles a peer's notice that this node was removed from the cluster. `conf_index` is the log
+ * index of the peer's committed configuration, which does not contain this node. `term` is the
+ * peer's current term. */
 void removed_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t conf_index,
                        uint64_t term);
 void removed_tick(struct cluster *c);
@@ -133,8 +142,8 @@ void removed_tick(struct cluster *c);
 /* Marks this node as removed, so that it stops serving. `by` is the address of the peer that sent
  * the notice, or "" if the node's own log shows the removal. */
 void removed_enter(struct cluster *c, const char *by);
-/* Restores a removed node's membership, because a leader has sent it entries or allowed it to
- * join. */
+/* Makes this node a member again if it was marked as removed. Call this when a leader has sent
+ * entries to this node or allowed it to join. */
 void removed_on_leader_contact(struct cluster *c);
 
 #endif

@@ -1,14 +1,15 @@
 /* Announces new commits to followers without waiting for the next heartbeat.
  *
- * libraft sends the commit index only with the next AppendEntries. After the last write of a burst,
- * followers would therefore lag for up to 50 ms, and a client of a follower could not read its own
- * booking. The leader sends a WIRE_COMMIT frame NOTICE_DELAY_MS after a commit, unless an
- * AppendEntries has carried the index by then. Under load, no such frames are sent.
+ * libraft sends the commit index only as part of an AppendEntries message. After the last write of
+ * a burst, the next such message is a heartbeat, which can take 50 ms. Until then, a client that is
+ * connected to a follower could not read its own booking. The leader therefore sends a WIRE_COMMIT
+ * frame NOTICE_DELAY_MS after a commit. It skips the frame if an AppendEntries message has carried
+ * the index by then, which is the normal case under load.
  *
- * This is safe for the same reason as leader_commit in an AppendEntries. The follower accepts the
- * index only from the leader of its current term, and only as far as its log is known to match that
- * leader's. c->commit may thus be ahead of libraft's commit index, which catches up with the next
- * heartbeat. */
+ * The follower treats the frame like the field leader_commit of an AppendEntries message, so it is
+ * equally safe. It accepts the index only from the leader of its current term, and only as far as
+ * its log is known to match the leader's log. As a result, c->commit may be ahead of libraft's own
+ * commit index until the next heartbeat. */
 #include "cluster/raft/driver.h"
 
 #include "cluster/core/core.h"
@@ -37,14 +38,14 @@ static void on_timer(void *arg)
     }
 }
 
-/* Creates the timer for notifying followers of commits. Returns 0 or ERR_NOMEM. */
+/* Creates the timer that sends the commit index to followers. Returns 0 or ERR_NOMEM. */
 int notice_open(struct cluster *c)
 {
     c->driver_state->notice_timer = c->env->ops->timer_new(c->env, on_timer, c);
     return c->driver_state->notice_timer != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Frees the timer for notifying followers of commits, if it was created. */
+/* Frees the timer that sends the commit index to followers, if the timer was created. */
 void notice_close(struct cluster *c)
 {
     if (c->driver_state->notice_timer != NULL) {
@@ -63,16 +64,17 @@ void commit_advanced(struct cluster *c)
     }
 }
 
-/* Advances this follower's commit index to the `index` that its leader has announced, but only as
- * far as its log is known to match the leader's. */
+/* Handles the commit index `index` that peer `p` has announced. The announcement is ignored unless
+ * `p` is this follower's leader in the current term. The follower's commit index advances to
+ * `index`, but not past the last entry that is known to match the leader's log. */
 void commit_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t index)
 {
     if (!raft_is_running(c) || c->installing || c->raft.state != RAFT_FOLLOWER ||
         term != c->raft.current_term || c->raft.follower_state.current_leader.id != p->node_id) {
         return;
     }
-    uint64_t match = c->raft.follower_state.match;
-    uint64_t commit = index < match ? index : match;
+    uint64_t last_matching = c->raft.follower_state.match;
+    uint64_t commit = index < last_matching ? index : last_matching;
     if (commit > c->commit) {
         c->commit = commit;
         c->run_again = true;

@@ -30,12 +30,13 @@ void driver_must_step(struct cluster *c, struct raft_event *event, const char *w
 /* Reports a fatal error if `rv`, a result of driver_step(), is not 0. */
 void driver_check(struct cluster *c, int rv, const char *what);
 
-/* Submits one entry to the log. Returns 0 and takes ownership of `payload`, or returns a libraft
- * error code. */
+/* Submits the bytes in `data` as one Raft log entry. `payload` is the memory block that contains
+ * those bytes. On success, the function returns 0 and takes ownership of `payload`. Otherwise it
+ * returns a libraft error code. */
 int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, const void *data,
                   size_t len);
-/* Submits a barrier entry, which changes neither the state nor its digest. Returns 0 or a libraft
- * error code. */
+/* Submits a barrier, which is a log entry that changes neither the store nor the store's checksum.
+ * Returns 0 or a libraft error code. */
 int driver_submit_barrier(struct cluster *c);
 
 /* ---- Receiving Raft messages (raft_receive.c) ------------------------------------------------ */
@@ -55,12 +56,12 @@ uint64_t leader_silent_ms(const struct cluster *c);
  * existing entries from `index` onward. */
 void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry *entries, size_t n);
 
-/* Returns the age of the oldest pending append, or 0 if none is pending. */
+/* Returns how long the oldest unfinished log write has been pending, or 0 if none is pending. */
 uint64_t appends_age_ms(const struct cluster *c);
 /* Returns the index of the first entry in the oldest pending log write, or 0 if no write is
  * pending. */
 uint64_t appends_oldest(const struct cluster *c);
-/* Returns the total size of all pending appends. */
+/* Returns the total number of bytes in the log writes that have not finished yet. */
 uint64_t appends_bytes(const struct cluster *c);
 /* Marks the pending log writes as obsolete, so that their completion is not reported to libraft.
  * Call this when libraft has discarded its log. */
@@ -68,18 +69,21 @@ void appends_invalidate(struct cluster *c);
 
 /* ---- Batching messages to followers that a commit does not need (pacing.c) ------------------- */
 
-/* Under continuous load, a follower that is not needed for commits receives its entries in one
- * message at this interval. */
+/* The interval at which the leader sends batches of entries to a slower follower under continuous
+ * load. A follower counts as slower if the leader and the faster followers already form a
+ * majority. */
 #define PACE_MS      10
-/* Entries that are held back for a follower are sent once no new entry has arrived for this many
- * milliseconds. If the fastest follower fails, a commit that needs a slower follower is therefore
- * delayed by this long, or by up to PACE_MS under continuous load. */
+/* The leader delays entries for slower followers in order to send them in batches. It sends a batch
+ * early if no new entry has arrived for this many milliseconds. If the fastest follower fails, a
+ * commit has to wait for such a batch. That wait takes PACE_LULL_MS, or up to PACE_MS under
+ * continuous load. */
 #define PACE_LULL_MS 3
 
-int pacing_open(struct cluster *c); /* Returns 0 or ERR_NOMEM. */
+/* Creates the timer that sends delayed Raft messages. Returns 0 or ERR_NOMEM. */
+int pacing_open(struct cluster *c);
 void pacing_close(struct cluster *c);
-/* Sends one of libraft's messages, either now or within PACE_MS. `stale` is true if the message
- * responds to one from an older term. */
+/* Sends a libraft message, either now or within PACE_MS. `stale` is true if `m` is the response to
+ * a request from an older term. */
 void pacing_send(struct cluster *c, struct raft_message *m, bool stale);
 /* Sends all entries that are being delayed for batching. Call this before removing entries from the
  * log. */
@@ -87,22 +91,24 @@ void pacing_flush(struct cluster *c);
 /* Records that a follower has stored the log up to `index`. Call this before libraft sees the
  * follower's response. */
 void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index);
-/* Sends entries to this follower without delay for a while, because it has clients that are waiting
- * for it to apply them. */
+/* Turns off the batching delay for follower `p` for a while. Call this when clients of that
+ * follower are waiting for new entries to be applied there. */
 void pacing_on_clients(struct cluster *c, struct cluster_peer *p);
 
 /* ---- Whether this node has caught up since startup (caught_up.c) ----------------------------- */
 
 /* Records that the leader of `term` has announced the commit index `commit`. */
 void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit);
-/* Checks whether the log now contains the entry that the leader last announced as committed. Once
- * that entry is applied, the node may serve local reads. */
+/* Tries to determine how far this node must apply the log before it may serve reads from its own
+ * store. The target is the commit index that the leader last announced. That index is accepted only
+ * once this node's log has an entry of the current term there. */
 void caught_up_recheck(struct cluster *c);
 /* Marks this node as caught up because it is the leader and has applied its whole log. */
 void caught_up_as_leader(struct cluster *c);
 void caught_up_reset(struct cluster *c);
 bool has_caught_up(const struct cluster *c);
-/* Returns the milliseconds since this node last knew that it had applied all committed entries. */
+/* Returns how far this node's state may be out of date, in milliseconds. The time is counted from
+ * the last moment at which the node is known to have been up to date. */
 uint64_t caught_up_age_ms(const struct cluster *c);
 
 /* ---- Announcing commits to followers early (commit_notice.c) --------------------------------- */

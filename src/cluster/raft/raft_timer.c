@@ -10,13 +10,14 @@
  * follower unreachable before it had time to respond (workaround 14 in docs/internals/raft.md). */
 static uint64_t timeout_at(const struct cluster *c)
 {
-    uint64_t at = raft_timeout(&c->raft),
-             earliest = c->driver_state->leader_timeout_ms + c->heartbeat_ms;
+    uint64_t at = raft_timeout(&c->raft);
+    /* leader_timeout_ms is the time of the previous RAFT_TIMEOUT event on this leader. */
+    uint64_t earliest = c->driver_state->leader_timeout_ms + c->heartbeat_ms;
     return c->raft.state == RAFT_LEADER && at < earliest ? earliest : at;
 }
 
-/* Starts the timer for libraft's next election or heartbeat deadline, unless it is already set to
- * fire by then. */
+/* Sets the timer to fire at libraft's next election or heartbeat deadline. Does nothing if the
+ * timer is already set to fire at or before that deadline. */
 void timer_arm(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -24,6 +25,7 @@ void timer_arm(struct cluster *c)
     if (at <= now) {
         at = now + 1;
     }
+    /* timer_at is the time at which the timer will fire, or 0 if the timer is not running. */
     if (state->timer_at != 0 && state->timer_at <= at) {
         return;
     }
@@ -36,10 +38,12 @@ static bool is_sole_voter(const struct cluster *c)
     return voters_count(c) == 1 && is_voter(c, c->raft.id);
 }
 
-/* Makes libraft advance the term and store a vote for this node, by passing it a RequestVote with
- * this node as the candidate. A follower that has become the only voter would otherwise lead in a
- * term that may already have had another leader (workaround 2 in docs/internals/raft.md).
- * raft_start.c handles the same case at startup. */
+/* Makes libraft start a new term and store a vote for this node. To do so, it passes libraft a fake
+ * RequestVote message that names this node as the candidate.
+ *
+ * This is needed when a follower has become the only voter. libraft would make it the leader
+ * without starting a new term, although the current term may already have had another leader
+ * (workaround 2 in docs/internals/raft.md). raft_start.c handles the same case at startup. */
 static void vote_for_self_in_new_term(struct cluster *c)
 {
     struct raft_message m = { .type = RAFT_REQUEST_VOTE };
@@ -50,15 +54,16 @@ static void vote_for_self_in_new_term(struct cluster *c)
     m.request_vote.candidate_id = c->raft.id;
     m.request_vote.last_log_index = log_cache_last(&c->log);
     m.request_vote.last_log_term = log_cache_term(&c->log, log_cache_last(&c->log));
-    m.request_vote.disrupt_leader = true;
+    m.request_vote.disrupt_leader = true; /* Vote even if a leader is still known. */
     struct raft_event event = { .type = RAFT_RECEIVE };
     event.receive.message = &m;
     driver_must_step(c, &event, "own vote");
 }
 
-/* Returns true if the timer fired more than one heartbeat interval after `due`. Messages from peers
- * may still be unread in that case, so the caller lets the event loop read them before it reports a
- * timeout. This function never returns true twice in a row, so the timeout is delayed only once. */
+/* Returns true if the timer fired more than one heartbeat interval after its deadline `due`. The
+ * process was then probably stalled, and messages from peers may be waiting unread. The caller
+ * postpones the timeout so that the event loop can read those messages first. To postpone a timeout
+ * only once, this function never returns true twice in a row. */
 static bool fired_late(struct cluster *c, uint64_t due, uint64_t now)
 {
     struct driver_state *state = c->driver_state;
@@ -85,14 +90,17 @@ static void on_timer(void *arg)
         c->env->ops->timer_start(state->timer, 1);
         return;
     }
+    /* If the deadline has moved since the timer was set, wait for the new deadline. */
     if (timeout_at(c) > now) {
         timer_arm(c);
         return;
     }
     if (c->raft.state == RAFT_LEADER) {
-        state->leader_timeout_ms = now;
+        state->leader_timeout_ms = now; /* timeout_at() spaces the next timeout from this one. */
     }
-    /* The only voter is about to become the leader, and libraft would keep the old term. */
+    /* If this follower is the only voter, the timeout makes it the leader. libraft would not start
+     * a new term for that, so start one first. This step is skipped while a log write is pending or
+     * a snapshot is being installed. */
     if (raft_state(&c->raft) == RAFT_FOLLOWER && is_sole_voter(c) && appends_oldest(c) == 0 &&
         !c->installing) {
         vote_for_self_in_new_term(c);
@@ -105,9 +113,10 @@ static void on_timer(void *arg)
         struct raft_event event = { .type = RAFT_TIMEOUT };
         driver_must_step(c, &event, "timeout");
     }
-    /* libraft's next deadline can stay in the past forever. That happens when a server changes to
-     * the role "spare", because libraft then stops updating the time of its last message to that
-     * server. Wait half a heartbeat interval to avoid a busy loop. */
+    /* If libraft's next deadline is still in the past, wait half a heartbeat interval to avoid a
+     * busy loop. The deadline can stay in the past forever after a server gets libraft's role
+     * "spare". libraft computes the deadline from the time of its last message to each server, and
+     * it stops updating that time for a spare. */
     if (!is_halted(c) && raft_timeout(&c->raft) <= now) {
         uint64_t after = c->heartbeat_ms / 2 + 1;
         state->timer_at = now + after;

@@ -15,8 +15,9 @@ void snapshot_run(struct cluster *c); /* Starts a snapshot if one is due or has 
 void snapshot_abandon(struct cluster *c);
 
 /* Handles the error `status` from reading the snapshot at `index`. Returns true if the file is
- * damaged or missing. If that file is the newest snapshot, it will be written again. Returns false
- * for a temporary error, such as a lack of memory or file descriptors. */
+ * damaged or missing. Returns false for a temporary error, such as a lack of memory or file
+ * descriptors. If the newest snapshot is damaged or missing, the function also schedules a
+ * replacement. */
 bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const struct error *e);
 /* Returns true if the newest snapshot file is unreadable and has not been replaced yet. */
 bool snapshot_is_damaged(const struct cluster *c);
@@ -29,23 +30,25 @@ int snapshot_restore(struct cluster *c, uint64_t index, uint64_t term, struct er
 
 /* ---- Older snapshots from which requests can be replayed (replay_window.c) ------------------- */
 
-/* Chooses which older snapshots to keep for replaying past requests. Call it at startup, after the
- * log has been loaded. */
+/* Chooses which older snapshot files to keep. They are the starting states from which past requests
+ * can be run again (replayed). Call this at startup, after the log has been loaded. */
 void replay_window_open(struct cluster *c, const struct journal_recovery *rec);
-/* Chooses again which older snapshots to keep for replaying past requests. Call it when a new
- * snapshot of entry `index` begins. */
+/* Updates the set of older snapshots that are kept so that past requests can be replayed. Call this
+ * when starting to write a new snapshot. `index` is the last log entry that the new snapshot
+ * covers. */
 void replay_window_advance(struct cluster *c, uint64_t index);
-/* Returns true if replay_window_ms has passed since the last snapshot began or the node started, so
- * that a new snapshot is due. */
+/* Returns true if a snapshot is due because the last one is at least replay_window_ms old. The age
+ * is counted from the start of the last snapshot, or from startup if there has been none since. */
 bool replay_window_wants_snapshot(const struct cluster *c);
-/* Returns the snapshot from which a replay should start: the newest one at or before `index`, or
- * else the oldest one. It considers only snapshots whose following entries are still in the log. */
+/* Returns the snapshot from which to replay past requests. This is the newest snapshot whose log
+ * index is at most `index`, or the oldest snapshot if there is none. A snapshot is considered only
+ * if the entries that follow it are still in the log. */
 struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index);
 
 /* ---- Removing erased data from the log and the snapshots (log_purge.c) ----------------------- */
 
-/* Returns true if cluster_purge() is waiting for a snapshot and the entries that the snapshot must
- * cover have been applied. */
+/* Returns true if a snapshot should start now so that cluster_purge() can delete old log entries.
+ * That is the case once all entries that it will delete have been applied. */
 bool purge_wants_snapshot(const struct cluster *c);
 
 /* ---- Sending snapshots to followers that are too far behind (snapshot_send.c) ---------------- */
@@ -83,11 +86,11 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta);
 
 /* ---- Snapshot metadata: the configuration as of the snapshot's index (snapshot_meta.c) ------- */
 
-/* Appends snapshot metadata to `b`. `conf` is the encoded configuration of the entry at
- * conf_index. */
+/* Appends the metadata of a snapshot to `b`. The metadata consists of the encoded Raft
+ * configuration `conf`, which has `len` bytes, and the log index of that configuration. */
 void snapshot_meta_put(struct buf *b, uint64_t conf_index, const void *conf, size_t len);
-/* Decodes snapshot metadata, and points *conf into `meta`. Returns ERR_CORRUPT if it is
- * malformed. */
+/* Decodes the snapshot metadata in `meta` into a Raft configuration and its log index. *conf is a
+ * slice of `meta`, not a copy. Returns 0, or ERR_CORRUPT if the metadata is malformed. */
 int snapshot_meta_get(struct span meta, uint64_t *conf_index, struct span *conf, struct error *e);
 
 #endif

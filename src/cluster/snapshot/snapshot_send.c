@@ -1,6 +1,6 @@
 /* Sends a snapshot to a follower that is too far behind.
  *
- * libraft requests a transfer with an InstallSnapshot message, which is not sent as such. Instead,
+ * libraft requests a transfer with an InstallSnapshot message. That message is never sent. Instead,
  * the leader sends WIRE_SNAP_BEGIN and then the file in chunks on CHANNEL_CLUSTER, with at most
  * WINDOW chunks unacknowledged. The file is read on a background thread. The follower installs the
  * snapshot only after it has verified all of it, so an interrupted transfer changes nothing.
@@ -8,10 +8,10 @@
  * running.
  *
  * A transfer is aborted if no acknowledgement arrives for STALL_MS, the connection or leadership is
- * lost, the follower rejects it, or the file is unreadable. An unreadable file is rewritten first
- * (SN4 in snapshot_take.c). The follower's next rejected heartbeat makes libraft start over (R7 in
- * raft/raft_receive.c). Retries use backoff, because a full disk would otherwise cause endless
- * transfers.
+ * lost, the follower rejects the snapshot, or the file is unreadable. When the follower next
+ * rejects a heartbeat, libraft requests a new transfer (invariant R7 in raft/raft_receive.c). A
+ * damaged file is rewritten before it is sent again (invariant SN4 in snapshot_take.c). Retries use
+ * backoff, because a follower with a full disk would otherwise cause transfers without a pause.
  *
  * Invariants:
  * SS1: Each peer has at most one transfer, and each transfer has at most one background job.
@@ -38,10 +38,12 @@ struct snapshot_sending {
     struct cluster *c;
     struct cluster_peer *peer; /* NULL if the transfer was aborted while its job was running. */
     struct env_job job;
-    bool busy; /* The background job is running. */
+    bool busy; /* A background job is opening or reading the snapshot file. */
     bool opened, end;
     struct journal_snapshot_reader *reader;
-    struct buf meta, chunk; /* `chunk` is a complete frame, which the background job builds. */
+    /* `meta` is the snapshot's metadata. `chunk` is the next WIRE_SNAP_CHUNK frame, including its
+     * header. The background job fills in both. */
+    struct buf meta, chunk;
     uint64_t transfer, raft_term, index, term, bytes;
     uint64_t offset, acked; /* Bytes sent, and bytes that the follower has acknowledged. */
     uint64_t heard_ms;
@@ -148,8 +150,8 @@ static void read_chunk(struct snapshot_sending *s)
     s->chunk.data[end_flag_at] = s->end ? 1 : 0;
 }
 
-/* Opens the snapshot file on the first run, and reads one chunk on each later run. It runs on a
- * background thread. */
+/* Runs one step of a snapshot transfer on a background thread. The first step opens the snapshot
+ * file, and each later step reads one chunk. The event loop sets s->opened after the first step. */
 static void run_job(struct env_job *job)
 {
     struct snapshot_sending *s = job->arg;
@@ -181,8 +183,9 @@ static void send_begin(struct snapshot_sending *s)
              (unsigned long long)s->bytes, s->peer->address);
 }
 
-/* Aborts a transfer whose snapshot file could not be read. If the error may be temporary, it also
- * delays the next transfer to that follower. */
+/* Aborts a transfer whose snapshot file could not be read. If the file is damaged,
+ * snapshot_unreadable() deals with it. Any other error may be temporary, so this function logs it
+ * and delays the next transfer to the follower. */
 static void on_unreadable(struct snapshot_sending *s)
 {
     struct cluster *c = s->c;
@@ -197,7 +200,9 @@ static void on_unreadable(struct snapshot_sending *s)
     snapshot_send_abort(s->peer, NULL);
 }
 
-/* Sends what the background job has read from the snapshot file, and starts the next read. */
+/* Continues a snapshot transfer after its background job has finished. If the job opened the file,
+ * this announces the snapshot to the follower. If the job read a chunk, this sends the chunk. In
+ * both cases it then starts the next read. */
 static void on_job_done(struct env_job *job)
 {
     struct snapshot_sending *s = job->arg;
@@ -215,7 +220,8 @@ static void on_job_done(struct env_job *job)
         send_begin(s);
         start_job(s);
     } else {
-        /* The frame starts with its kind, the transfer ID, the offset and the end flag. */
+        /* Count only the file's bytes, not the frame's header. The header has the frame kind (1
+         * byte), the transfer ID (8), the offset (8) and the end-of-file flag (1). */
         size_t header = 1 + 8 + 8 + 1;
         s->offset += s->chunk.len - header;
         peer_send(c, s->peer, &s->chunk);
@@ -225,8 +231,9 @@ static void on_job_done(struct env_job *job)
     cluster_wake(c);
 }
 
-/* Starts reading the next chunk of the snapshot on a background thread, unless a read is running,
- * the whole file has been read, or WINDOW chunks are still unacknowledged. */
+/* Starts a background job that opens the snapshot file or, once it is open, reads the next chunk.
+ * Does nothing if a job is already running, the whole file has been read, or WINDOW chunks are
+ * still unacknowledged. */
 static void start_job(struct snapshot_sending *s)
 {
     if (s->busy || s->end || s->offset - s->acked >= (uint64_t)WINDOW * SNAPSHOT_CHUNK_BYTES) {
@@ -242,13 +249,16 @@ static void start_job(struct snapshot_sending *s)
 
 /* ---- From libraft and from the follower ---------------------------------------------- */
 
-/* Starts sending the snapshot that is named in libraft's InstallSnapshot message `m`. Does nothing
- * if a transfer to that follower is already running or cannot start now. */
+/* Starts sending the snapshot that is named in libraft's InstallSnapshot message `m`. No transfer
+ * starts if one is already running for that follower, the follower is disconnected, this node is
+ * halted, the snapshot is damaged, or the delay after a failed transfer has not passed. */
 void snapshot_send_start(struct cluster *c, const struct raft_message *m)
 {
     struct cluster_peer *p = peer_get(c, m->server_address);
     c->snapshot_state->installs_requested++;
     if (p != NULL) {
+        /* Remember which snapshot libraft expects the follower to install, even if no transfer
+         * starts. */
         p->install_index = m->install_snapshot.last_index;
     }
     if (p == NULL || p->send != NULL || !p->up || is_halted(c) || snapshot_is_damaged(c) ||
@@ -277,7 +287,7 @@ void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t trans
 {
     struct snapshot_sending *s = p->send;
     if (s == NULL || s->transfer != transfer || offset > s->offset) {
-        return;
+        return; /* The acknowledgement is for another transfer, or for bytes that were not sent. */
     }
     s->heard_ms = now_ms(c);
     if (state == SNAP_OK) {
@@ -300,6 +310,7 @@ void snapshot_send_tick(struct cluster *c)
         /* A transfer does not time out while this node is reading the next chunk from its own disk,
          * because that delay is not the follower's fault. */
         bool awaits_ack = p->send != NULL && !p->send->busy;
+        /* heard_ms is the time of the last acknowledgement or of the last finished read. */
         if (p->send != NULL &&
             (!p->up || (awaits_ack && now_ms(c) - p->send->heard_ms > STALL_MS))) {
             snapshot_send_abort(p, p->up ? "no answer" : "the connection was lost");

@@ -5,12 +5,13 @@
  * from the start of the snapshot with copy-on-write, so entries can be applied in the meantime.
  * Installing a snapshot from the leader abandons the local one.
  *
- * A write error is fatal for the journal. If disk space, file descriptors or memory run out, only
- * the snapshot fails, and it is retried after RETRY_MS. A file that turns out to be damaged during
- * a transfer or a backup is rewritten from the store.
+ * If disk space, file descriptors or memory run out, only the snapshot fails, and it is retried
+ * after RETRY_MS. Any other write error is fatal for the journal. A file that turns out to be
+ * damaged during a transfer or a backup is rewritten from the store.
  *
  * Invariants:
- * SN1: A snapshot has the index, term and configuration that were applied when it started.
+ * SN1: A snapshot describes the moment at which it started. It has the index and term of the last
+ *      entry that had been applied then, and the Raft configuration as of that entry.
  * SN2: Compaction keeps at least one entry in the log, which libraft requires.
  * SN3: While a snapshot is being sent, the log may grow to four times its usual limit before it is
  *      compacted, because the follower needs the entries after that snapshot.
@@ -35,13 +36,13 @@
 /* Bytes of the store that are encoded per event loop iteration. This takes well under a
  * millisecond. */
 #define SLICE_BYTES        (128 * 1024)
-/* The minimum size of the old entries that stay in the log when it is compacted after a snapshot.
- * They let a follower catch up from the log after a short outage. This minimum does not apply if
- * the option snapshot_bytes is set. */
+/* Log compaction keeps at least about this many bytes of the entries that the new snapshot covers.
+ * These entries let a follower catch up from the log after a short outage. This minimum does not
+ * apply if the option snapshot_bytes is set. */
 #define TRAILING_BYTES_MIN (1024 * 1024)
 #define TRIGGER_BYTES      (64ull * 1024 * 1024)
-/* Delay before a failed or damaged snapshot is written again, so that a broken or full disk is not
- * written to continuously. */
+/* The delay between attempts to write a snapshot, after a failure or to replace a damaged file.
+ * Without it, the node would write to a broken or full disk continuously. */
 #define RETRY_MS           10000
 
 struct snapshot_taking {
@@ -55,7 +56,9 @@ struct snapshot_taking {
     bool last;
 };
 
-/* Returns how much the log must grow before a snapshot is taken automatically. */
+/* Returns the number of bytes by which the log must grow to trigger an automatic snapshot. The
+ * option snapshot_bytes sets this number. By default, it is the size of the last snapshot, but at
+ * least TRIGGER_BYTES. */
 static uint64_t trigger_bytes(const struct cluster *c)
 {
     if (c->o.snapshot_bytes != 0) {
@@ -64,6 +67,7 @@ static uint64_t trigger_bytes(const struct cluster *c)
     return c->snapshot_state->size > TRIGGER_BYTES ? c->snapshot_state->size : TRIGGER_BYTES;
 }
 
+/* Returns the total size of the log entries that were applied since the last snapshot started. */
 static uint64_t bytes_since_snapshot(const struct cluster *c)
 {
     return applied_bytes(c) - c->snapshot_state->bytes_before;
@@ -90,87 +94,95 @@ static void taking_free(struct snapshot_taking *s)
 
 /* ---- Compacting the log after a snapshot ----------------------------------------------------- */
 
-/* Returns the last log index that compaction may remove after a snapshot at `index`. Some entries
- * before the snapshot are kept for lagging followers: about an eighth of the log size that triggers
- * a snapshot. The entry at `index` is always kept, and so are all entries that are needed to replay
- * past requests. */
+/* Returns the highest log index that compaction may remove after a snapshot at `index`. The entry
+ * at `index` always stays in the log (invariant SN2). Some older entries stay too: those that
+ * lagging followers may need, and those that are needed to replay past requests. A purge (see
+ * cluster_purge()) can force the removal of these older entries. */
 static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
 {
-    uint64_t keep = trigger_bytes(c) / 8, bytes = 0;
-    /* `at` is the oldest entry to keep. It moves back until `keep` bytes are covered. */
-    uint64_t at = index;
-    if (keep < TRAILING_BYTES_MIN && c->o.snapshot_bytes == 0) {
-        keep = TRAILING_BYTES_MIN;
+    /* For lagging followers, keep about an eighth of the log size that triggers a snapshot. */
+    uint64_t bytes_to_keep = trigger_bytes(c) / 8, bytes = 0;
+    /* The loop below moves first_kept back until the kept entries exceed bytes_to_keep. */
+    uint64_t first_kept = index;
+    if (bytes_to_keep < TRAILING_BYTES_MIN && c->o.snapshot_bytes == 0) {
+        bytes_to_keep = TRAILING_BYTES_MIN;
     }
-    while (at > c->log.first) { /* The entry at `index` is always kept (invariant SN2). */
-        const struct log_entry *e = log_cache_get(&c->log, at);
+    while (first_kept > c->log.first) {
+        const struct log_entry *e = log_cache_get(&c->log, first_kept);
         bytes += e->len;
-        if (bytes > keep) {
+        if (bytes > bytes_to_keep) {
             break;
         }
-        at--;
+        first_kept--;
     }
     const struct snapshot_state *state = c->snapshot_state;
-    /* Replays need all entries after the oldest snapshot that is kept. */
-    uint64_t drop =
-        state->older_count > 0 && state->older[0].index < at ? state->older[0].index : at - 1;
-    /* Old entries are normally kept for lagging followers and for replaying requests. A purge,
-     * which removes erased data from the disk, drops those entries too. */
-    uint64_t purged = state->purge.boundary < index ? state->purge.boundary : index - 1;
-    return drop > purged ? drop : purged;
+    /* Past requests are replayed from the oldest snapshot that is kept, older[0]. All entries after
+     * that snapshot must therefore stay in the log. */
+    uint64_t drop = state->older_count > 0 && state->older[0].index < first_kept
+                        ? state->older[0].index
+                        : first_kept - 1;
+    /* A purge deletes erased data from the disk. It must remove all entries up to purge.boundary,
+     * even if followers or replays could use them. The boundary is 0 if no purge has set it. */
+    uint64_t last_purged = state->purge.boundary < index ? state->purge.boundary : index - 1;
+    return drop > last_purged ? drop : last_purged;
 }
 
-/* Reports a finished snapshot to libraft, and removes the old entries that it covers. */
+/* Reports a finished snapshot to libraft, and removes old log entries that the snapshot covers.
+ * Neither happens if the snapshot only replaces a damaged file at the same index, or if it has
+ * become obsolete. */
 static void compact_log(struct cluster *c, struct snapshot_taking *s)
 {
     struct snapshot_state *state = c->snapshot_state;
     if (snapshot_is_damaged(c) && s->index == state->damaged_index) {
         state->damaged_index = 0;
         log_info("snapshot of entry %llu rewritten", (unsigned long long)s->index);
-        return; /* libraft and the log cache already know a snapshot at this index. */
+        /* libraft and the log cache were told about this snapshot when it was first written. */
+        return;
     }
     if (s->index < c->log.snapshot_index || log_cache_get(&c->log, s->index) == NULL ||
         log_cache_term(&c->log, s->index) != s->term) {
         return; /* A newer snapshot from the leader was installed in the meantime. */
     }
-    uint64_t drop = last_index_to_drop(c, s->index);
+    uint64_t last_dropped = last_index_to_drop(c, s->index);
     struct span conf;
     struct raft_event event = { .type = RAFT_SNAPSHOT };
-    struct raft_snapshot_metadata *m = &event.snapshot.metadata;
-    m->index = s->index;
-    m->term = s->term;
+    struct raft_snapshot_metadata *metadata = &event.snapshot.metadata;
+    metadata->index = s->index;
+    metadata->term = s->term;
     uint64_t conf_index = 0;
     int rv =
         snapshot_meta_get(span_make((char *)s->meta.data, s->meta.len), &conf_index, &conf, NULL);
-    struct raft_buffer b = { (void *)(uintptr_t)conf.data, conf.len };
-    if (rv != 0 || raft_configuration_decode(&b, &m->configuration) != 0) {
+    struct raft_buffer encoded_conf = { (void *)(uintptr_t)conf.data, conf.len };
+    if (rv != 0 || raft_configuration_decode(&encoded_conf, &metadata->configuration) != 0) {
         cluster_fail(c, /*stop_process=*/true, ERR_INTERNAL,
                      "the snapshot's own header cannot be read");
         return;
     }
-    m->configuration_index = conf_index;
-    /* `trailing` is the number of entries up to the snapshot's index that stay in the log. */
-    event.snapshot.trailing = (unsigned)(s->index - drop);
+    metadata->configuration_index = conf_index;
+    /* `trailing` tells libraft how many of the entries that the snapshot covers stay in the log. */
+    event.snapshot.trailing = (unsigned)(s->index - last_dropped);
     driver_must_step(c, &event, "snapshot"); /* libraft takes ownership of the configuration. */
     pacing_flush(c);
-    log_cache_snapshot(&c->log, s->index, s->term, drop);
+    log_cache_snapshot(&c->log, s->index, s->term, last_dropped);
     journal_compact(c->journal, c->log.first);
     state->size = s->bytes;
     log_info("snapshot of entry %llu written, %llu bytes; the log keeps %zu entries",
              (unsigned long long)s->index, (unsigned long long)s->bytes, c->log.count);
 }
 
-/* Schedules another attempt at a failed snapshot, after RETRY_MS. */
+/* Schedules another attempt at a failed snapshot. The attempt is due RETRY_MS from now. */
 static void schedule_retry(struct cluster *c, const struct snapshot_taking *s)
 {
-    /* Starting the snapshot reset the count of log bytes since the last snapshot. Undo that, so
-     * that a snapshot is still due. */
+    /* begin_snapshot() set bytes_since_snapshot() to 0. Add the old value back, so that a snapshot
+     * is still due. */
     c->snapshot_state->bytes_before -= s->log_bytes;
     c->snapshot_state->auto_retry_ms = now_ms(c) + RETRY_MS;
 }
 
-/* Compacts the log once the snapshot file is durable, or schedules a retry, and notifies the
- * waiting callers. */
+/* Runs when the journal has finished the snapshot file. On success, it compacts the log, unless the
+ * node has stopped running Raft or is installing a snapshot from the leader. On failure, it
+ * schedules a retry. It then notifies the waiting callers. If the snapshot was abandoned in the
+ * meantime, it only frees the snapshot's state. */
 static void on_finished(void *arg, int status)
 {
     struct snapshot_taking *s = arg;
@@ -206,7 +218,8 @@ static void release_view_and_writer(struct snapshot_taking *s)
     }
 }
 
-/* Fails the snapshot in progress with `status`, schedules a retry and frees `s`. */
+/* Abandons the snapshot in progress after the error `status`, and reports the error to the waiting
+ * callers. It also schedules a retry and frees `s`. */
 static void fail_snapshot(struct snapshot_taking *s, int status)
 {
     schedule_retry(s->c, s);
@@ -243,6 +256,7 @@ static void finish_file(struct snapshot_taking *s)
     s->writer = NULL;
     s->writing = true;
     s->c->jobs++;
+    /* The journal takes ownership of the writer `w`. */
     journal_snapshot_finish(w, on_finished, s);
 }
 
@@ -301,7 +315,8 @@ static int begin_snapshot(struct cluster *c)
     return 0;
 }
 
-/* Cancels the snapshot that is being written, if any. Its waiting callers get ERR_CANCELED. */
+/* Cancels the snapshot that is being written, if any. All callers that are waiting for a snapshot
+ * get ERR_CANCELED, even if their snapshot has not started yet. */
 void snapshot_abandon(struct cluster *c)
 {
     struct snapshot_taking *s = c->snapshot_state->taking;
@@ -311,18 +326,21 @@ void snapshot_abandon(struct cluster *c)
     }
     c->snapshot_state->taking = NULL;
     release_view_and_writer(s);
+    /* If a write is still pending, its completion callback frees `s` later. */
     if (!s->writing) {
-        taking_free(s); /* During a write, the journal's callback frees `s` instead. */
+        taking_free(s);
     }
 }
 
 /* Returns true if a snapshot can start now and would be useful. It is useful if entries have been
- * applied since the last snapshot, if the last snapshot's file is damaged, or if a purge must
- * compact the log further. */
+ * applied since the last snapshot, or if the last snapshot's file is damaged. It is also useful if
+ * cluster_purge() needs a snapshot before it can delete old entries. */
 static bool can_begin(const struct cluster *c)
 {
-    /* The state must match the log, and no batch may be open. The snapshot also needs a Raft
-     * configuration and the term of the last applied entry. */
+    /* The store must contain exactly the applied entries. That is not the case while the leader is
+     * collecting a batch of new changes, or after the store's checksum has differed from the one in
+     * the log (mismatch_index()). The snapshot also needs a Raft configuration and the term of the
+     * last applied entry. */
     return raft_is_running(c) && !c->installing && c->snapshot_state->taking == NULL &&
            !batch_is_open(c) && mismatch_index(c) == 0 && c->conf.len > 0 &&
            (c->applied > c->log.snapshot_index || snapshot_is_damaged(c) ||
@@ -333,13 +351,15 @@ static bool can_begin(const struct cluster *c)
 /* Returns true if the newest snapshot file is unreadable and has not been replaced yet. */
 bool snapshot_is_damaged(const struct cluster *c)
 {
+    /* damaged_index is the index of the last snapshot that was found damaged, or 0. It no longer
+     * matters once there is a newer snapshot. */
     return c->snapshot_state->damaged_index != 0 &&
            c->snapshot_state->damaged_index == c->log.snapshot_index;
 }
 
 /* Handles an error from reading the snapshot at `index`. Returns true if the file is damaged or
- * missing, and false for a temporary error. If the damaged file is the newest snapshot, this marks
- * it to be written again. */
+ * missing, and false for a temporary error. If the newest snapshot is damaged or missing, the
+ * function also schedules a replacement. */
 bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const struct error *e)
 {
     if (status != ERR_CORRUPT && status != ERR_IO && status != ERR_NOTFOUND) {
@@ -352,28 +372,31 @@ bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const st
     return true;
 }
 
-/* Starts a snapshot if a caller has requested one, the log has grown enough, the last snapshot is
- * too old or damaged, or a purge needs one. */
+/* Starts a snapshot if a caller has requested one, the log has grown enough, or the last snapshot
+ * is too old or damaged. It also starts one if cluster_purge() needs a snapshot before it can
+ * delete old entries. */
 void snapshot_run(struct cluster *c)
 {
     struct snapshot_state *state = c->snapshot_state;
     uint64_t log_bytes_limit = trigger_bytes(c);
     if (snapshot_send_active(c)) {
-        /* Postpone compaction, because the follower that is receiving a snapshot will need the
-         * entries after it (invariant SN3). */
+        /* Allow a longer log, to postpone the next compaction. The follower that is receiving a
+         * snapshot will next need the entries that follow that snapshot (invariant SN3). */
         log_bytes_limit *= 4;
     }
-    bool rewrite = snapshot_is_damaged(c) && now_ms(c) >= state->rewrite_retry_ms;
-    bool outdated = bytes_since_snapshot(c) >= log_bytes_limit || replay_window_wants_snapshot(c) ||
-                    purge_wants_snapshot(c);
-    bool due = outdated && now_ms(c) >= state->auto_retry_ms;
-    bool wanted = state->waiters != NULL || due || rewrite;
-    if (!wanted || state->taking != NULL) {
+    bool rewrite_due = snapshot_is_damaged(c) && now_ms(c) >= state->rewrite_retry_ms;
+    bool automatic_needed = bytes_since_snapshot(c) >= log_bytes_limit ||
+                            replay_window_wants_snapshot(c) || purge_wants_snapshot(c);
+    /* After a failure, automatic snapshots are suspended until auto_retry_ms. */
+    bool automatic_due = automatic_needed && now_ms(c) >= state->auto_retry_ms;
+    bool should_start = state->waiters != NULL || automatic_due || rewrite_due;
+    if (!should_start || state->taking != NULL) {
         return;
     }
     if (!can_begin(c)) {
         if (state->waiters != NULL && has_cluster(c) && !c->installing) {
-            /* The request succeeds if the existing snapshot already has the latest state. */
+            /* No snapshot can start. Report success to the waiting callers if the existing snapshot
+             * already covers all applied entries, and otherwise an error. */
             complete_waiters(c, c->applied == c->log.snapshot_index ? 0 : ERR_NOTREADY);
         }
         return;
@@ -385,7 +408,9 @@ void snapshot_run(struct cluster *c)
     }
 }
 
-/* Requests a snapshot, which the work loop starts. `cb` is called later with 0 or an error. */
+/* Requests a snapshot, which starts asynchronously. `cb` is called later with 0 or an error. The
+ * error is ERR_NOTREADY if the node is halted, belongs to no cluster, or has no memory to queue the
+ * request. */
 void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg)
 {
     cluster_schedule(c);
@@ -470,7 +495,8 @@ int snapshot_state_open(struct cluster *c)
     return c->snapshot_state != NULL ? 0 : ERR_NOMEM;
 }
 
-/* Frees the snapshot submodule's state, including a received store that was not yet installed. */
+/* Frees the snapshot submodule's state. That includes any snapshot that was received from the
+ * leader and loaded into memory, but not installed yet. */
 void snapshot_state_close(struct cluster *c)
 {
     struct snapshot_state *state = c->snapshot_state;

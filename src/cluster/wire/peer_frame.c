@@ -21,7 +21,8 @@ void wire_put_hello(struct buf *b, const struct wire_hello *h)
     }
 }
 
-/* Decodes a WIRE_HELLO message after its type byte. Returns 0 or ERR_CORRUPT. */
+/* Decodes a WIRE_HELLO message. The caller has already read the type byte. Returns 0 or
+ * ERR_CORRUPT. */
 int wire_get_hello(struct reader *r, struct wire_hello *h)
 {
     h->state = reader_u8(r);
@@ -56,7 +57,8 @@ void wire_put_snapshot(struct buf *b, const struct wire_snapshot *s)
     buf_put_span(b, s->meta);
 }
 
-/* Decodes a WIRE_SNAP_BEGIN message after its type byte. Returns 0 or ERR_CORRUPT. */
+/* Decodes a WIRE_SNAP_BEGIN message. The caller has already read the type byte. Returns 0 or
+ * ERR_CORRUPT. */
 int wire_get_snapshot(struct reader *r, struct wire_snapshot *s)
 {
     s->transfer = reader_u64(r);
@@ -86,7 +88,8 @@ void wire_put_change(struct buf *b, const struct wire_change *change)
     buf_put_span(b, change->other);
 }
 
-/* Decodes a request for a membership change after its type byte. Returns 0 or ERR_CORRUPT. */
+/* Decodes a request for a membership change. The caller has already read the type byte. Returns 0
+ * or ERR_CORRUPT. */
 int wire_get_change(struct reader *r, struct wire_change *change)
 {
     change->id = reader_u64(r);
@@ -97,8 +100,10 @@ int wire_get_change(struct reader *r, struct wire_change *change)
     change->cancel = (flags & CHANGE_FLAG_CANCEL) != 0;
     change->address = reader_bytes(r);
     change->other = reader_bytes(r);
-    bool fits = change->address.len <= ADDRESS_BYTES_MAX && change->other.len <= ADDRESS_BYTES_MAX;
-    return !r->failed && reader_left(r) == 0 && fits && change->id != 0 ? 0 : ERR_CORRUPT;
+    bool addresses_fit =
+        change->address.len <= ADDRESS_BYTES_MAX && change->other.len <= ADDRESS_BYTES_MAX;
+    bool valid = !r->failed && reader_left(r) == 0 && addresses_fit && change->id != 0;
+    return valid ? 0 : ERR_CORRUPT;
 }
 
 /* Encodes a progress report on a membership change, including its type byte. */
@@ -116,8 +121,8 @@ void wire_put_change_state(struct buf *b, const struct wire_change_state *s)
     buf_put_span(b, s->hint);
 }
 
-/* Decodes a progress report on a membership change after its type byte. Returns 0 or
- * ERR_CORRUPT. */
+/* Decodes a progress report on a membership change. The caller has already read the type byte.
+ * Returns 0 or ERR_CORRUPT. */
 int wire_get_change_state(struct reader *r, struct wire_change_state *s)
 {
     s->id = reader_u64(r);
@@ -148,8 +153,8 @@ void wire_put_words(struct buf *b, enum wire_kind kind, unsigned n, uint64_t w0,
     }
 }
 
-/* Reads `n` 64-bit numbers into `w`. Returns false unless they are exactly the rest of the
- * frame. */
+/* Reads `n` 64-bit numbers into `w`. Returns false if the frame is too short, or if bytes remain
+ * after the numbers. */
 bool wire_get_words(struct reader *r, unsigned n, uint64_t *w)
 {
     for (unsigned i = 0; i < n; i++) {
