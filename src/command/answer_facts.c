@@ -1,5 +1,5 @@
-/* Encodes and decodes the details that accompany a response inside a node, and extracts suggested
- * seats from error hints. See answer_facts.h. */
+/* Encodes and decodes the metadata that accompanies a response inside the cluster, and extracts
+ * suggested seats from error hints. See answer_facts.h. */
 #include "command/answer_facts.h"
 
 #include <ctype.h>
@@ -10,13 +10,15 @@
  * Records nothing if the index is the response's only member. */
 void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index)
 {
-    /* Start with the length for a one-digit index, and add one for each further digit. */
-    size_t bytes = sizeof ",\"index\":0}" - 1;
+    /* Compute the length of `,"index":N}`. Start with a one-digit N, and add one byte for each
+     * further digit. */
+    size_t suffix_len = sizeof ",\"index\":0}" - 1;
     for (; index >= 10; index /= 10) {
-        bytes++;
+        suffix_len++;
     }
-    if (json_len > bytes) { /* The JSON object has other fields besides "index". */
-        facts_put_number(facts, FACT_INDEX_BYTES, bytes);
+    /* The response is longer than this suffix only if it has other members besides "index". */
+    if (json_len > suffix_len) {
+        facts_put_number(facts, FACT_INDEX_BYTES, suffix_len);
     }
 }
 

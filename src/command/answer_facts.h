@@ -41,16 +41,17 @@ struct answer_facts {
     struct span order, customer;
     uint64_t order_state; /* enum fact_order_state */
     uint64_t expires_ms;  /* In ms since 1970, or 0 if the order does not expire. */
-    uint64_t seats;       /* The number of seats, including places in standing areas. */
+    /* The number of the order's seats, including tickets for standing areas. */
+    uint64_t seats;
 
     struct span rule; /* The rule that rejected the request. */
     /* The number of bytes that the suggested seats (`free_nearby` and `possible`) occupy at the
      * start of an error's JSON fields. */
     uint64_t offer_bytes;
 
-    /* Copies of the members with the same names in struct answer and its struct error. They are
-     * stored here when a response is sent to another node, because the frame format that older
-     * versions understand has no place for them. */
+    /* Copies of answer.fields, answer.error->message, answer.index and answer.error->reason. They
+     * are stored here when a response is sent to another node, because the frame format that older
+     * versions understand has no fields for them. */
     struct span fields, message;
     uint64_t index, reason;
 };
@@ -67,8 +68,8 @@ static inline void facts_put_text(struct buf *facts, enum answer_fact tag, struc
     buf_put(facts, text.data, text.len);
 }
 
-/* A JSON response of `json_len` bytes ends with `,"index":N}`, where N is `index`. This records the
- * length of that ending in `facts`. */
+/* Records in `facts` the length of the `,"index":N}` that ends a JSON response of `json_len` bytes.
+ * N is `index`. Records nothing if the index is the response's only member. */
 void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index);
 
 /* Decodes the tagged values (enum answer_fact) that accompany a response. If the bytes are

@@ -47,16 +47,18 @@ const char *staff_role_name(int role);  /* `role` must not be STAFF_UNSET. */
 int staff_role_parse(struct span name); /* Returns -1 for an unknown name. */
 
 enum command_kind { COMMAND_TRANSACTION, COMMAND_NODE };
-/* The default consistency of a transaction command that only reads. */
+/* Says whether a command only reads, and if so, which consistency level it uses by default. It
+ * applies only to commands of kind COMMAND_TRANSACTION. */
 enum command_read { READ_NONE /* The command writes. */, READ_LOCAL, READ_LINEARIZABLE };
 
 struct arg_def {
     char *name, *help, *dflt; /* `help` and `dflt` (the default value) may be NULL. */
-    /* The value's placeholder in the usage line, or NULL for the default. */
+    /* The text that stands for the value in the usage line, such as "ADDRESS". If it is NULL, the
+     * text is derived from the argument's type or name. */
     char *meta;
-    /* For an option of a built-in command: the name of the command that runs instead if the option
-     * is given, or NULL. A command that normally goes through the replicated log can thus have an
-     * option that runs on one node and is not logged. */
+    /* The name of a command that runs instead of this one if the request has this option, or NULL.
+     * Built-in commands use it to run a variant on a single node, without writing the request to
+     * the replicated log. */
     char *runs;
     int type;       /* enum arg_type */
     char **choices; /* For ARG_ONE_OF, a NULL-terminated list. */
@@ -94,10 +96,12 @@ struct guest_def {
 struct command_def {
     char *name, *group, *summary, *example;
     char **aliases; /* A NULL-terminated list. */
-    /* For help, OpenAPI and the manual. Each of these may be NULL. */
+    /* `since`, `description`, `response` and `errors` document the command for help, OpenAPI and
+     * the manual. Each of their strings may be NULL. */
     char *since;       /* The version of Usher that introduced the command. */
     char *description; /* Paragraphs, separated by empty lines. */
-    char *response;    /* A type expression; see lua/node/api/schema.lua. */
+    /* The type of the command's response, in the notation of lua/node/api/schema.lua. */
+    char *response;
     /* For each error code, a text that says when the command returns that error. */
     char *errors[ERR_COUNT_];
     bool console_only; /* The command needs a terminal, so OpenAPI omits it. */
@@ -121,14 +125,17 @@ int command_def_check(const struct command_def *def, struct error *e);
  * define an option with such a name. */
 bool command_option_reserved(struct span name);
 
-/* The registry maps names and aliases to definitions. A definition replaces an earlier one with the
- * same name and kind. registry_add() returns ERR_CONFLICT if the name belongs to a command of the
- * other kind or an alias belongs to another command, and ERR_BADARG if the definition is invalid.
+/* The registry maps command names and aliases to definitions. A new definition replaces an earlier
+ * one that has the same name and the same kind (transaction command or node command).
  *
- * In two cases, one command hides the other instead of causing a conflict:
+ * registry_add() returns ERR_BADARG if the definition is invalid. It returns ERR_CONFLICT if the
+ * name belongs to a command of the other kind, or if an alias belongs to another command.
+ *
+ * In the following cases, equal names are not a conflict. Instead, one command gets the name and
+ * the other is hidden:
  * - A user's command hides a built-in command that was added after the first release.
- * - A plugin's command hides a built-in command from version 0.3.0 or later. Any other command
- *   hides the plugin's. */
+ * - A plugin's command hides a built-in command from version 0.3.0 or later.
+ * - In every other clash with a plugin's command, the plugin's command is hidden. */
 struct registry;
 struct registry *registry_new(void);
 void registry_free(struct registry *r);
@@ -229,9 +236,10 @@ const struct call_value *call_value(const struct call *c, const char *name);
 /* Returns whether guests may pass the command's argument that is called `name`. Hyphens and
  * underscores are equivalent. */
 bool guest_may_pass(const struct guest_def *guest, struct span name);
-/* Returns true if Usher version `since` is older than `guest` declarations (struct guest_def). A
- * stored policy may contain a copy of a built-in command from that version, which declares nothing
- * about guests. Such a copy gets the `guest` declaration of today's built-in command. */
+/* Returns true if `since` is a version of Usher that did not yet have `guest` declarations (struct
+ * guest_def). A stored policy may contain a copy of a built-in command from such a version. The
+ * copy declares nothing about guests, so it inherits the `guest` declaration of the current
+ * built-in command. */
 bool guest_declaration_is_inherited(const char *since);
 /* Checks a shop guest's call against the command's `guest` declaration. It does not check who owns
  * the order that the call names. `customer` is the guest's customer ID, or "" to accept any.
@@ -249,8 +257,9 @@ int arg_check(const struct arg_def *def, struct call_value *v, struct error *e);
 struct seat_word {
     struct span event; /* The seat's event, or empty for the event that the command names. */
     struct span label;
-    struct span to;   /* The end of a range, or empty. */
-    uint32_t count;   /* The number of standing places, or 0 if no count was given. */
+    struct span to; /* The end of a range, or empty. */
+    /* The number of tickets for a standing area, as in FLOOR*3, or 0 if no count was given. */
+    uint32_t count;
     struct span type; /* The ticket type, or empty. */
     struct span data; /* The JSON text of the seat's "data" member, or empty. */
 };

@@ -80,14 +80,18 @@ static void check_keys(lua_State *L, int t, const char *const *names, lua_Intege
         if (lua_type(L, -2) != LUA_TSTRING) {
             luaL_error(L, "%skeys must be names", what);
         }
-        const char *key = lua_tostring(L, -2), *near = NULL;
+        const char *key = lua_tostring(L, -2);
         bool known = false;
         for (size_t i = 0; names[i] != NULL && !known; i++) {
             known = strcmp(names[i], key) == 0;
         }
-        if (!known && (near = text_nearest(span_of(key), names)) != NULL) {
+        if (known) {
+            continue;
+        }
+        const char *near = text_nearest(span_of(key), names);
+        if (near != NULL) {
             luaL_error(L, "%sunknown key '%s', did you mean '%s'?", what, key, near);
-        } else if (!known) {
+        } else {
             luaL_error(L, "%sunknown key '%s'", what, key);
         }
     }
@@ -191,13 +195,15 @@ static void read_type(lua_State *L, int t, lua_Integer type_at, struct arg_def *
     lua_pop(L, 1);
 }
 
-/* Returns whether the table has a `complete` function. The function itself stays in Lua. */
-static bool read_complete(lua_State *L, int t, const char *what)
+/* Returns whether the table at stack index `t` has a `complete` function for tab completion. The
+ * function is not copied. If the field has another type, raises an error that starts with
+ * `error_start`. */
+static bool has_complete_function(lua_State *L, int t, const char *error_start)
 {
     int type = lua_getfield(L, t, "complete");
     lua_pop(L, 1);
     if (type != LUA_TNIL && type != LUA_TFUNCTION) {
-        luaL_error(L, "%s'complete' must be a function", what);
+        luaL_error(L, "%s'complete' must be a function", error_start);
     }
     return type == LUA_TFUNCTION;
 }
@@ -211,9 +217,10 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
                                         "complete", "secret",  "runs",     NULL };
     char what[ID_BYTES_MAX + 16]; /* The start of each error message. */
     (void)snprintf(what, sizeof what, "%s '%s': ", arg->option ? "option" : "argument", arg->name);
+    /* The type is the table's last list element, so integer keys up to `type_at` are allowed. */
     check_keys(L, t, keys, type_at, what);
     read_type(L, t, type_at, arg);
-    arg->completes = read_complete(L, t, what);
+    arg->completes = has_complete_function(L, t, what);
     arg->help = text_member(L, t, "help");
     arg->dflt = text_member(L, t, "default");
     arg->meta = text_member(L, t, "meta");
@@ -252,13 +259,14 @@ static int by_name(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
-/* Reads options given by name, such as { note = { "string" } }. They are sorted, because a table
- * has no order. */
+/* Reads options from a table whose keys are their names, such as { note = { "string" } }. `table`
+ * is its stack index. The options are sorted by name, because a Lua table has no order. */
 static void read_named_options(lua_State *L, int table, struct command_def *def)
 {
     size_t first = def->args_count;
     lua_pushnil(L);
     while (lua_next(L, table)) {
+        /* The option's name is at stack index -2, and its declaration is at -1. */
         if (lua_type(L, -2) != LUA_TSTRING) {
             luaL_error(L, "options need names");
         }
@@ -301,21 +309,21 @@ static const struct arg_def *find_arg(const struct command_def *def, const char 
     return NULL;
 }
 
-/* Validates guest.customer, guest.order or guest.contact. `key` is the field's name, and `name` is
- * its value, which may be NULL. Raises an error unless the value names a non-repeating argument of
- * type `type`. The order argument must be listed in guest.args. The customer and contact arguments
- * must not be listed, because the shop supplies their values. */
-static void check_special_arg(lua_State *L, const struct command_def *def, const char *key,
-                              const char *name, int type)
+/* Validates guest.customer, guest.order or guest.contact. `field` says which of them it is.
+ * `arg_name` is the field's value, or NULL if the field is absent. Raises an error unless the value
+ * is the name of a non-repeating argument of type `type`. */
+static void check_special_arg(lua_State *L, const struct command_def *def, const char *field,
+                              const char *arg_name, int type)
 {
-    const struct arg_def *arg = find_arg(def, name);
-    if (name != NULL && (arg == NULL || arg->type != type || arg->many)) {
-        luaL_error(L, "guest: '%s' must name an argument of type %s that does not repeat", key,
+    const struct arg_def *arg = find_arg(def, arg_name);
+    if (arg_name != NULL && (arg == NULL || arg->type != type || arg->many)) {
+        luaL_error(L, "guest: '%s' must name an argument of type %s that does not repeat", field,
                    arg_type_name(type));
     }
-    /* Of the three arguments, guests pass the order and only the order. */
-    if (name != NULL && guest_may_pass(def->guest, span_of(name)) != (type == ARG_ORDER)) {
-        luaL_error(L, "guest: args must %slist '%s'", type == ARG_ORDER ? "" : "not ", name);
+    /* The guest supplies the order ID, so guest.args must list the order argument. The shop
+     * supplies the customer and contact arguments, so guest.args must not list them. */
+    if (arg_name != NULL && guest_may_pass(def->guest, span_of(arg_name)) != (type == ARG_ORDER)) {
+        luaL_error(L, "guest: args must %slist '%s'", type == ARG_ORDER ? "" : "not ", arg_name);
     }
 }
 
@@ -329,7 +337,8 @@ static void check_guest(lua_State *L, const struct command_def *def)
         if (arg == NULL && (def->read == READ_NONE || strcmp(*name, "min-index") != 0)) {
             luaL_error(L, "guest: the command has no argument '%s'", *name);
         }
-        /* The shop checks the owner of only one order, the one that guest.order names. */
+        /* The shop verifies ownership only for the argument that guest.order names. Reject any
+         * other order argument, because a guest could use it to pass another buyer's order. */
         if (arg != NULL && arg->type == ARG_ORDER && guest->route != NULL &&
             arg != find_arg(def, guest->order)) {
             luaL_error(L, "guest: '%s' could be any buyer's order; add order = \"%s\"", *name,
@@ -350,7 +359,8 @@ static void check_guest(lua_State *L, const struct command_def *def)
         luaL_error(L, "guest: the command needs access '%s', but guests have '%s'",
                    access_name(def->access), access_name(guest->access));
     }
-    /* All guests get the same response, so it must not depend on who the guest is. */
+    /* With `shared`, all guests get the same response. The command must therefore be a read that
+     * does not depend on the guest's customer ID, order or --code option. */
     if (guest->shared && (def->read == READ_NONE || guest->customer != NULL ||
                           guest->order != NULL || guest_may_pass(guest, span_of("code")))) {
         luaL_error(L, "guest: 'shared' needs a read without 'customer', 'order' or a code");
@@ -367,7 +377,8 @@ static void check_label(lua_State *L, const char *name)
 {
     int label = lua_gettop(L);
     bool valid = lua_isnil(L, label) || lua_type(L, label) == LUA_TSTRING;
-    /* An empty table stays invalid. */
+    /* A table is valid if every key (stack index -2) and value (-1) is a string. An empty table is
+     * rejected, because the loop never sets `valid`. */
     if (lua_istable(L, label)) {
         for (lua_pushnil(L); lua_next(L, label); lua_pop(L, 1)) {
             valid = lua_type(L, -2) == LUA_TSTRING && lua_type(L, -1) == LUA_TSTRING;
@@ -406,9 +417,9 @@ static void check_form_texts(lua_State *L, int form, const struct guest_def *gue
     lua_pop(L, 1);
 }
 
-/* Validates `guest.form`, which describes a command's form in the shop. `guest` is the stack index
- * of the command's `guest` table. The form is not copied, because lua/engine/guests.lua reads it
- * from the Lua table. */
+/* Validates `guest.form`, which describes a command's form in the shop, and sets
+ * def->guest->has_form if there is one. `guest` is the stack index of the command's `guest` table.
+ * The form is not copied, because lua/engine/guests.lua reads it from the Lua table. */
 static void check_guest_form(lua_State *L, int guest, const struct command_def *def)
 {
     static const char *const keys[] = { "title",  "text", "button",  "done",
@@ -434,7 +445,8 @@ static void check_guest_form(lua_State *L, int guest, const struct command_def *
     lua_settop(L, form - 1);
 }
 
-/* Reads `guest.route`. It defaults to the command's name, and `false` means no route. */
+/* Reads the field `route` of the `guest` table at stack index `t`. The route is the command's URL
+ * path after /shop/. It defaults to the command's name, and `false` means no route. */
 static void read_guest_route(lua_State *L, int t, struct command_def *def)
 {
     /* The shop's own routes under /shop/. */
@@ -447,7 +459,7 @@ static void read_guest_route(lua_State *L, int t, struct command_def *def)
                 luaL_error(L, "guest: the shop uses /shop/%s; choose another 'route'", def->name);
             }
         }
-        /* Replace the nil on the stack with the default. */
+        /* No route was declared, so replace the nil on the stack with the command's name. */
         lua_pushstring(L, def->name);
         lua_replace(L, -2);
     } else if (type != LUA_TSTRING && lua_toboolean(L, -1)) {
@@ -458,9 +470,11 @@ static void read_guest_route(lua_State *L, int t, struct command_def *def)
 }
 
 /* Reads the `guest` table at stack index `t`, which declares what shop guests may do with the
- * command. The table must match the command's arguments, unless it is marked `inherited`. That mark
- * means that a stored policy has an older copy of a built-in command and was given the built-in
- * table. The older copy may have other arguments, but a stored policy must always load. */
+ * command. Raises an error if the table does not match the command's arguments.
+ *
+ * That check is skipped if the table has the flag `inherited`. The flag is set when a stored policy
+ * contains an old copy of a built-in command, and the copy borrows the `guest` table of the current
+ * built-in command. The old copy may have different arguments, but the policy must still load. */
 static void read_guest(lua_State *L, int t, struct command_def *def)
 {
     static const char *const keys[] = { "args",   "customer",      "order",     "contact",
@@ -483,7 +497,7 @@ static void read_guest(lua_State *L, int t, struct command_def *def)
         lua_newtable(L); /* guest->args is never NULL, so use an empty list. */
     }
     text_list(L, lua_gettop(L), &guest->args, "guest.args");
-    lua_settop(L, t);
+    lua_settop(L, t); /* Pop the list, and the nil if there was no list. */
     read_guest_route(L, t, def);
     guest->customer = text_member(L, t, "customer");
     guest->order = text_member(L, t, "order");
@@ -530,8 +544,9 @@ static void read_strings(lua_State *L, struct command_def *def)
                                         "since",        "description", "response",   "errors",
                                         "console_only", "guest",       "staff_role", NULL };
     def->name = text_member(L, 1, "name");
-    /* check_keys() would reject this key too, but without saying where it belongs. */
-    if (read_complete(L, 1, "")) {
+    /* `complete` belongs in an argument's table. Check for it before check_keys() does, to give a
+     * more helpful message. */
+    if (has_complete_function(L, 1, "")) {
         luaL_error(L, "unknown key 'complete': it belongs to an argument, as in "
                       "args = { { \"name\", \"type\", complete = ... } }");
     }
@@ -554,17 +569,18 @@ static void unwrap_lines(char *text)
 {
     char *to = text;
     for (const char *from = text; *from != 0;) {
-        size_t blanks = strspn(from, " \t\r\n"), breaks = 0;
+        size_t blanks = strspn(from, " \t\r\n"), newlines = 0;
         for (size_t i = 0; i < blanks; i++) {
-            breaks += from[i] == '\n';
+            newlines += from[i] == '\n';
         }
         from += blanks;
-        /* Copy other characters. Drop whitespace at the start and end, and reduce every other run
-         * of whitespace to a space or a paragraph break. */
+        /* Copy non-whitespace characters unchanged. Drop whitespace at the start and end of the
+         * text. Any other run of whitespace becomes a paragraph break if it has two or more
+         * newlines, and a single space otherwise. */
         if (blanks == 0) {
             *to++ = *from++;
         } else if (to > text && *from != 0) {
-            const char *gap = breaks > 1 ? "\n\n" : " ";
+            const char *gap = newlines > 1 ? "\n\n" : " ";
             while (*gap != 0) {
                 *to++ = *gap++;
             }
@@ -583,6 +599,7 @@ static void read_errors(lua_State *L, struct command_def *def)
     }
     lua_pushnil(L);
     for (; lua_next(L, table); lua_pop(L, 1)) {
+        /* The error code's name is at stack index -2, and its description is at -1. */
         if (lua_type(L, -2) != LUA_TSTRING || lua_type(L, -1) != LUA_TSTRING) {
             luaL_error(L, "%s", expected);
         }
@@ -625,8 +642,9 @@ static void shrink_args(struct command_def *def)
     }
 }
 
-/* Reads a whole command definition. It runs in a pcall. Lua argument 1 is the command's table, and
- * argument 2 points to a struct reading. */
+/* Reads a whole command definition. It runs in a pcall. Stack index 1 holds the command's table.
+ * Index 2 holds a pointer to a `struct reading`, which has the definition to fill in and the
+ * expected kind of command. */
 static int read_protected(lua_State *L)
 {
     const struct reading *r = lua_touserdata(L, 2);
@@ -650,7 +668,8 @@ static int read_protected(lua_State *L)
     if (def->args == NULL) {
         return luaL_error(L, "out of memory");
     }
-    /* The fields `args`, `options` and `guest` are pushed in turn, each at stack index 2. */
+    /* The fields `args`, `options` and `guest` are read one after another. The stack is reset to
+     * just the command's table before each, so the current field is always at index 2. */
     if (lua_getfield(L, 1, "args") == LUA_TTABLE) {
         read_args(L, 2, def, false);
     } else if (!lua_isnil(L, -1)) {
@@ -680,8 +699,8 @@ static int read_protected(lua_State *L)
     return 0;
 }
 
-/* Converts the Lua command table at stack index `index` into a validated definition. Errors are
- * returned, never raised. */
+/* Converts the Lua command table at stack index `index` into a validated definition. `kind` is the
+ * enum command_kind that the command must have. Errors are returned, never raised. */
 int command_def_from_lua(lua_State *L, int index, int kind, struct command_def **out,
                          struct error *e)
 {

@@ -1,4 +1,5 @@
-/* Parses the arguments of a request into validated values, in the order of the definition.
+/* Parses the arguments of a request into validated values, in the order in which the command's
+ * definition lists them.
  *
  * This is on the hot path: `HOLD 1 ann A1 A2` takes at most two allocations and well under a
  * microsecond. The arguments are copied once, and the values point into that copy. A call has two
@@ -7,8 +8,8 @@
  * - `argv` holds the encoded arguments, as they are forwarded and logged. Its largest possible size
  *   is reserved first, so that spans into it never move.
  * - `arena` is an array of struct call_value. Its first part holds the call's values. Its second
- * part collects the options during the parse; at the end they are copied to the first part, in the
- * order of the definition.
+ *   part collects the options during parsing. At the end, the options are copied to the first part,
+ *   in the order of the command's definition.
  *
  * The first invalid argument ends the parse. The error names the argument, and its hint is the
  * usage.
@@ -29,6 +30,9 @@
 
 #define SHOWN(s) (int)((s).len < 60 ? (s).len : 60), (s).data != NULL ? (s).data : ""
 
+/* The maximum size of the varint that precedes each encoded argument and gives its length. */
+#define LENGTH_PREFIX_BYTES_MAX 10
+
 struct parse {
     struct call *call;
     const struct command_def *def;
@@ -48,16 +52,18 @@ struct parse {
  * help of the command `name` instead. */
 static void shorten_usage(struct buf *usage, const char *name)
 {
-    static const char see[] = " ... (see `help ";
+    static const char help_prefix[] = " ... (see `help ";
+    /* The number of bytes that remain in a hint after the prefix "usage: ". */
     const size_t room = ERROR_HINT_BYTES - sizeof "usage: ";
     if (usage->len <= room) {
         return;
     }
+    /* Search backward for the last " [" at which a cut leaves room for the reference to help. */
     for (size_t end = room; end > 0; end--) {
         bool starts_option = usage->data[end - 1] == ' ' && usage->data[end] == '[';
-        if (starts_option && end + strlen(see) + strlen(name) + strlen("`)") <= room) {
+        if (starts_option && end + strlen(help_prefix) + strlen(name) + strlen("`)") <= room) {
             usage->len = end - 1;
-            buf_put_str(usage, see);
+            buf_put_str(usage, help_prefix);
             buf_put_str(usage, name);
             buf_put_str(usage, "`)");
             return;
@@ -103,6 +109,7 @@ static struct span put_word(struct parse *p, struct span word)
 static void put_count(struct parse *p)
 {
     uint8_t *at = p->call->argv.data;
+    /* A varint stores 7 bits per byte, lowest bits first. 0x80 means that another byte follows. */
     at[0] = (uint8_t)(0x80 | (p->words & 0x7f));
     at[1] = (uint8_t)(p->words >> 7);
 }
@@ -169,20 +176,22 @@ static int option_value(struct parse *p, struct span name, struct span inlined, 
     return 0;
 }
 
-/* Returns the option whose name is most similar to a misspelled one, or NULL if none is close. */
+/* Returns the option name that is most similar to the misspelled `name`, or NULL if none is close.
+ * The candidates are the command's own options and the options that all commands share. */
 static const char *nearest_option(struct parse *p, struct span name)
 {
     static const char *const common[] = { "request", "dry-run",      "min-index",
                                           "local",   "linearizable", NULL };
     const char *best = text_nearest(name, common);
     for (const struct arg_def *a = p->def->args; a != p->end; a++) {
-        /* With a list of one name, text_nearest() tells whether that name is close enough. */
-        const char *const one[] = { a->name, NULL };
-        const char *near = a->option ? text_nearest(name, one) : NULL;
-        if (near != NULL &&
-            (best == NULL || text_distance(name, span_of(near), TEXT_DISTANCE_MAX) <
+        /* text_nearest() returns NULL if no name in its list is similar enough. Pass it only this
+         * option's name, to test whether the option is a candidate. */
+        const char *const single_name[] = { a->name, NULL };
+        const char *candidate = a->option ? text_nearest(name, single_name) : NULL;
+        if (candidate != NULL &&
+            (best == NULL || text_distance(name, span_of(candidate), TEXT_DISTANCE_MAX) <
                                  text_distance(name, span_of(best), TEXT_DISTANCE_MAX))) {
-            best = near;
+            best = candidate;
         }
     }
     return best;
@@ -299,7 +308,7 @@ static int parse_common_option(struct parse *p, struct span name, struct span in
         p->call->dry_run = true;
     } else {
         p->call->read = local ? READ_LOCAL : READ_LINEARIZABLE;
-        p->call->any_age = local;
+        p->call->any_age = local; /* --local accepts a state of any age. */
     }
     put_word(p, p->argv[p->at]);
     return reject_inline_value(p, name, inlined);
@@ -320,6 +329,7 @@ static const struct arg_def *find_option(const struct parse *p, struct span name
 static int parse_command_option(struct parse *p, const struct arg_def *def, struct span inlined)
 {
     struct span word = p->argv[p->at];
+    /* The value of a flag that is written without "=VALUE". */
     struct span text = span_make("true", 4);
     if (!def->many) {
         for (size_t i = 0; i < p->options_count; i++) {
@@ -329,10 +339,11 @@ static int parse_command_option(struct parse *p, const struct arg_def *def, stru
             }
         }
     }
-    struct span copy = put_word(p, word);
-    /* The value must point into the call's own copy of the words. A flag keeps the value "true". */
+    struct span word_copy = put_word(p, word);
+    /* The call may outlive the caller's argv, so the value must point into call->argv, where
+     * put_word() copies each word. */
     if (inlined.data != NULL) {
-        text = span_make(copy.data + (inlined.data - word.data), inlined.len);
+        text = span_make(word_copy.data + (inlined.data - word.data), inlined.len);
     } else if (def->type != ARG_BOOL) {
         int rc = option_value(p, span_of(def->name), inlined, &text);
         if (rc != 0) {
@@ -402,8 +413,8 @@ static int finish_values(struct parse *p)
 {
     struct call *c = p->call;
     const struct arg_def *a = p->positional;
-    /* `a` is the positional argument that would receive the next value. If it is required, it is
-     * missing, unless it repeats and already has a value. */
+    /* Fail if `a`, the next positional argument, is required and has no value. A repeating argument
+     * remains the next one even after it has received values. */
     if (a != p->end && !a->option && !a->optional && a->dflt == NULL &&
         !(a->many && was_given(c, a))) {
         return missing_argument(p);
@@ -429,15 +440,15 @@ static int finish_values(struct parse *p)
  * ID, the hash shows whether the second is a retry or a different request. */
 uint64_t call_digest(const struct call *c)
 {
-    uint64_t d = hash64(c->def->name, strlen(c->def->name));
+    uint64_t digest = hash64(c->def->name, strlen(c->def->name));
     for (size_t i = 0; i < c->values_count; i++) {
         const struct call_value *v = &c->values[i];
         if (v->given) {
-            uint64_t name = hash64(v->def->name, strlen(v->def->name));
-            d = hash_mix(d, hash64_seed(v->text.data, v->text.len, name));
+            uint64_t name_hash = hash64(v->def->name, strlen(v->def->name));
+            digest = hash_mix(digest, hash64_seed(v->text.data, v->text.len, name_hash));
         }
     }
-    return d;
+    return digest;
 }
 
 /* Parses all arguments after the command name. After "--", every argument is positional. */
@@ -475,10 +486,11 @@ static int check_size(size_t argc, const struct span *argv, size_t *bytes, struc
                          REQUEST_ARGS_MAX);
     }
     for (size_t i = 0; i < argc; i++) {
-        /* The length prefix of an argument is a varint of at most 10 bytes. */
-        *bytes += argv[i].len + 10;
-        /* The prefixes do not count toward the limit. */
-        if (argv[i].len > REQUEST_BYTES_MAX || *bytes > REQUEST_BYTES_MAX + 10 * argc) {
+        *bytes += argv[i].len + LENGTH_PREFIX_BYTES_MAX;
+        /* *bytes includes a length prefix for each argument. REQUEST_BYTES_MAX limits only the
+         * arguments' text, so the prefixes are added to the limit too. */
+        if (argv[i].len > REQUEST_BYTES_MAX ||
+            *bytes > REQUEST_BYTES_MAX + LENGTH_PREFIX_BYTES_MAX * argc) {
             return error_set(e, ERR_TOOBIG, "the request is over %d bytes", REQUEST_BYTES_MAX);
         }
     }
@@ -502,8 +514,8 @@ static int unknown_command(const struct registry *r, struct span name, struct er
     return ERR_NOTFOUND;
 }
 
-/* Reserves all memory for the call, and writes the command's canonical name as the first
- * argument. */
+/* Reserves all memory for the call, and writes the command's canonical name as the first argument.
+ * `bytes` is an upper bound for the encoded size of the request's arguments. */
 static int reserve_memory(struct parse *p, size_t bytes)
 {
     struct call *c = p->call;
@@ -522,25 +534,27 @@ static int reserve_memory(struct parse *p, size_t bytes)
     c->values = (struct call_value *)(void *)c->arena.data;
     p->options = c->values + p->values_cap;
     c->argv.len = 2; /* Leave space for put_count(). */
-    /* If another command has taken the name, keep "usher:NAME" as the client wrote it. */
+    /* If the client wrote "usher:NAME" and plain NAME means another command, keep the prefix. */
     put_word(p, c->shadowed ? p->argv[0] : span_of(p->def->name));
     return 0;
 }
 
-/* Returns the command to run for a request. That is `def`, unless the request has an option whose
- * definition names another command in its `runs` field. */
+/* Returns the command to run for a request. That is normally `def`. However, an option's definition
+ * can name another command in its `runs` field. If the request has such an option, that other
+ * command is returned. */
 static const struct command_def *find_delegate(const struct registry *r,
                                                const struct command_def *def, size_t argc,
                                                const struct span *argv)
 {
+    /* find_option() needs only these two members. */
     struct parse p = { .def = def, .end = def->args + def->args_count };
     for (size_t i = 1; i < argc && !span_is(argv[i], "--"); i++) {
         /* If the word is "--name" or "--name=value", look up the option with that name. */
         const char *equals = argv[i].len > 2 ? memchr(argv[i].data, '=', argv[i].len) : NULL;
         size_t len = equals != NULL ? (size_t)(equals - argv[i].data) : argv[i].len;
-        const struct arg_def *option = len > 2 && memcmp(argv[i].data, "--", 2) == 0
-                                           ? find_option(&p, span_make(argv[i].data + 2, len - 2))
-                                           : NULL;
+        bool is_option = len > 2 && memcmp(argv[i].data, "--", 2) == 0;
+        const struct arg_def *option =
+            is_option ? find_option(&p, span_make(argv[i].data + 2, len - 2)) : NULL;
         const struct command_def *delegate =
             option != NULL && option->runs != NULL ? registry_find(r, span_of(option->runs)) : NULL;
         if (delegate != NULL) {
@@ -591,12 +605,15 @@ int call_parse(const struct registry *r, size_t argc, const struct span *argv, s
         rc = parse_words(&p);
     }
     if (rc != 0) {
-        out->def = NULL; /* No reference has been taken yet. */
+        /* def->refs has not been incremented yet, so keep call_clear() from releasing `def`. */
+        out->def = NULL;
         call_clear(out);
         return rc;
     }
     put_count(&p);
-    if (p.seen_request) { /* Copy the request ID into the unused space of the argv buffer. */
+    /* The call needs its own copy of the request ID, but the ID must not be one of the encoded
+     * arguments. Store it in the spare capacity of out->argv, after the last argument. */
+    if (p.seen_request) {
         char *at = (char *)out->argv.data + out->argv.len;
         ASSERT(out->argv.cap - out->argv.len >= out->request.len);
         memcpy(at, out->request.data, out->request.len);

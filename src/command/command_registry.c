@@ -3,9 +3,9 @@
  * when a node starts, a policy is deployed or scripts are reloaded, so every change rebuilds the
  * table.
  *
- * Definitions that want the same name are ranked (enum rank). The losers stay hidden at the end of
- * the array, and reappear when the name is free again. A built-in command that has lost its name
- * can still be called as usher:NAME.
+ * If several definitions have the same name, the one with the highest priority (enum rank) is
+ * visible. The others are kept, hidden, at the end of the array, and reappear when the name is free
+ * again. A hidden built-in command can still be called as usher:NAME.
  *
  * Invariants:
  * 1. Every name and alias maps to exactly one definition.
@@ -55,10 +55,11 @@ struct registry {
     uint64_t changes;
 };
 
-/* A user's command may have the same name as a built-in command. If the built-in one has existed
- * since the first release, the override is deliberate. If it was added later, the clash may be a
- * coincidence, because the user may have chosen the name first. */
+/* The first version of Usher. If a user's command has the name of a built-in command from this
+ * version, the user has overridden that command deliberately. A clash with a later built-in command
+ * may be a coincidence, because the user may have chosen the name first. */
 #define FIRST_RELEASE          "0.1.0"
+/* The last version without plugins. A plugin can hide only built-in commands newer than this. */
 #define RELEASE_BEFORE_PLUGINS "0.2.0"
 
 static void free_entry(struct registered *entry)
@@ -87,10 +88,12 @@ void registry_free(struct registry *r)
 /* Hashes a name with FNV-1a, ignoring case. */
 static size_t name_hash(struct span name)
 {
-    uint32_t h = 2166136261u;
+    const uint32_t fnv_offset_basis = 2166136261u, fnv_prime = 16777619u;
+    uint32_t h = fnv_offset_basis;
     for (size_t i = 0; i < name.len; i++) {
         unsigned char c = (unsigned char)name.data[i];
-        h = (h ^ (c >= 'A' && c <= 'Z' ? c + 32u : c)) * 16777619u; /* +32 gives lower case. */
+        uint32_t lower = c >= 'A' && c <= 'Z' ? c + (unsigned)('a' - 'A') : c;
+        h = (h ^ lower) * fnv_prime;
     }
     return h;
 }
@@ -110,9 +113,8 @@ static const struct command_def *find_visible(const struct registry *r, struct s
     return NULL;
 }
 
-/* Returns whether `def` is a built-in command that was added after the first release. Built-in
- * commands are recognized by their `since` field. Users may already have a command of their own
- * with that name. */
+/* Returns whether `def` is a built-in command that was added after the first release. A definition
+ * counts as built-in if it has a `since` version and does not belong to a plugin. */
 static bool is_later_builtin(const struct command_def *def)
 {
     return def->plugin == NULL && def->since != NULL && strcmp(def->since, FIRST_RELEASE) != 0;
@@ -126,10 +128,13 @@ static const struct command_def *find_builtin(const struct registry *r, struct s
 {
     for (size_t i = 0; i < r->count; i++) {
         const struct registered *entry = &r->defs[i];
-        const struct command_def *def = entry->replaced != NULL ? entry->replaced : entry->def;
-        /* A built-in command is one that has `since` and no plugin. */
-        if (def->plugin == NULL && def->since != NULL && text_ieq(span_of(def->name), name)) {
-            return is_later_builtin(def) ? def : entry->def;
+        /* If a user's command (entry->def) has replaced a built-in command, the built-in command is
+         * in entry->replaced. */
+        const struct command_def *original = entry->replaced != NULL ? entry->replaced : entry->def;
+        /* A definition is built-in if it has a `since` version and does not belong to a plugin. */
+        if (original->plugin == NULL && original->since != NULL &&
+            text_ieq(span_of(original->name), name)) {
+            return is_later_builtin(original) ? original : entry->def;
         }
     }
     return NULL;
@@ -148,9 +153,9 @@ const struct command_def *registry_find(const struct registry *r, struct span na
     return def;
 }
 
-/* Returns the index in r->defs of the command that has the same name and kind as `def`, and is
- * therefore replaced by it. Returns r->count if there is none. A plugin's command never replaces
- * another command, and is never replaced. */
+/* Returns the index in r->defs of the command that `def` replaces, which is the one with the same
+ * name and kind. Returns r->count if there is none. A plugin's command never replaces another
+ * command, and is never replaced. */
 static size_t position_replaced_by(const struct registry *r, const struct command_def *def)
 {
     for (size_t at = 0; def->plugin == NULL && at < r->count; at++) {
@@ -162,8 +167,9 @@ static size_t position_replaced_by(const struct registry *r, const struct comman
     return r->count;
 }
 
-/* Returns the command with this name if no other command can hide it. That is true of user-defined
- * commands and of built-in commands from version 0.1.0. Returns NULL for any other name. */
+/* Returns the command with this name or alias if it is user-defined or is a built-in command from
+ * version 0.1.0. Otherwise returns NULL. Such commands (RANK_OWNER) always keep their name when
+ * another command is registered with the same name. */
 const struct command_def *registry_owner(const struct registry *r, struct span name)
 {
     const struct command_def *def = find_visible(r, name);
@@ -195,15 +201,15 @@ static size_t count_names(const struct command_def *def)
     return n;
 }
 
-/* Allocates an empty hash table that `names` names fill at most halfway, and sets *count to its
- * number of slots. */
-static struct registry_slot *slots_new(size_t names, size_t *count)
+/* Allocates an empty hash table with at least twice as many slots as `name_count`. Stores the
+ * number of slots, a power of two, in *slot_count. Returns NULL if memory runs out. */
+static struct registry_slot *slots_new(size_t name_count, size_t *slot_count)
 {
     size_t n = 16;
-    while (n < names * 2) {
+    while (n < name_count * 2) {
         n *= 2;
     }
-    *count = n;
+    *slot_count = n;
     return mem_zalloc(n * sizeof(struct registry_slot));
 }
 
@@ -251,18 +257,19 @@ static void slots_fill(struct registry *r)
 static int check_alias(const struct registry *r, const struct command_def *def, const char *alias,
                        struct error *e)
 {
-    const struct command_def *found = registry_owner(r, span_of(alias));
-    bool twice = strcmp(alias, def->name) == 0;
-    /* `alias` is an element of def->aliases. Compare it with the elements before it. */
+    const struct command_def *owner = registry_owner(r, span_of(alias));
+    bool is_duplicate = strcmp(alias, def->name) == 0;
+    /* Check whether the same alias appears earlier in def->aliases. `alias` is itself an element of
+     * that list, so the loop stops there. */
     for (char **a = def->aliases; *a != alias; a++) {
-        twice = twice || strcmp(*a, alias) == 0;
+        is_duplicate = is_duplicate || strcmp(*a, alias) == 0;
     }
-    if (twice) {
+    if (is_duplicate) {
         return error_set(e, ERR_BADARG, "command '%s' has the name '%s' twice", def->name, alias);
     }
-    if (found != NULL && strcmp(found->name, def->name) != 0) {
+    if (owner != NULL && strcmp(owner->name, def->name) != 0) {
         return error_set(e, ERR_CONFLICT, "the alias '%s' of '%s' belongs to '%s'", alias,
-                         def->name, found->name);
+                         def->name, owner->name);
     }
     return 0;
 }
@@ -290,33 +297,35 @@ static int check_names(const struct registry *r, const struct command_def *def, 
 /* Returns the priority of `def` among the commands with the same name. `replaced` is the registered
  * command that `def` replaces, or NULL.
  *
- * A stored policy may contain copies of built-in commands, which get RANK_YIELDS unless the
- * original has RANK_OWNER. A definition without `since` counts as a copy if it replaces a command
- * and has no aliases. */
+ * A stored policy may contain copies of built-in commands. A copy of a command from version 0.1.0
+ * gets RANK_OWNER, and a copy of a later command gets RANK_YIELDS. */
 static enum rank rank_of(const struct command_def *def, const struct registered *replaced)
 {
     if (def->plugin != NULL) {
         return RANK_PLUGIN;
     }
     if (is_later_builtin(def)) {
-        /* If it replaces a command, it is a policy's copy and not the built-in command itself. */
+        /* If `def` replaces a command, then `def` is not the built-in command itself, but a stored
+         * policy's copy of that command. */
         bool newest = replaced == NULL && strcmp(def->since, RELEASE_BEFORE_PLUGINS) != 0;
         return newest ? RANK_NEWEST : RANK_YIELDS;
     }
+    /* A definition without `since` counts as a copy if it replaces a command and has no aliases. */
     bool copy = def->since == NULL && replaced != NULL && count_names(def) == 1;
     return copy && replaced->rank != RANK_OWNER ? RANK_YIELDS : RANK_OWNER;
 }
 
-/* Copies the staff role from the built-in command to `def`, which replaces it. The role is not
- * copied in these cases:
+/* Copies the staff role from `built_in` to `def`, the command that replaces `built_in`. The role is
+ * not copied in these cases:
  * - `def` belongs to a plugin, or declares its own role or a different access level.
- * - `def` has no `since`, and the built-in command is from 0.3.0 or later. They may share the name
- *   by coincidence.
- * - The command needs admin access. A copy from an older version lacks the checks that restrict
- *   what staff may do with it. */
+ * - `def` has no `since`, and `built_in` is from version 0.3.0 or later. The two commands may have
+ *   the same name by coincidence.
+ * - The command needs admin access. `def` may then be a copy from an older version, which lacks the
+ *   checks that restrict what staff users may do. */
 static void inherit_staff_role(struct command_def *def, const struct command_def *built_in)
 {
-    /* The second test is true for a built-in command from before 0.3.0. */
+    /* guest_declaration_is_inherited() serves as a version check here. It returns true if the
+     * built-in command was introduced before version 0.3.0. */
     bool is_same_command = def->since != NULL || guest_declaration_is_inherited(built_in->since);
     if (is_same_command && def->plugin == NULL && def->staff_role == STAFF_UNSET &&
         def->access == built_in->access && def->access != ACCESS_ADMIN) {
@@ -324,10 +333,13 @@ static void inherit_staff_role(struct command_def *def, const struct command_def
     }
 }
 
-/* Prepares `entry` to replace the registered command `old`. If `old` is a built-in command, it is
- * kept in entry->replaced, and otherwise it is freed. If the new command declares no response type,
- * it inherits the response type of `old`, so that the OpenAPI document still describes the
- * response. Returns false, with nothing changed, if memory runs out. */
+/* Prepares `entry` to replace the registered command `old`. Returns false, with nothing changed, if
+ * memory runs out.
+ *
+ * If `old` is a built-in command, its definition is kept in entry->replaced. Otherwise its
+ * definition is freed. The new command may inherit the built-in command's staff role. If the new
+ * command declares no response type, it inherits the type from `old`, so that the OpenAPI document
+ * still describes the response. */
 static bool prepare_replacement(struct registered *entry, const struct registered *old)
 {
     const char *response = old->def->response;
@@ -337,8 +349,8 @@ static bool prepare_replacement(struct registered *entry, const struct registere
             return false;
         }
     }
-    /* If `old` had itself replaced a built-in command, keep that one. A definition with `since`
-     * counts as built-in. */
+    /* Keep the original built-in definition in entry->replaced. It is old->replaced if `old` was
+     * itself a replacement. Otherwise it is old->def, if that has a `since` version. */
     entry->replaced = old->replaced;
     if (entry->replaced == NULL && old->def->since != NULL) {
         entry->replaced = old->def;
@@ -378,11 +390,14 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
     size_t at = position_replaced_by(r, def);
     bool replaces = at < r->count;
     struct registered entry = { .def = def, .rank = rank_of(def, replaces ? &r->defs[at] : NULL) };
-    /* Only a command of the highest rank can cause a name conflict. Any other is hidden instead. */
+    /* Name conflicts are errors only for RANK_OWNER. A command of a lower rank is accepted, and
+     * stays hidden while another command has its name. */
     rc = entry.rank != RANK_OWNER ? 0 : check_names(r, def, e);
     if (rc != 0) {
         return rc;
     }
+    /* Allocate a new hash table for all names and aliases. Everything that can fail is done before
+     * the registry changes. */
     size_t names = count_names(def), slots_count;
     for (size_t i = 0; i < r->count; i++) {
         names += count_names(r->defs[i].def);
@@ -393,7 +408,8 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
         mem_free(slots);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    r->count += !replaces; /* A new command is appended: `at` is the old count. */
+    /* If `def` replaces nothing, `at` is the end of the array, and the array grows by one. */
+    r->count += !replaces;
     r->defs[at] = entry;
     mem_free(r->slots);
     r->slots = slots;

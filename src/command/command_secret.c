@@ -53,16 +53,20 @@ static bool is_secret_name(struct span name)
  * contact details. */
 void command_mark_secrets(struct command_def *def)
 {
-    /* An argument called `name` counts as a person's name if the command also takes `email` or
-     * `phone`. */
+    /* If the command takes `email` or `phone`, its argument `name` is assumed to be a person's
+     * name, and is therefore secret. */
     bool has_contact = false;
     for (size_t i = 0; i < def->args_count; i++) {
         const char *name = def->args[i].name;
         has_contact = has_contact || strcmp(name, "email") == 0 || strcmp(name, "phone") == 0;
     }
     for (size_t i = 0; i < def->args_count; i++) {
-        /* All positional arguments of the commands in `secret_commands` are secret too. */
         struct arg_def *a = &def->args[i];
+        /* An argument is secret in any of these cases:
+         * - Its definition declares it secret.
+         * - Its name is listed in `secret_names`.
+         * - It holds a person's name.
+         * - It is a positional argument of a command that is listed in `secret_commands`. */
         a->secret = a->secret || is_secret_name(span_of(a->name)) ||
                     (has_contact && strcmp(a->name, "name") == 0) ||
                     (!a->option && def->name != NULL && is_secret_command(span_of(def->name)));
@@ -89,10 +93,12 @@ static int value_after(const struct masker *m, struct span name)
             return a->secret ? NEXT_SECRET : NEXT_VALUE;
         }
     }
-    /* The command does not define this option, so only its name can decide. */
+    /* The command does not define this option, so decide by the option's name. --name is masked
+     * because it may hold a person's name. */
     if (is_secret_name(name) || span_is(name, "name")) {
         return NEXT_SECRET;
     }
+    /* Of the options that all commands share, only --request and --min-index take a value. */
     return span_is(name, "request") || option_name_is(name, "min-index") ? NEXT_VALUE : NEXT_ANY;
 }
 
@@ -105,7 +111,7 @@ static bool next_positional_is_secret(struct masker *m)
         return false;
     }
     const struct arg_def *a = &m->def->args[m->positional];
-    /* A repeating argument also receives all further values, so stay on it. */
+    /* Advance to the next argument, unless this one repeats and so receives all further values. */
     m->positional += !a->many;
     return a->secret;
 }
@@ -115,17 +121,19 @@ static bool next_positional_is_secret(struct masker *m)
  * in JSON form that has "data", which describes the ticket's holder. */
 static bool has_secret_content(struct span word)
 {
-    struct span rest = word, raw;
+    struct span rest = word, unused;
+    /* text_next_address() returns the first email address in `rest`, or an empty span. */
     return ticket_code_within(word) || text_next_address(&rest).len > 0 ||
-           (word.len > 0 && word.data[0] == '{' && json_find(word, "seat", &raw) &&
-            json_find(word, "data", &raw));
+           (word.len > 0 && word.data[0] == '{' && json_find(word, "seat", &unused) &&
+            json_find(word, "data", &unused));
 }
 
-/* Returns whether the request's next argument, `word`, must be hidden in logs. Sets *shown to the
- * number of leading bytes that are safe to show, which is the part "--code=" of "--code=SECRET",
- * for example. */
+/* Returns whether the request's next argument, `word`, must be hidden in logs. Call it for each
+ * argument in order, because `m` tracks the position in the request. Sets *shown to the number of
+ * leading bytes that are safe to show, such as the "--code=" of "--code=SECRET". */
 bool masker_hides(struct masker *m, struct span word, size_t *shown)
 {
+    /* m->next is NEXT_ANY unless the previous word was an option that still needs its value. */
     int expected = m->next;
     m->next = NEXT_ANY;
     *shown = 0;

@@ -41,6 +41,7 @@ static bool find_byte(struct span s, char c, size_t *at)
     return p != NULL;
 }
 
+/* Returns the part of `s` from position `at` to the end. */
 static struct span tail_from(struct span s, size_t at)
 {
     return span_make(s.data + at, s.len - at);
@@ -51,6 +52,7 @@ static struct span tail_from(struct span s, size_t at)
 static void split_range(struct seat_word *out)
 {
     struct span s = out->label;
+    /* Find the first ".." that has at least one character on each side. */
     for (size_t i = 1; i + 2 < s.len; i++) {
         if (s.data[i] == '.' && s.data[i + 1] == '.') {
             out->label = span_make(s.data, i);
@@ -130,8 +132,8 @@ static int parse_plain_word(struct span text, struct seat_word *out, struct erro
 /* Reads a string field of a JSON seat object into `out`. If the string contains escapes, its
  * decoded text is appended to `scratch`. The caller must have reserved enough space there, so that
  * earlier strings do not move. */
-static int json_member(struct json_scan *s, enum json_token token, struct buf *scratch,
-                       struct span *out, struct error *e)
+static int read_seat_string(struct json_scan *s, enum json_token token, struct buf *scratch,
+                            struct span *out, struct error *e)
 {
     if (token != JSON_STRING) {
         return error_set(e, ERR_BADARG,
@@ -158,16 +160,17 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
                             struct error *e)
 {
     struct span name = s->text;
-    struct span *text = NULL;
+    /* If the member is a string, this points to the field of `out` that receives it. */
+    struct span *string_field = NULL;
     if (span_is(name, "seat")) {
-        text = &out->label;
+        string_field = &out->label;
     } else if (span_is(name, "event")) {
-        text = &out->event;
+        string_field = &out->event;
     } else if (span_is(name, "type")) {
-        text = &out->type;
+        string_field = &out->type;
     }
     bool is_data = span_is(name, "data"), is_count = span_is(name, "count");
-    if (text == NULL && !is_data && !is_count) {
+    if (string_field == NULL && !is_data && !is_count) {
         return error_set(e, ERR_BADARG, "a seat has no field \"%.*s\"", SHOWN(name));
     }
     const char *at = s->p; /* Where the value starts. */
@@ -176,8 +179,8 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
         *e = s->error;
         return e->code;
     }
-    if (text != NULL) {
-        return json_member(s, token, scratch, text, e);
+    if (string_field != NULL) {
+        return read_seat_string(s, token, scratch, string_field, e);
     }
     if (is_data) { /* Keep the value as JSON text. */
         if (json_skip(s, token, at, &out->data)) {
@@ -198,6 +201,8 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
 static int parse_json_seat(struct span text, struct buf *scratch, struct seat_word *out,
                            struct error *e)
 {
+    /* Reserve room for all decoded strings now, so that `scratch` does not move while `out` points
+     * into it. */
     if (!buf_reserve(scratch, text.len)) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
@@ -234,14 +239,16 @@ int seat_word_parse(struct span text, struct buf *scratch, struct seat_word *out
                                                : parse_plain_word(text, out, e);
 }
 
-/* Validates a seat argument, and sets v->plain if it is just a label. */
+/* Validates a seat argument. Sets v->plain to true if the argument is a single seat label such as
+ * A1, with no event, range, count or ticket type. */
 static int check_seat(struct call_value *v, struct error *e)
 {
     /* Fast path: nearly every seat is a bare label. */
     if (text_is_label(v->text)) {
         struct span s = v->text;
         size_t at;
-        /* A label with fewer than two dots cannot be a range such as A1..A8. */
+        /* A range such as A1..A8 also passes text_is_label(). Text with fewer than two dots cannot
+         * be a range, so it is a single label and needs no parsing. */
         v->plain = !find_byte(s, '.', &at) || !find_byte(tail_from(s, at + 1), '.', &at);
         if (v->plain) {
             return 0;
@@ -250,7 +257,8 @@ static int check_seat(struct call_value *v, struct error *e)
     struct buf scratch = BUF_INIT;
     struct seat_word word;
     int rc = seat_word_parse(v->text, &scratch, &word, e);
-    /* The argument is plain if the label is its whole text. */
+    /* If the parsed label is as long as the whole argument, the argument has no other parts, such
+     * as an event prefix or a range. */
     v->plain = rc == 0 && word.label.len == v->text.len;
     buf_free(&scratch);
     return rc;
@@ -322,7 +330,7 @@ static int check_choice(const struct arg_def *def, struct call_value *v, struct 
 static bool is_one_of(char c, const char *set) { return c != 0 && strchr(set, c) != NULL; }
 
 /* Returns whether `text` is valid UTF-8 that starts neither like JSON ('{' or '[') nor like a file
- * reference ('@'). */
+ * reference ('@'). Leading whitespace is ignored. */
 static bool is_plain(struct span text)
 {
     size_t i = 0;
@@ -359,6 +367,7 @@ static int check_json(const struct arg_def *def, struct call_value *v, struct er
 static bool is_free_name(struct span s)
 {
     for (size_t i = 0; i < s.len; i++) {
+        /* Reject ASCII control characters, including DEL (0x7f). */
         if ((unsigned char)s.data[i] < 0x20 || s.data[i] == 0x7f) {
             return false;
         }
@@ -369,13 +378,15 @@ static bool is_free_name(struct span s)
 /* Parses an integer. It also accepts "10.0", which spreadsheets and JavaScript may write. */
 static bool read_integer(struct span s, int64_t *n)
 {
-    size_t end = s.len;
-    while (end > 0 && s.data[end - 1] == '0') {
-        end--;
+    size_t zeros_start = s.len;
+    while (zeros_start > 0 && s.data[zeros_start - 1] == '0') {
+        zeros_start--;
     }
-    /* `end` is now where the trailing zeros start. Drop them only if they directly follow a dot. */
-    bool has_zero_fraction = end > 1 && end < s.len && s.data[end - 1] == '.';
-    return text_int64(has_zero_fraction ? span_make(s.data, end - 1) : s, n);
+    /* If the text ends with a dot followed only by zeros, as in "10.00", parse the part before the
+     * dot. */
+    bool has_zero_fraction =
+        zeros_start > 1 && zeros_start < s.len && s.data[zeros_start - 1] == '.';
+    return text_int64(has_zero_fraction ? span_make(s.data, zeros_start - 1) : s, n);
 }
 
 /* Validates the text in `v` against the argument's type, and stores its numeric value if it has

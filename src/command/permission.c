@@ -42,18 +42,21 @@ int user_check_command(const struct policy_user *user, const struct command_def 
         return 0;
     }
     if (user->staff_role != STAFF_UNSET) {
-        /* If no staff role may run the command, name the access level that it needs. */
-        int needed = command_staff_role(def);
+        /* The message states the staff role that the command needs. If no staff role may run the
+         * command, the message states the required access level instead. */
+        int needed_role = command_staff_role(def);
         (void)error_set(e, ERR_NOPERM, "`%s` needs %s `%s`; user %.*s has the staff role `%s`",
-                        def->name, needed == STAFF_NONE ? "access" : "the staff role",
-                        needed == STAFF_NONE ? access_name(def->access) : staff_role_name(needed),
+                        def->name, needed_role == STAFF_NONE ? "access" : "the staff role",
+                        needed_role == STAFF_NONE ? access_name(def->access)
+                                                  : staff_role_name(needed_role),
                         SPAN_ARG(user->name), staff_role_name(user->staff_role));
     } else if (user->name.len == 0) {
         (void)error_set(e, ERR_NOAUTH, "`%s` needs a user with access `%s`", def->name,
                         access_name(def->access));
         error_hint(e, "log in first: AUTH USER PASSWORD");
     } else {
-        /* Older versions search the message for RELEASED_NEEDS_ACCESS, so it must not change. */
+        /* Older versions of Usher recognize this error by the text RELEASED_NEEDS_ACCESS, so the
+         * message must keep that text. */
         (void)error_set(e, ERR_NOPERM, "`%s" RELEASED_NEEDS_ACCESS "`%s`; user %.*s has `%s`",
                         def->name, access_name(def->access), SPAN_ARG(user->name),
                         access_name(user->access));
@@ -62,8 +65,9 @@ int user_check_command(const struct policy_user *user, const struct command_def 
     return e->code;
 }
 
-/* Returns the access level that decides which data the user may see. For a staff user, it is the
- * level that is closest to their role. */
+/* Returns the access level that decides which data the user may see. The level is ACCESS_CLIENT for
+ * door staff, and ACCESS_OPERATOR for other staff. A user without a staff role keeps their own
+ * level. */
 int user_nearest_level(const struct policy_user *user)
 {
     if (user->staff_role == STAFF_UNSET) {

@@ -1,8 +1,9 @@
-/* Decides whether a user may run a command or use a route.
+/* Decides whether a user may run a command or use an HTTP route.
  *
- * A user has either an access level or a staff role. A user with a staff role has the lowest access
- * level, ACCESS_PUBLIC. Code that checks only access levels, such as a leader that runs an older
- * version, therefore grants that user nothing extra. */
+ * A user's permissions come from either an access level or a staff role. For a user with a staff
+ * role, the `access` field holds the lowest level, ACCESS_PUBLIC. Some code checks only `access`,
+ * for example on a leader that runs an older version. Such code grants a staff user no more than
+ * public access. */
 #ifndef USHER_COMMAND_PERMISSION_H
 #define USHER_COMMAND_PERMISSION_H
 

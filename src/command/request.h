@@ -21,9 +21,11 @@ struct policy_user {
      * whose ID is unknown, as when a logged request is replayed to test a policy. */
     const char *guest;
     /* The data that lua/engine/guest_share.lua needs to limit the unpaid seats per IP address. It
-     * is NULL unless a guest sends a write request and the profile sets `web.guests`. The text has
-     * three words: a keyed hash of the guest's address, `web.guests.share` in millionths, and
-     * `web.guests.seats`. */
+     * is NULL unless a guest sends a write request and the configuration sets `web.guests`. The
+     * text has three words:
+     * - A keyed hash of the guest's IP address.
+     * - `web.guests.share`: the limit, in millionths of the event's capacity.
+     * - `web.guests.seats`: the lowest value that the limit can have, in seats. */
     const char *guest_share;
     /* The user's staff role (enum staff_role), which is never STAFF_NONE. If the user has a staff
      * role, `access` is ACCESS_PUBLIC. */
@@ -42,9 +44,9 @@ struct answer {
     /* Extra JSON members of an error, such as `"rule":"x","seat":"A1"`. May be empty. */
     struct span fields;
     struct span json; /* The result as JSON, if `code` is 0. */
-    /* On success, the log index of the state that the response shows. A read that passes it as
-     * --min-index sees that state or a newer one. It is 0 if unknown: for node commands, and for
-     * lists from a leader that runs an older version. */
+    /* On success, the log index of the state that the response shows. A read that passes this index
+     * as --min-index sees that state or a newer one. The index is 0 if it is unknown. That is the
+     * case for node commands, and when a leader that runs an older version responds with a list. */
     uint64_t index;
     struct span facts; /* Metadata that facts_read() decodes. May be empty. */
 };
@@ -93,14 +95,15 @@ typedef void (*feed_cb)(void *arg, uint64_t index, struct span json);
  * respond. */
 typedef void (*request_refusals_cb)(void *arg, struct span records, unsigned missing);
 
-/* The service's functions that scripts may call (see service/service.h). */
 struct service;
+/* The service's functions that scripts may call (see service/service.h). */
 struct request_sink {
     struct service *service; /* The first argument of the functions below. */
     void (*submit)(struct service *s, struct request *r);
     /* Cancels a submitted request. After this call, the request's `cb` is never called. */
     void (*cancel)(struct service *s, struct request *r);
-    /* Sends the response to a node command (kind "node") that the service passed to the scripts. */
+    /* Completes the request `r` by sending its response. A script calls this after it has run a
+     * node command that it received from the service. */
     void (*answer)(struct service *s, struct request *r, int code, const struct error *e,
                    struct span json);
     /* Sends output of a running node command to its client. Returns false if the client is too slow
@@ -109,9 +112,11 @@ struct request_sink {
     /* Returns true if a client is receiving the command's output. */
     bool (*listens)(struct service *s, struct request *r);
     /* Subscribes to a live feed. `kind` is an enum feed_kind. Returns NULL if memory runs out or
-     * the event's ID is too long. `after` applies only to FEED_CHANGES for all events: before the
-     * function returns, `cb` receives the changes that follow that log index. If `after` is 0, the
-     * feed starts with the next change. This member may be NULL. */
+     * the event's ID is too long. This member may be NULL.
+     *
+     * `after` is a log index. It is used only when subscribing to FEED_CHANGES for all events. The
+     * changes that were committed after that index are passed to `cb` before this function returns.
+     * If `after` is 0, the feed starts with the next change. */
     struct watch *(*feed)(struct service *s, int kind, struct span event, uint64_t after,
                           feed_cb cb, void *arg);
     /* Ends a subscription. May be called from the subscription's own callback. */
