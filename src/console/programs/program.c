@@ -45,8 +45,9 @@ static void put_value(struct program_options *o, const struct option_def *def, c
         *def->value = value;
         return;
     }
+    /* The option is -c, the only one that may be repeated. Make room for its value and for the
+     * terminating NULL. */
     o->commands = mem_must_realloc(o->commands, (o->commands_count + 2) * sizeof *o->commands);
-    /* This is the value of -c, the only option that may be repeated. */
     o->commands[o->commands_count++] = value;
     o->commands[o->commands_count] = NULL;
 }
@@ -79,15 +80,17 @@ int options_parse(struct program_options *o, int argc, char **argv, const struct
 }
 
 /* Rewrites `usher --user ann seats 1` to `usher seats --user ann 1`, so that the command name comes
- * first. Returns the number of arguments moved, or -1 if no command follows the options. */
+ * first. Returns the number of words that preceded the command name (2 in this example), or -1 if
+ * no command follows the options. */
 int options_move_after_command(int argc, char **argv)
 {
     static const char *const names[] = {
         "--user", "--at", "--config", "--file", "-w", "--ca", NULL
     };
     int moved = 0;
-    /* Count the arguments that the leading options occupy: 1 for --NAME=VALUE, and 2 if the value
-     * is separate. Stop at the first argument that is not one of these options. */
+    /* Count the words that the leading options occupy. An option takes 1 word as --NAME=VALUE, and
+     * 2 if its value is separate. argv[1 + moved] is the next word to examine. If that word is not
+     * one of `names`, option_len stays 0 and the loop ends. */
     for (int option_len = 1; option_len > 0; moved += option_len) {
         option_len = 0;
         for (const char *const *name = names; *name != NULL && 1 + moved < argc; name++) {
@@ -97,6 +100,7 @@ int options_move_after_command(int argc, char **argv)
             }
         }
     }
+    /* No word is left to be the command name. That is an error only if there were options. */
     if (1 + moved >= argc) {
         return moved == 0 ? 0 : -1;
     }
@@ -111,6 +115,7 @@ int options_move_after_command(int argc, char **argv)
 size_t options_append(char **argv, size_t count, const char *name, const char *value)
 {
     if (value != NULL) {
+        /* The casts only remove `const`. */
         argv[count++] = (char *)(uintptr_t)name;
         argv[count++] = (char *)(uintptr_t)value;
     }
@@ -196,6 +201,7 @@ static const char *find_usage(const char *word)
 bool usage_show(const char *word)
 {
     const char *usage = find_usage(word);
+    /* These three subcommands print their own usage text instead of their entry in `usages`. */
     if (strcmp(word, "bench") == 0) {
         bench_usage(stdout);
     } else if (strcmp(word, "policy") == 0) {
@@ -208,6 +214,8 @@ bool usage_show(const char *word)
     return usage != NULL;
 }
 
+/* Prints an error message that consists of `text` followed by `what`, and then the usage of the
+ * subcommand `word`. Returns EXIT_USAGE. */
 int usage_error(const char *word, const char *text, const char *what)
 {
     const char *usage = find_usage(word);

@@ -23,6 +23,7 @@ int render_format(struct render *r, const char *format, struct error *e);
 void render_paged(struct render *r, bool paged);
 /* Sends further output to `out`. Color and terminal width are used only if `out` is a terminal. */
 void render_set_output(struct render *r, FILE *out);
+/* Returns whether the output goes to a terminal. */
 bool render_on_terminal(const struct render *r);
 /* Sets the command line whose responses are printed next, so that even an empty list gets that
  * command's columns. */
@@ -42,7 +43,8 @@ void render_error(const struct error *e, struct span traceback);
  * the first result is nil or false, or if the call raises an error. */
 bool call_line_help(struct render *r, const char *function, const struct span *args, size_t count,
                     struct buf *first, struct buf *second);
-/* Works like call_line_help(), but decodes the first argument from JSON. */
+/* Works like call_line_help(), except that args[0] is JSON text. It is decoded and passed to the
+ * Lua function as a value. */
 bool call_line_help_with_json(struct render *r, const char *function, const struct span *args,
                               size_t count, struct buf *first, struct buf *second);
 int render_width(const struct render *r);

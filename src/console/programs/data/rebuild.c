@@ -2,8 +2,9 @@
  * from the other nodes.
  *
  * The data directory is locked, inspected and renamed to DIR.damaged-TIME. The node then starts
- * empty, with a new random ID. A background thread runs `replace-node ADDR ADDR` on the other nodes
- * until it succeeds.
+ * empty, with a new random ID. A background thread sends `replace-node ADDR ADDR` to the other
+ * nodes. ADDR is this node's address. It appears twice because the old member and its replacement
+ * have the same address.
  *
  * The old files may have lost acknowledged entries, so the old node ID must never vote again. The
  * new ID replaces it only through a membership change that a majority of the old configuration
@@ -60,9 +61,10 @@ static int inspect_directory(const char *dir, bool *used, struct error *e)
                 in.snapshots_count > 0;
         journal_inspection_free(&in);
         env_uv_free(env);
-        (void)uv_run(&loop, UV_RUN_DEFAULT);
+        (void)uv_run(&loop, UV_RUN_DEFAULT); /* Let libuv finish closing the handles. */
     }
     (void)uv_loop_close(&loop);
+    /* ERR_NOTFOUND means that `dir` is not a data directory, so it counts as unused. */
     if (rc == ERR_NOTFOUND) {
         error_clear(e);
         return 0;
@@ -73,7 +75,8 @@ static int inspect_directory(const char *dir, bool *used, struct error *e)
 /* Renames a data directory to DIR.damaged-TIME. */
 static int move_aside(const char *dir, struct error *e)
 {
-    char to[4200], stamp[32];
+    char to[4200]; /* Room for a 4096-byte path and the suffix. */
+    char stamp[32];
     time_t now = time(NULL);
     struct tm tm;
     size_t len = strlen(dir);
@@ -101,8 +104,9 @@ static size_t count_others(const struct rebuild_options *o)
     return n;
 }
 
-/* Renames the node's data directory, so that the node starts empty. It fails if the profile has no
- * other node to copy the data from. */
+/* Renames the node's data directory, so that the node starts empty. A directory that holds no data
+ * is left in place. Fails if the configuration profile lists no other node to copy the data
+ * from. */
 int rebuild_prepare(const struct rebuild_options *o, struct error *e)
 {
     bool used;
@@ -123,6 +127,8 @@ struct join {
     char *address, *others, *user, *program, *file, *profile;
 };
 
+/* The size of the argv that build_command() fills: 5 fixed words, 4 options with values, and
+ * NULL. */
 #define WORDS_MAX 14
 
 /* Fills `argv` with the NULL-terminated `replace-node` command for this node's address. */
@@ -130,30 +136,32 @@ static void build_command(const struct join *j, char *argv[WORDS_MAX])
 {
     size_t n = 0;
     argv[n++] = j->program;
-    argv[n++] = (char *)(uintptr_t) "replace-node";
+    argv[n++] = (char *)(uintptr_t) "replace-node"; /* The cast only removes `const`. */
     argv[n++] = j->address; /* The old member and its replacement have the same address. */
     argv[n++] = j->address;
     argv[n++] = (char *)(uintptr_t) "--yes";
     n = options_append(argv, n, "--at", j->others);
     n = options_append(argv, n, "--user", j->user);
     n = options_append(argv, n, "--file", j->file);
-    argv[options_append(argv, n, "--config", j->profile)] = NULL;
+    n = options_append(argv, n, "--config", j->profile);
+    argv[n] = NULL;
 }
 
 /* Appends a word of a shell command, in quotes if the shell would otherwise interpret it. */
 static void put_shell_word(struct buf *out, const char *word)
 {
-    bool quote = false;
+    bool needs_quotes = false;
     for (const char *c = word; *c != 0; c++) {
-        quote = quote || (!isalnum((unsigned char)*c) && strchr("-_.,:/", *c) == NULL);
+        needs_quotes =
+            needs_quotes || (!isalnum((unsigned char)*c) && strchr("-_.,:/", *c) == NULL);
     }
-    /* With a length of `quote`, this appends the character only if quotes are needed. */
-    buf_put(out, "'", quote);
+    size_t quote_len = needs_quotes ? 1 : 0; /* A length of 0 makes buf_put() append nothing. */
+    buf_put(out, "'", quote_len);
     for (const char *c = word; *c != 0; c++) {
         buf_put_u8(out, (uint8_t)*c);
         buf_put_str(out, *c == '\'' ? "\\''" : ""); /* Inside quotes, ' is written as '\''. */
     }
-    buf_put(out, "'", quote);
+    buf_put(out, "'", quote_len);
 }
 
 /* Prints the text `why`, followed by the `replace-node` command for the operator to run
@@ -163,6 +171,7 @@ static void print_command(const struct join *j, const char *why)
     char *argv[WORDS_MAX];
     struct buf line = BUF_INIT;
     build_command(j, argv);
+    /* Skip argv[0], because the message below prints the program name as "usher". */
     for (size_t i = 1; argv[i] != NULL; i++) {
         buf_put_u8(&line, ' ');
         put_shell_word(&line, argv[i]);
@@ -172,8 +181,8 @@ static void print_command(const struct join *j, const char *why)
     buf_free(&line);
 }
 
-/* Runs `usher replace-node` for this node's address as a child process. Returns its exit status, or
- * -1. */
+/* Runs `usher replace-node` for this node's address as a child process. Returns the child's exit
+ * status, or -1 if the child could not be started or was killed by a signal. */
 static int run_replace_node(const struct join *j)
 {
     char *argv[WORDS_MAX];
@@ -194,6 +203,7 @@ static int run_replace_node(const struct join *j)
         return -1;
     }
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+        /* A signal interrupted the wait, so wait again. */
     }
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
@@ -238,7 +248,8 @@ void rebuild_join(const struct rebuild_options *o)
     struct join *j = mem_must_alloc(sizeof *j);
     for (size_t i = 0; o->nodes[i] != NULL; i++) {
         if (strcmp(o->nodes[i], o->address) != 0) {
-            buf_put(&others, ",", others.len > 0); /* A comma, except before the first. */
+            size_t comma_len = others.len > 0 ? 1 : 0; /* No comma before the first address. */
+            buf_put(&others, ",", comma_len);
             buf_put(&others, o->nodes[i], strlen(o->nodes[i]));
         }
     }
