@@ -1,8 +1,9 @@
-/* A feature level identifies the formats of entries, snapshots and the digest that a binary can
- * read.
+/* A feature level is a version number for the data formats that a binary supports. It covers log
+ * entries, snapshots and the state checksum (digest).
  *
  * Level 1 (version 0.1.0) is the original format.
- * Level 2 (version 0.2.0) adds the effects "chart remove", "event rechart" and "give".
+ * Level 2 (version 0.2.0) adds three kinds of logged state change: "chart remove", "event rechart"
+ * and "give".
  * Level 3 (version 0.3.0) adds typed order fields, the ledger, plugins and jobs.
  *
  * A release that changes one of these formats must add a level here and raise FEATURE_LEVEL. It may
@@ -17,8 +18,8 @@
 
 struct cluster;
 
-/* Returns the feature level with which entries are currently written. It is stored in the log, so
- * all nodes agree on it. */
+/* Returns the feature level with which entries are currently written. The level is recorded in the
+ * replicated log, so all nodes agree on it. */
 uint32_t cluster_feature_level(const struct cluster *c);
 
 #endif

@@ -1,6 +1,6 @@
-/* Tracks the other nodes that this node knows. A peer is a member, an address from the profile's
- * list during bootstrapping, or a stranger: any other node that knows the secret and has contacted
- * this node. */
+/* Tracks the other nodes that this node knows. A peer is a member, a node that is listed in the
+ * configuration file (during bootstrapping), or a stranger. A stranger is any other node that knows
+ * the shared secret and has contacted this node. */
 #ifndef USHER_CLUSTER_PEERS_H
 #define USHER_CLUSTER_PEERS_H
 
@@ -40,7 +40,8 @@ struct cluster_peer {
      * Linearizable reads wait for these checks. */
     uint64_t echoed;
     /* quarantine.c */
-    /* The digest that the peer reported for its state before entry reported_index. */
+    /* The peer has reported that its state had the checksum reported_digest just before the log
+     * entry at reported_index. */
     uint64_t reported_index, reported_digest;
     /* bootstrap.c */
     bool hello, hello_same_list, promised;
@@ -51,21 +52,23 @@ struct cluster_peer {
     /* Index of the snapshot that libraft expects the peer to install, or 0 if none (invariant R7 in
      * raft_receive.c). */
     uint64_t install_index;
-    /* After a failed snapshot transfer to this peer: the time of the next attempt, and the current
-     * backoff. Both are 0 otherwise (invariant SS3 in snapshot_send.c). */
+    /* send_retry_ms is the earliest time to retry a failed snapshot transfer to this peer, and
+     * send_pause_ms is the current delay between attempts. Both are 0 unless a transfer has failed
+     * (invariant SS3 in snapshot_send.c). */
     uint64_t send_retry_ms, send_pause_ms;
     struct log_limit rejected_log;
     /* member_candidate.c */
-    uint64_t
-        add_requested_ms; /* Monotonic time of the last request to add this peer to the cluster. */
-    uint64_t hello_ms;    /* Monotonic time of the last hello received from the peer. */
-    uint64_t
-        hello_requested_ms; /* Monotonic time of the last hello sent to the peer while adding it. */
+    /* Monotonic time of the last request to add this peer to the cluster. */
+    uint64_t add_requested_ms;
+    uint64_t hello_ms; /* Monotonic time of the last hello received from the peer. */
+    /* Monotonic time at which this node last asked the peer for a hello frame, to check whether the
+     * peer can be added to the cluster. */
+    uint64_t hello_requested_ms;
     /* The error code for why the connection is down, or 0 if unknown. `down` holds the message. */
     int down_code;
     char down[ERROR_MESSAGE_BYTES];
-    /* The node ID, cluster ID and advertised address of a node whose handshake at this address
-     * ended in a rejection. rejected_id is 0 if there is none. */
+    /* If the last handshake with this address was rejected, these fields hold the node ID, cluster
+     * ID and address that the other node announced. Otherwise, rejected_id is 0. */
     uint64_t rejected_id, rejected_cluster;
     char rejected_address[ADDRESS_BYTES_MAX + 1];
     uint32_t version;
@@ -115,10 +118,11 @@ void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms
 /* Returns the peer's current wall clock minus this node's, in ms. The peer must have sent a clock
  * sample. */
 int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p);
-/* Returns 0 if this node's clock agrees with the clocks of a majority of the voters, and otherwise
- * ERR_NOTREADY. *apart is set to true if this node's clock is more than CLOCK_APART_MS from the
- * median of the voters' clocks. If too few voters have recently reported their time, the result is
- * ERR_NOTREADY and *apart is false. */
+/* Compares this node's wall clock with the median of the voters' clocks. Sets *median_ms to the
+ * median minus this node's clock, and sets *apart to true if they differ by more than
+ * CLOCK_APART_MS. Returns ERR_NOTREADY in that case, and otherwise 0. If no majority of the voters
+ * has recently reported its time, returns ERR_NOTREADY with *apart false and *median_ms
+ * unchanged. */
 int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms);
 /* Returns the ID of the other voter whose clock is closest to the median of the voters' clocks, or
  * 0 if there is none. */

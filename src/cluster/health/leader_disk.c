@@ -6,7 +6,8 @@
  * the others have space. As a follower, the same node merely lags.
  *
  * The transfer starts when an append has been pending for HANG_ELECTIONS election timeouts, or the
- * disk has been full for FULL_MS. It is retried after TRY_ELECTIONS election timeouts.
+ * disk has been full for FULL_MS. A failed transfer is retried after TRY_ELECTIONS election
+ * timeouts.
  *
  * Invariants:
  * 1: Leadership is transferred only if a majority without this node is connected, reports healthy
@@ -28,6 +29,7 @@
 /* A disk write that has been pending for less than this never counts as stalled, because even
  * healthy disks sometimes pause for a few hundred milliseconds. */
 #define HANG_MS_MIN    1000
+/* The minimum time between attempts to transfer leadership, in election timeouts. */
 #define TRY_ELECTIONS  10u
 /* A leader with a full disk waits this long before it transfers leadership. That gives the other
  * nodes time to report the state of their own disks, which they do once a second. */
@@ -52,6 +54,7 @@ uint64_t disk_state(const struct cluster *c)
 static bool peer_has_stored(const struct cluster *c, const struct cluster_peer *p, uint64_t up_to)
 {
     raft_index match = 0;
+    /* vitals.disk holds the DISK_* problem flags that the peer last reported. */
     return peer_is_live_voter(c, p) && p->vitals.disk == 0 &&
            raft_match_index(&c->raft, p->node_id, &match) == 0 && match >= up_to;
 }
@@ -61,25 +64,27 @@ static bool peer_has_stored(const struct cluster *c, const struct cluster_peer *
  * them. */
 static bool others_can_take_over(const struct cluster *c)
 {
-    /* The others must have stored the log up to the index `up_to`. */
-    uint64_t up_to = c->commit, next = transfer_choose_target(c);
+    /* A follower counts as up to date if it has stored the log up to the index `up_to`. */
+    uint64_t up_to = c->commit;
+    uint64_t next_leader_id = transfer_choose_target(c);
     unsigned healthy = 0;
     bool next_is_healthy = false;
-    /* If this node's disk hangs on an entry, a follower counts as healthy only if it has stored
-     * that entry. A follower without it may have a hanging disk too. */
+    /* If this node's write of an entry has stalled, the followers must have stored that entry too.
+     * A follower that lacks the entry may have a stalled disk as well. */
     if (disk_hangs(c) && appends_oldest(c) > up_to) {
         up_to = appends_oldest(c);
     }
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (peer_has_stored(c, p, up_to)) {
             healthy++;
-            next_is_healthy = next_is_healthy || p->node_id == next;
+            next_is_healthy = next_is_healthy || p->node_id == next_leader_id;
         }
     }
     return next_is_healthy && healthy > voters_count(c) / 2;
 }
 
-/* Returns true if the disk has been full for FULL_MS. */
+/* Returns true if the disk has been full for at least FULL_MS. Also records when the disk became
+ * full, so this function must be called regularly. */
 static bool disk_stays_full(struct cluster *c)
 {
     struct health_state *state = c->health_state;
@@ -110,7 +115,8 @@ void disk_run(struct cluster *c)
         return;
     }
     bool full = disk_stays_full(c);
-    if ((!full && !disk_hangs(c)) || !may_try_transfer(c) || !others_can_take_over(c)) {
+    bool disk_is_bad = full || disk_hangs(c);
+    if (!disk_is_bad || !may_try_transfer(c) || !others_can_take_over(c)) {
         return;
     }
     c->health_state->disk_tried_ms = now_ms(c);

@@ -1,25 +1,29 @@
 /* Applies committed entries to the store. The work depends on the kind of entry:
  *
- * - This leader's own batch is already in the store. The cluster's owner is notified while the undo
- *   records still describe the changes, and then those records are dropped.
- * - Any other batch is applied by entry_apply(), which first compares the digest.
+ * - A batch of transactions that this node proposed as the leader is already in the store. The
+ *   cluster's owner is notified while the undo records still describe the changes, and then those
+ *   records are dropped.
+ * - Any other batch is applied by entry_apply(), which first checks that the state checksum
+ *   (digest) in the entry equals the store's.
  * - A configuration change is reported to libraft as committed.
- * - A barrier changes nothing.
+ * - An empty entry (a barrier) changes nothing.
  *
  * The work per event loop iteration is limited, so a node that replays a long log still responds to
  * heartbeats.
  *
- * If the digest differs or the store rejects an effect, applying pauses until quarantine.c has
- * determined which side is wrong. If the majority shares this node's state, the proposer computed
- * the entry on a diverged state. Clients may already have its responses, so the entry is salvaged:
- * each of its transactions is applied if the store accepts the effects. All correct nodes keep the
+ * If the digests differ or the store rejects one of the entry's changes, this node stops applying
+ * entries. quarantine.c then determines whether this node or the entry is wrong. If a majority has
+ * the same state as this node, the leader computed the entry from a wrong state. That leader may
+ * already have responded to the clients, so the entry is not simply skipped. Instead, each
+ * transaction in the entry is applied if the store accepts its changes. All correct nodes keep the
  * same transactions. No seat is sold twice, and only conflicting bookings are lost.
  *
  * Invariants:
  * A1: applied <= commit, and the store holds exactly the applied entries plus the batches in own[].
  * A2: Another leader's entry is applied only if the store's digest equals the entry's or the
- *     majority's (C5).
- * A3: Another leader's entry is applied only while the store has no speculative changes (P2). */
+ *     majority's (see C5 in cluster.h).
+ * A3: Another leader's entry is applied only while the store has no uncommitted changes (see P2 in
+ *     propose.c). */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/cluster_log.h"
@@ -33,8 +37,8 @@
 #include "cluster/raft/driver.h"
 #include "raftio/stages.h"
 
-/* Limits on the entries applied in one event loop iteration. At 150,000 bookings per second, that
- * much work takes about 2 ms. */
+/* Limits on the number of entries, their bytes and the time spent applying them in one event loop
+ * iteration. At 150,000 bookings per second, an iteration reaches these limits after about 2 ms. */
 #define SLICE_ENTRIES 64
 #define SLICE_BYTES   (1024 * 1024)
 #define SLICE_NS      2000000
@@ -64,17 +68,19 @@ void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t 
     }
 }
 
-/* Applies a committed Raft configuration. If it is the newest log entry and no longer lists this
- * node, the node is marked as removed. */
+/* Applies a committed Raft configuration. Marks this node as removed if the configuration does not
+ * list this node and is the newest log entry. */
 static void apply_change(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
-    struct buf before = c->conf;
+    /* Move the old configuration out of c->conf, because configuration_applied() needs both the old
+     * and the new one. */
+    struct buf old_conf = c->conf;
     buf_init(&c->conf);
     apply_set_conf(c, index, e->data, e->len);
-    struct raft_buffer b = { (void *)(uintptr_t)e->data, e->len };
+    struct raft_buffer encoded = { (void *)(uintptr_t)e->data, e->len };
     struct raft_event event = { .type = RAFT_CONFIGURATION };
     event.configuration.index = index;
-    int rv = raft_configuration_decode(&b, &event.configuration.conf);
+    int rv = raft_configuration_decode(&encoded, &event.configuration.conf);
     bool lists_self = false;
     for (unsigned i = 0; rv == 0 && i < event.configuration.conf.n; i++) {
         lists_self = lists_self || event.configuration.conf.servers[i].id == c->raft.id;
@@ -85,19 +91,21 @@ static void apply_change(struct cluster *c, uint64_t index, const struct log_ent
     driver_check(c, rv, "configuration");
     peers_sync(c);
     if (rv == 0) {
-        c->announce->configuration_applied(
-            c, index, span_make((const char *)before.data, before.len), span_make(e->data, e->len));
+        c->announce->configuration_applied(c, index,
+                                           span_make((const char *)old_conf.data, old_conf.len),
+                                           span_make(e->data, e->len));
     }
-    buf_free(&before);
+    buf_free(&old_conf);
     if (rv == 0 && !lists_self && log_cache_last(&c->log) == index) {
-        /* Mark this node as removed only if this configuration is the newest log entry. An older
-         * one that is being replayed may no longer apply. */
+        /* Only the newest log entry can mark this node as removed. An older configuration may be
+         * outdated, because a later entry may have added this node again. */
         c->announce->removed(c);
     }
 }
 
-/* Applies the effects of one transaction. If the store rejects any effect, this undoes the whole
- * transaction and returns false. */
+/* Applies the state changes (effects) of one logged transaction. If a change cannot be decoded or
+ * the store rejects it, undoes the whole transaction and returns false. `scratch` is temporary
+ * space for the decoder. */
 static bool salvage_tx(struct cluster *c, const struct entry_tx *tx, struct buf *scratch)
 {
     struct reader r;
@@ -133,6 +141,7 @@ static void salvage_entry(struct cluster *c, uint64_t index, const struct log_en
         log_error("entry %llu cannot be read: skipped", (unsigned long long)index);
         return;
     }
+    /* Use the entry's time, unless that would move the store's time backward. */
     uint64_t time_ms = store_time_ms(c->store);
     store_group_begin(c->store, head.time_ms > time_ms ? head.time_ms : time_ms, index);
     for (uint32_t i = 0; i < head.transactions && entry_next(&r, &tx, NULL) == 0; i++) {
@@ -145,7 +154,7 @@ static void salvage_entry(struct cluster *c, uint64_t index, const struct log_en
     log_error("entry %llu was computed on a state that differs from the majority's: applied %u of "
               "its transactions and skipped %u that conflict",
               (unsigned long long)index, kept, lost);
-    notify_committed(c, index, e, false);
+    notify_committed(c, index, e, /*mine=*/false);
     store_group_commit(c->store);
 }
 
@@ -154,13 +163,16 @@ static void salvage_entry(struct cluster *c, uint64_t index, const struct log_en
 static bool apply_replicated(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
     struct log_state *state = c->log_state;
+    /* If an earlier attempt to apply this entry failed, wait until the other nodes' responses show
+     * whether the entry or this node's state is wrong. */
     if (state->mismatch_index == index && !state->majority_agrees) {
-        return false; /* The entry does not match the state, and the cause is still unknown. */
+        return false;
     }
     ASSERT(state->own_count == 0); /* The store has no uncommitted changes (invariant A3). */
     if (state->mismatch_index == index) {
-        /* A majority has the same state as this node, so the entry is faulty. Apply its valid
-         * transactions. */
+        /* An earlier attempt to apply this entry failed. A majority has the same state as this
+         * node, so the fault is in the entry. Apply only the transactions that the store
+         * accepts. */
         state->mismatch_index = 0;
         state->majority_agrees = false;
         salvage_entry(c, index, e);
@@ -184,7 +196,7 @@ static bool apply_replicated(struct cluster *c, uint64_t index, const struct log
         mismatch_begin(c, index);
         return false;
     }
-    notify_committed(c, index, e, false);
+    notify_committed(c, index, e, /*mine=*/false);
     store_group_commit(c->store);
     return true;
 }
@@ -201,12 +213,14 @@ static bool apply_one(struct cluster *c)
     struct log_entry e = *found;
     /* Keep the payload alive, because a callback may change the log cache. */
     payload_ref(e.payload);
-    bool done = true;
-    /* A batch that this leader proposed is already in the store, and only needs to be finalized. */
+    bool was_applied = true;
+    /* If this node proposed the batch as the leader, its changes are already in the store and only
+     * need to be made permanent. */
     if (e.type == RAFT_COMMAND && is_oldest_own_batch(c, index)) {
         /* The committed entry must have the term in which this leader proposed the batch (invariant
          * C1 in cluster.h). */
         ASSERT(state->own[0].term == e.term);
+        /* An internal batch comes from the cluster module itself instead of from clients. */
         bool internal = state->own[0].internal;
         c->applied = index;
         pop_own_batch(c);
@@ -215,9 +229,10 @@ static bool apply_one(struct cluster *c)
         }
         notify_committed(c, index, &e, /*mine=*/!internal);
         store_group_commit(c->store);
-    } else if (e.type == RAFT_COMMAND) { /* Any other batch must be executed now. */
-        done = apply_replicated(c, index, &e);
-        if (done) {
+    } else if (e.type == RAFT_COMMAND) {
+        /* The changes of this batch are not in the store yet. */
+        was_applied = apply_replicated(c, index, &e);
+        if (was_applied) {
             c->applied = index;
         }
     } else {
@@ -226,15 +241,15 @@ static bool apply_one(struct cluster *c)
             apply_change(c, index, &e);
         } else { /* An empty (barrier) entry. */
             write_probe_applied(c, index);
-            notify_committed(c, index, &e, false);
+            notify_committed(c, index, &e, /*mine=*/false);
         }
     }
-    if (done) {
+    if (was_applied) {
         state->applied_bytes += e.len;
         c->run_again = true;
     }
     payload_unref(e.payload);
-    return done;
+    return was_applied;
 }
 
 /* Returns true if a committed entry is waiting and nothing prevents applying it now. */
@@ -255,16 +270,17 @@ static void apply_slice(struct cluster *c)
             cluster_yield(c);
             return;
         }
-        uint64_t before = state->applied_bytes;
-        enum stage stage = stage_enter(STAGE_APPLY);
+        uint64_t bytes_before = state->applied_bytes;
+        /* Tell the profiler to count the following time as applying. */
+        enum stage outer_stage = stage_enter(STAGE_APPLY);
         state->in_apply = true;
-        bool done = apply_one(c);
+        bool was_applied = apply_one(c);
         state->in_apply = false;
-        stage_leave(stage);
-        if (!done) {
+        stage_leave(outer_stage);
+        if (!was_applied) {
             return;
         }
-        bytes += state->applied_bytes - before;
+        bytes += state->applied_bytes - bytes_before;
     }
 }
 
@@ -289,6 +305,8 @@ void apply_own_committed(struct cluster *c)
      * removes this leader. The previous value of in_apply is therefore restored afterward. */
     bool was_in_apply = state->in_apply;
     state->in_apply = true;
+    /* Apply entries in log order for as long as own[0], the oldest batch that this leader still
+     * tracks, is committed. */
     while (state->own_count > 0 && state->own[0].index <= c->commit && c->applied < c->commit &&
            !c->installing && apply_one(c)) {
         /* The loop needs no body, because its condition applies the next entry. */

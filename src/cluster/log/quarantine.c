@@ -1,11 +1,13 @@
 /* Determines which node is wrong when replicas diverge, and quarantines it.
  *
- * Each entry carries the digest of the state on which it was computed. A node whose digest differs
- * pauses before that entry, and asks the others for their digests at the same index:
+ * Each log entry carries a checksum (digest) of the state from which the leader computed it. A node
+ * whose own state has a different digest does not apply that entry. It asks the other nodes which
+ * digest their state had just before the entry:
  *
  * - If a majority has another digest, this node is wrong and quarantines itself.
- * - If a majority has this node's digest, the proposer was wrong. The entry is committed and may
- *   have been acknowledged, so apply.c applies those of its transactions that are valid.
+ * - If a majority has this node's digest, the leader that proposed the entry was wrong. The entry
+ *   is committed and may have been acknowledged, so apply.c applies those of its transactions that
+ *   are valid.
  * - Otherwise the node stays paused and asks again.
  *
  * A request includes the requester's digest. A leader with a diverged state therefore learns from
@@ -15,7 +17,8 @@
  * reads and proposals. Its log on disk is intact, and only its state is wrong.
  *
  * Invariants:
- * Q1: ring[] holds this node's digest before each command among the last DIGEST_RING entries.
+ * Q1: For each RAFT_COMMAND entry among the last DIGEST_RING log entries, log_state.ring holds the
+ *     digest that this node's state had just before that entry.
  * Q2: Only a majority of the voters, which may include this node, resolves a mismatch. */
 #define LOG_MODULE "cluster"
 
@@ -54,7 +57,8 @@ bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest)
     return index != 0 && m->index == index;
 }
 
-/* Asks all members for their state digest at the index where this node's digest differed. */
+/* Asks all members for the checksum (digest) that their state had just before the log entry that
+ * this node could not apply. The request includes this node's own digest. */
 static void request_digests(struct cluster *c)
 {
     struct log_state *state = c->log_state;
@@ -74,7 +78,8 @@ static void request_digests(struct cluster *c)
 static unsigned count_voters_with_digest(const struct cluster *c, uint64_t index, uint64_t digest)
 {
     uint64_t mine;
-    unsigned n = digest_known(c, index, &mine) && mine == digest && is_voter(c, c->raft.id);
+    bool self_counts = digest_known(c, index, &mine) && mine == digest && is_voter(c, c->raft.id);
+    unsigned n = self_counts ? 1 : 0;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         n += p->reported_index == index && p->reported_digest == digest && is_voter(c, p->node_id);
     }
@@ -88,6 +93,7 @@ static void quarantine_enter(struct cluster *c, const char *why)
     if (is_quarantined(c)) {
         return;
     }
+    /* MEMBERSHIP_EXPELLED means both removed and quarantined. */
     set_membership(c, is_removed(c) ? MEMBERSHIP_EXPELLED : MEMBERSHIP_QUARANTINED);
     snprintf(state->quarantine_text, sizeof state->quarantine_text,
              "%s, so it no longer serves requests or votes; to rebuild it from the other nodes, "
@@ -128,8 +134,9 @@ static void compare_digests(struct cluster *c, uint64_t index)
     }
 }
 
-/* Pauses applying at the entry `index`, which does not match this node's state, and asks the other
- * members for their digests. */
+/* Stops applying log entries at the entry `index`, which does not match this node's state. Asks the
+ * other members for their state checksums (digests), to find out whether the entry or this node is
+ * wrong. */
 void mismatch_begin(struct cluster *c, uint64_t index)
 {
     struct log_state *state = c->log_state;
@@ -140,8 +147,8 @@ void mismatch_begin(struct cluster *c, uint64_t index)
     compare_digests(c, index);
 }
 
-/* Asks the members for their state digests again while applying is paused at an entry that does not
- * match this node's state. */
+/* If this node has stopped at a log entry that does not match its state, repeats the request for
+ * the members' state checksums (digests) every REQUEST_EVERY_MS. */
 void mismatch_tick(struct cluster *c)
 {
     if (c->log_state->mismatch_index != 0 && !is_quarantined(c) &&
@@ -160,17 +167,17 @@ static void record_peer_digest(struct cluster *c, struct cluster_peer *p, uint64
     compare_digests(c, index);
 }
 
-/* Handles a peer's request for the digest of this node's state before entry `index`. The request
- * also has the peer's `digest` for that entry. It is recorded, so that this node can tell whether
- * its own state differs. */
+/* Handles a peer's request for the checksum (digest) that this node's state had just before entry
+ * `index`. `digest` is the peer's own checksum at that point. This node records the peer's
+ * checksum, so that it can detect when its own state differs from the majority's. */
 void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
 {
     uint64_t mine;
     if (!p->member || !has_cluster(c)) {
         return;
     }
-    /* Without a digest for that index, this node sends no response. The requester then retries or
-     * relies on other nodes. */
+    /* Respond only if this node knows its own state checksum for `index`. Otherwise, the requester
+     * retries or relies on other nodes. */
     if (digest_known(c, index, &mine)) {
         struct buf b = BUF_INIT;
         wire_put_words(&b, WIRE_DIGEST, /*n=*/2, index, mine, 0);
@@ -191,7 +198,8 @@ uint64_t digest_newest(const struct cluster *c) { return c->log_state->newest_di
 
 uint64_t mismatch_index(const struct cluster *c) { return c->log_state->mismatch_index; }
 
-/* Resumes applying entries after a digest mismatch, because a snapshot has replaced the state. */
+/* Lets this node apply log entries again if it had stopped at an entry that did not match its
+ * state. This is called when a snapshot has replaced that state. */
 void mismatch_end(struct cluster *c) { c->log_state->mismatch_index = 0; }
 
 const char *quarantine_text(const struct cluster *c) { return c->log_state->quarantine_text; }

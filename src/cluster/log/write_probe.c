@@ -1,11 +1,14 @@
-/* Proves that the cluster accepts writes, for the `health` command, by committing a barrier entry.
+/* Runs write probes, which are test commits that show the `health` command that the cluster accepts
+ * writes.
  *
- * A barrier changes neither the state nor its digest. Any node can request a probe, and polls it by
- * ID like a membership change (see members/member_request.c). Requests that arrive while a probe
- * entry is in flight share that entry, so there is at most one at a time. If the leader fails, the
- * next leader appends a new entry.
+ * A probe commits a barrier, which is a log entry that changes no state. Any node can request a
+ * probe, and then polls the leader for the result with the probe's ID. This uses the same mechanism
+ * as a membership change (see members/member_request.c). Requests that arrive before the barrier
+ * has committed share it, so at most one probe entry is uncommitted at a time. If the leader fails,
+ * the next leader appends a new entry.
  *
- * Invariant: A requester that keeps polling keeps its slot until it has received the result. */
+ * Invariant: As long as a requester keeps polling, its slot in probes[] is not reused before it has
+ * received the result. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/cluster_log.h"
@@ -21,8 +24,10 @@
  * *index. Returns false if that is not possible now. */
 static bool submit_barrier(struct cluster *c, uint64_t *index)
 {
+    /* No entry can be submitted while the leader is collecting transactions for its next entry, or
+     * while it is transferring leadership. */
     if (c->log_state->batch || raft_transferee(&c->raft) != 0) {
-        return false; /* A batch is open, or leadership is being transferred. */
+        return false;
     }
     *index = log_cache_last(&c->log) + 1;
     return driver_submit_barrier(c) == 0;
@@ -45,6 +50,8 @@ static struct write_probe *find_probe(struct cluster *c, uint64_t id)
 static struct write_probe *find_free_slot(struct cluster *c)
 {
     struct log_state *state = c->log_state;
+    /* Start at probe_next, just after the slot that was chosen last, so that the slots are reused
+     * in rotation. */
     for (unsigned i = 0; i < PROBES_KEPT; i++) {
         struct write_probe *p = &state->probes[(state->probe_next + i) % PROBES_KEPT];
         if (p->id == 0 || p->reported || now_ms(c) - p->polled_ms >= REQUESTER_GONE_MS) {
@@ -55,9 +62,9 @@ static struct write_probe *find_free_slot(struct cluster *c)
     return NULL;
 }
 
-/* Returns a write probe (a test commit) whose barrier entry has not committed yet, or NULL. A new
- * probe can share that entry, because the entry will commit after the new request arrived and so
- * still proves that writes work. */
+/* Returns a write probe (a test commit) whose log entry has not committed yet, or NULL. A new probe
+ * can share that entry, because the entry will commit after the new request arrived and so still
+ * proves that writes work. */
 static const struct write_probe *find_pending(const struct cluster *c)
 {
     const struct log_state *state = c->log_state;
@@ -89,20 +96,21 @@ static struct write_probe *begin_probe(struct cluster *c, uint64_t id)
     return p;
 }
 
-/* Starts a test commit (a write probe) with this `id`, or reports its progress in `st`. Once the
- * entry has committed, st->match holds the duration of the commit in microseconds, and st->last
- * holds the entry's log index. */
+/* Reports in `st` the progress of the write probe (a test commit) with this `id`, and starts the
+ * probe if it does not exist yet. st->stage is STAGE_LOGGING until the probe's entry has committed,
+ * and then STAGE_DONE. With STAGE_DONE, st->match holds the duration of the commit in microseconds,
+ * and st->last holds the entry's log index. */
 void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_state *st)
 {
     struct write_probe *p = find_probe(c, id);
     p = p != NULL ? p : begin_probe(c, id);
     st->stage = STAGE_LOGGING;
     if (p == NULL) {
-        return; /* The probe cannot start yet. The requester will poll again. */
+        return; /* No slot is free, or no entry can be submitted now. The next poll retries. */
     }
     p->polled_ms = now_ms(c);
     if (p->took_us > 0) {
-        p->reported = true;
+        p->reported = true; /* The slot may now be reused. */
         st->stage = STAGE_DONE;
         st->match = p->took_us;
         st->last = p->index;

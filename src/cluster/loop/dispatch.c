@@ -1,12 +1,14 @@
 /* Handles the transport's callbacks: it admits peers, tracks connections and routes incoming
  * frames.
  *
- * A peer is a member, an address from the profile's list, or a stranger: a node that knows the
- * secret and is looking for its cluster. Raft and service frames are accepted only from nodes with
- * this cluster's ID. Bootstrap frames are accepted from any peer.
+ * A peer is a member, a node that is listed in the configuration file, or a stranger. A stranger is
+ * any other node that knows the shared secret and is looking for its cluster. Raft and service
+ * frames are accepted only from nodes with this cluster's ID. Bootstrap frames are accepted from
+ * any peer.
  *
- * A known address with a different node ID is rejected with an explanation. The number of strangers
- * is limited, and silent ones are forgotten. Malformed frames are dropped. */
+ * A node that has no cluster is rejected with an explanation if it has a member's address but a
+ * different node ID. The number of strangers is limited, and silent ones are forgotten. Malformed
+ * frames are dropped. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/loop/loop_state.h"
@@ -24,7 +26,7 @@
 #include "cluster/raft/driver.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
-#define STRANGERS_MAX 16 /* Limit on peers that are neither members nor listed in the profile. */
+#define STRANGERS_MAX 16 /* Limit on peers that are neither members nor in the config file. */
 
 /* ---- Transport callbacks --------------------------------------------------------------------- */
 
@@ -55,9 +57,10 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     }
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
-        /* Reject a peer that has a member's address but a different node ID, if it belongs to no
-         * cluster. If it has this cluster's ID instead, it is admitted: it must have replaced the
-         * member in a configuration that this node has not received yet. */
+        /* Check for a peer that has a member's address but a different node ID. Reject such a peer
+         * if its cluster ID is 0, which means that it has no cluster. Otherwise the peer has this
+         * cluster's ID and is admitted. It must have replaced the member in a configuration that
+         * this node has not received yet. */
         if (strcmp(s->address, peer->address) == 0 && s->id != peer->node_id &&
             peer->cluster_id == 0) {
             return error_set(e, ERR_CONFLICT,
@@ -69,9 +72,10 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     return feature_admit(c, peer, e);
 }
 
-/* Resets a peer's state for a new connection, and sends the peer the initial frames. `peer` holds
- * the identity and version from the handshake, and may be NULL. */
-static void link_up(struct cluster *c, struct cluster_peer *p, const struct transport_peer *peer)
+/* Resets a peer's state for a new connection, and sends the peer the initial frames. `handshake`
+ * holds the identity and version that the peer announced, and may be NULL. */
+static void link_up(struct cluster *c, struct cluster_peer *p,
+                    const struct transport_peer *handshake)
 {
     p->missed_pings = 0;
     snapshot_send_reset_backoff(p);
@@ -79,26 +83,29 @@ static void link_up(struct cluster *c, struct cluster_peer *p, const struct tran
     p->down_code = 0;
     p->rejected_id = p->hello_ms = 0;
     p->feature_level = 0;
-    if (peer != NULL) {
-        p->version = peer->version;
-        p->link_id = peer->node_id;
-        p->feature_level = peer->feature_level;
+    if (handshake != NULL) {
+        p->version = handshake->version;
+        p->link_id = handshake->node_id;
+        p->feature_level = handshake->feature_level;
     }
-    if (peer != NULL && !p->member) {
-        p->node_id = peer->node_id;
+    /* A member's node ID comes from the Raft configuration, so it is not overwritten. */
+    if (handshake != NULL && !p->member) {
+        p->node_id = handshake->node_id;
     }
     bootstrap_on_connect(c, p);
     clock_send(c, p);
 }
 
-/* Handles a lost or failed connection to the peer `p`. It records the reason, forgets the peer's
- * part in bootstrapping, and aborts any snapshot transfer to it. If a node answered at the peer's
- * address but was rejected, `rejected` identifies that node. Otherwise it is NULL. */
+/* Handles a lost or failed connection to the peer `p`. Records the reason, forgets that the peer
+ * agreed to join a new cluster, and aborts any snapshot transfer to the peer. `rejected` identifies
+ * the node that answered at the peer's address but was rejected, or is NULL if there is no such
+ * node. */
 static void link_down(struct cluster *c, struct cluster_peer *p,
                       const struct transport_peer *rejected, const struct error *why)
 {
     p->promised = false;
-    p->hello = has_cluster(c) && p->hello; /* A bootstrapping node waits for a new hello. */
+    /* If this node has no cluster yet, forget the peer's hello frame and wait for a new one. */
+    p->hello = has_cluster(c) && p->hello;
     if (why != NULL && why->code == ERR_CONFLICT) {
         snprintf(p->rejection, sizeof p->rejection, "%s", why->message);
     }
@@ -113,7 +120,8 @@ static void link_down(struct cluster *c, struct cluster_peer *p,
     snapshot_send_abort(p, "the connection was lost");
 }
 
-/* Handles a connection to `address` that was established (`up`) or lost. */
+/* Handles a connection to `address` that was established (`up`) or lost. `peer` identifies the node
+ * that answered, and `why` is the reason for a loss. Either may be NULL. */
 static void on_link(void *arg, const char *address, bool up, const struct transport_peer *peer,
                     const struct error *why)
 {
@@ -131,7 +139,7 @@ static void on_link(void *arg, const char *address, bool up, const struct transp
     cluster_wake(c);
 }
 
-/* Counts the peers that are neither members nor listed in the profile. */
+/* Counts the peers that are neither members nor listed in the configuration file. */
 static unsigned count_strangers(const struct cluster *c)
 {
     unsigned n = 0;
@@ -141,8 +149,9 @@ static unsigned count_strangers(const struct cluster *c)
     return n;
 }
 
-/* Returns the peer that sent a frame, or NULL if the frame must be dropped. Sets *id_differs to
- * true if this node's Raft configuration lists the sender's address with a different node ID. */
+/* Returns the peer that sent a frame, and creates that peer if the sender is new. Returns NULL if
+ * the frame must be dropped. Sets *id_differs to true if this node's Raft configuration lists the
+ * sender's address with a different node ID. */
 static struct cluster_peer *find_sender(struct cluster *c, const struct transport_peer *from,
                                         bool *id_differs)
 {
@@ -157,15 +166,16 @@ static struct cluster_peer *find_sender(struct cluster *c, const struct transpor
         }
     }
     if (!p->member) {
-        /* Connect to the sender, because responses travel on this node's outgoing connection. The
-         * sender may be a member that is missing from this node's outdated configuration, and it
-         * may need this node's vote. */
+        /* Connect to the sender, because this node sends responses only on its own outgoing
+         * connections. Even a non-member may need a response: it may be a member that this node's
+         * outdated configuration lacks, and it may be asking for a vote. */
         transport_connect(c->transport, p->address);
     }
     *id_differs = p->member && p->node_id != from->node_id;
     if (*id_differs) {
-        /* Accept the sender only if it has this cluster's ID. Otherwise it is a node with an erased
-         * disk at a member's address, which on_admit() reports. */
+        /* The sender has a member's address but a different node ID. Accept it only if it has this
+         * cluster's ID. A sender without that ID is a node whose disk was erased, and on_admit()
+         * reports that error. */
         return has_cluster(c) && from->cluster_id == c->identity.cluster_id ? p : NULL;
     }
     p->node_id = from->node_id;
@@ -191,16 +201,20 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
     switch (ch) {
     case CHANNEL_RAFT: receive_raft(c, from, data, len); break;
     case CHANNEL_CLUSTER:
-        /* The frame kinds numbered up to WIRE_CLOCK are used for bootstrapping, so they are
-         * accepted even from a peer that is not in this cluster. If the sender's ID differs from
-         * the one in this node's configuration, only the kinds that a node with an outdated
-         * configuration needs are accepted. */
+        /* data[0] is the kind of frame, and two rules restrict it:
+         *
+         * - A sender outside this cluster may send only the bootstrap frames, which are the kinds
+         *   up to WIRE_CLOCK.
+         * - If the sender's node ID differs from the one in this node's configuration, it may send
+         *   only the kinds that help an outdated node catch up. */
         if (len > 0 && (same_cluster || data[0] <= WIRE_CLOCK) &&
             (!id_differs || frame_is_for_lagging_node(data[0]))) {
             frame_deliver(c, p, data, len);
         }
         break;
     case CHANNEL_SERVICE:
+        /* A service frame suggests that the peer has waiting clients, so send it new log entries
+         * without delay for a while. */
         pacing_on_clients(c, p);
         if (same_cluster && c->o.on.frame != NULL) {
             c->o.on.frame(c->o.arg, from, data, len);
@@ -226,13 +240,16 @@ int dispatch_open(struct cluster *c, struct error *e)
                                    .link = on_link,
                                    .arg = c };
     secrets_remember(c, t.secret, t.second_secret);
-    /* The caller of cluster_start() owns the secrets, so do not keep pointers to them. */
+    /* Clear the pointers to the secrets. The caller of cluster_start() owns that memory and may
+     * free it later. */
     c->o.secret = c->o.second_secret = SPAN_EMPTY;
     return transport_new(c->env, &t, &c->transport, e);
 }
 
 /* ---- Public API ------------------------------------------------------------------------------ */
 
+/* Passes an incoming connection from a peer to the transport. Closes the connection instead if
+ * there is no transport or this node has halted. */
 void cluster_accept(struct cluster *c, struct env_stream *stream)
 {
     if (c->transport == NULL || is_halted(c)) {
@@ -242,6 +259,8 @@ void cluster_accept(struct cluster *c, struct env_stream *stream)
     transport_accept(c->transport, stream);
 }
 
+/* Sends a frame to a member on CHANNEL_SERVICE, and frees `b`. Returns false if the frame could not
+ * be sent, for example because the member is not connected. */
 bool cluster_send(struct cluster *c, const char *address, struct buf *b)
 {
     struct cluster_peer *p = peer_find(c, address);

@@ -50,8 +50,9 @@ int dispatch_open(struct cluster *c, struct error *e);
  * kind is unknown, or if only members may send it and the sender is not a member. */
 void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *data, size_t len);
 
-/* Returns true for the kinds of frame that are accepted even if this node's Raft configuration
- * lists a different node ID for the sender's address. That configuration may be outdated. */
+/* Returns true for the kinds of frame that a leader needs to bring an outdated node up to date.
+ * That node accepts them even if its Raft configuration still lists a different node ID for the
+ * sender's address. */
 bool frame_is_for_lagging_node(uint8_t kind);
 
 /* ---- Stopping (cluster_stop.c) --------------------------------------------------------------- */

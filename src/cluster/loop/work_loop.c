@@ -1,8 +1,8 @@
 /* Defines one pass of the cluster's work loop, which core/wake.c runs, and the periodic tick that
  * checks deadlines.
  *
- * The work loop also reports role changes, undone batches and fatal errors to the cluster's
- * owner. */
+ * The work loop also runs the callbacks that were passed to cluster_start(). They report role
+ * changes, fatal errors, and uncommitted transactions that were undone. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/loop/loop_state.h"
@@ -60,7 +60,8 @@ static void notify_owner(struct cluster *c)
     }
 }
 
-/* Runs one pass of the cluster's work loop, in which each submodule does its pending work. */
+/* Runs one pass of the cluster's work loop, in which each submodule does its pending work. A node
+ * that is halted, quarantined or removed skips most of that work and cancels its pending reads. */
 void work_loop_run(struct cluster *c)
 {
     notify_owner(c);
@@ -68,8 +69,8 @@ void work_loop_run(struct cluster *c)
         reads_cancel(c);
     } else {
         apply_run(c);
-        /* This runs before propose_run(), so that a membership change is proposed before client
-         * requests fill the pipeline. */
+        /* The number of uncommitted entries is limited. member_run() comes before propose_run() so
+         * that client requests cannot use up that limit ahead of a membership change. */
         member_run(c);
         propose_run(c);
         feature_raise_run(c);

@@ -1,7 +1,8 @@
 /* Bootstraps a cluster from empty data directories, or joins an existing one.
  *
- * The first address in the profile's list is the founder. Only the founder generates a cluster ID,
- * and each node durably stores a promise to join that cluster before it is included in the
+ * The configuration file (profile) lists the addresses of the nodes. The node at the first address
+ * creates the cluster, and is called the founder. Only the founder generates a cluster ID, and each
+ * node durably stores a promise to join that cluster before it is included in the Raft
  * configuration. One list can therefore never produce two clusters.
  *
  * The founder passes through these states:
@@ -10,7 +11,7 @@
  *   and have the same list.
  * - ASK: It generates and stores the cluster ID, and asks those nodes for their promises.
  * - WRITING: It writes a configuration of exactly those nodes to its own disk, as entry 1 of term
- *   1. After that, the configuration can never differ.
+ *   1. From then on, the initial configuration is fixed.
  * - DONE: It starts Raft and sends the same bytes to the others.
  *
  * The other nodes pass through WAIT, PROMISED, WRITING and DONE. Any node may instead hear from a
@@ -50,6 +51,7 @@
 #define MISSING_NODES_GRACE_MS 3000
 #define LOG_EVERY_MS           10000
 
+/* transitions[s] has one bit for each state that may follow the state s. */
 #define TO(s) (1u << BOOTSTRAP_##s)
 static const unsigned transitions[BOOTSTRAP_STATES] = {
     [BOOTSTRAP_WAIT] = TO(PROMISED) | TO(STRANGER) | TO(DONE),
@@ -61,6 +63,7 @@ static const unsigned transitions[BOOTSTRAP_STATES] = {
     [BOOTSTRAP_DONE] = 0,
 };
 
+/* Changes the bootstrap state, and asserts that the `transitions` table allows the change. */
 static void set_bootstrap_state(struct cluster *c, enum bootstrap_state to)
 {
     ASSERT(transitions[c->members_state->bootstrap] & (1u << to));
@@ -69,8 +72,8 @@ static void set_bootstrap_state(struct cluster *c, enum bootstrap_state to)
 
 /* ---- Hello ------------------------------------------------------------------------ */
 
-/* Returns true if a peer's hello lists the same addresses as this node's profile, in the same
- * order. */
+/* Returns true if a peer's hello frame lists the same node addresses as this node's configuration
+ * file, in the same order. */
 static bool same_list(const struct cluster *c, const struct wire_hello *h)
 {
     if (h->nodes_count != c->nodes_count) {
@@ -96,9 +99,10 @@ static bool in_conf(const struct raft_configuration *conf, const struct cluster_
     return false;
 }
 
-/* Returns the cluster's encoded initial Raft configuration if it lists the peer. Returns an empty
- * span if it does not, or if this node no longer has that configuration. After entry 1 has been
- * compacted, the configuration is available only until a newer one is applied. */
+/* Returns the cluster's initial Raft configuration in encoded form. Returns an empty span if the
+ * peer is not listed in that configuration, or if this node no longer has it. The configuration
+ * comes from log entry 1. If that entry has been compacted away, it comes from c->conf, until a
+ * newer configuration is applied. */
 static struct span initial_conf_for(const struct cluster *c, const struct cluster_peer *p)
 {
     const struct log_entry *e = log_cache_get(&c->log, 1);
@@ -135,6 +139,7 @@ static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_repl
     struct wire_hello h = { .want_reply = want_reply, .cluster_id = c->identity.cluster_id };
     struct span initial_conf = { NULL, 0 };
     if (has_cluster(c)) {
+        /* h.known stays HELLO_STRANGER (0) unless both this node and the peer are members. */
         h.state = HELLO_MEMBER;
         if (!is_removed(c) && in_conf(&c->raft.configuration, p)) {
             /* A node in the initial configuration needs that configuration as its first log entry.
@@ -143,7 +148,8 @@ static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_repl
             h.known = initial_conf.len > 0 ? HELLO_CONFIG : HELLO_KNOWN;
         }
     } else {
-        /* Both IDs are set once this node has agreed to join a cluster that is being created. */
+        /* This node has agreed to join a new cluster if it has stored both the ID of the node that
+         * creates the cluster (the founder) and the cluster ID. */
         h.state =
             c->members_state->founder_id != 0 && h.cluster_id != 0 ? HELLO_PROMISED : HELLO_EMPTY;
         h.founder_id = c->members_state->founder_id;
@@ -159,6 +165,7 @@ static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_repl
     }
 }
 
+/* Makes send_hello() available to other files. */
 void bootstrap_send_hello(struct cluster *c, struct cluster_peer *p, bool want_reply)
 {
     send_hello(c, p, want_reply);
@@ -197,7 +204,8 @@ static void start_raft(struct cluster *c, uint64_t term)
     }
 }
 
-/* Stores the ID of an existing cluster that lists this node, and starts Raft with an empty log. */
+/* Stores the ID of an existing cluster that lists this node, and starts Raft with an empty log. If
+ * this node has already agreed to join a different cluster, only logs an error. */
 static void join_cluster(struct cluster *c, struct cluster_peer *p, uint64_t cluster_id)
 {
     struct error e = { 0 };
@@ -215,6 +223,7 @@ static void join_cluster(struct cluster *c, struct cluster_peer *p, uint64_t clu
         return;
     }
     log_info("joining the cluster of %s", p->address);
+    /* Being allowed to join counts as contact with a leader. */
     record_leader_contact(c);
     start_raft(c, /*term=*/0);
 }
@@ -226,7 +235,8 @@ struct config_write {
 };
 
 /* Starts Raft once the initial configuration is on disk as entry 1, and notifies the peers that are
- * still bootstrapping. */
+ * still bootstrapping. A failed write needs no handling here, because the journal reports it as a
+ * fatal error. */
 static void on_config_durable(void *arg, int status)
 {
     struct config_write *w = arg;
@@ -266,7 +276,7 @@ static void write_config(struct cluster *c, struct buf *bytes)
 
 /* ---- Founder ---------------------------------------------------------------------------- */
 
-/* Returns true if this node is first in the profile's node list, which makes it the one that
+/* Returns true if this node is first in the configuration file's list of nodes. The first node
  * creates the cluster. */
 bool bootstrap_is_founder(const struct cluster *c)
 {
@@ -306,17 +316,18 @@ static size_t count_eligible_peers(const struct cluster *c, bool only_promised)
     return n;
 }
 
-/* Durably records that this node is creating the cluster, with a random cluster ID. It then enters
- * BOOTSTRAP_ASK, in which it asks the peers to join. */
+/* Generates a random cluster ID, and durably records that this node is creating that cluster. The
+ * node then enters BOOTSTRAP_ASK, the state in which it asks the peers to join. */
 static void generate_cluster_id(struct cluster *c)
 {
     struct error e = { 0 };
     int rv = 0;
     if (c->members_state->founder_id == 0) {
         /* A vote in term 0 records which node creates the cluster. Here it is this node. */
-        rv = journal_set_vote_now(c->journal, 0, c->identity.node_id, &e);
+        rv = journal_set_vote_now(c->journal, /*term=*/0, c->identity.node_id, &e);
         c->members_state->founder_id = c->identity.node_id;
     }
+    /* The ID 0 means "no cluster", so draw again if the random number is 0. */
     while (c->identity.cluster_id == 0) {
         c->env->ops->random(c->env, &c->identity.cluster_id, sizeof c->identity.cluster_id);
     }
@@ -385,9 +396,10 @@ static void request_promises(struct cluster *c)
     }
 }
 
-/* Advances the bootstrap on the node that creates the cluster (the founder), if possible. If
- * `send_requests` is true, it also sends its request again to each peer that has not agreed to join
- * yet. */
+/* Performs the next steps of creating the cluster, if this node is the one that creates it (the
+ * founder). Once enough peers are available, it generates the cluster ID and asks them to join.
+ * Once they have agreed, it writes the initial configuration. If `send_requests` is true, peers
+ * that have not agreed yet are asked again. */
 static void founder_advance(struct cluster *c, bool send_requests)
 {
     if (c->members_state->bootstrap == BOOTSTRAP_GATHER &&
@@ -399,7 +411,8 @@ static void founder_advance(struct cluster *c, bool send_requests)
         return;
     }
     size_t promised = count_eligible_peers(c, /*only_promised=*/true);
-    /* Create the cluster once all eligible peers have agreed to join, if there are enough. */
+    /* Create the cluster once every peer that can join has agreed to, provided that these peers and
+     * this node are enough for a cluster. */
     if (promised == count_eligible_peers(c, /*only_promised=*/false) &&
         has_enough_nodes(c, promised)) {
         write_initial_config(c);
@@ -417,17 +430,19 @@ static void on_hello_from_member(struct cluster *c, struct cluster_peer *p,
 {
     struct members_state *state = c->members_state;
     if (state->bootstrap == BOOTSTRAP_WRITING) {
-        return;
+        return; /* This node is already writing a cluster's initial configuration. */
     }
     if (h->known == HELLO_KNOWN) {
         join_cluster(c, p, h->cluster_id);
     } else if (h->known == HELLO_STRANGER && state->bootstrap != BOOTSTRAP_PROMISED &&
                state->bootstrap != BOOTSTRAP_STRANGER) {
-        /* The peer's cluster does not list this node, which must wait to be added. */
+        /* This node is not a member of the peer's cluster, so it must wait to be added. A node that
+         * has agreed to join a new cluster (BOOTSTRAP_PROMISED) keeps waiting for that cluster
+         * instead. */
         set_bootstrap_state(c, BOOTSTRAP_STRANGER);
     }
-    /* A hello with HELLO_CONFIG needs no action here. The node joins when the initial configuration
-     * arrives in the next frame. */
+    /* If h->known is HELLO_CONFIG, the peer sends the initial Raft configuration in its next frame.
+     * This node joins when that frame arrives, so there is nothing to do here. */
 }
 
 /* Handles a peer's hello frame, which carries its bootstrap state and node list. It replies if the
@@ -469,20 +484,23 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
 {
     struct members_state *state = c->members_state;
     struct error e = { 0 };
-    /* Only the first listed node may ask, and its list of nodes must equal this node's. */
+    /* Ignore the request unless this node has no cluster yet, the sender is first in this node's
+     * list of nodes, and both nodes have the same list. The first node itself ignores such
+     * requests. */
     if (has_cluster(c) || cluster_id == 0 || c->nodes_count == 0 ||
         strcmp(c->o.nodes[0], p->address) != 0 || !p->hello || !p->hello_same_list ||
         bootstrap_is_founder(c)) {
         return;
     }
-    bool repeated = state->bootstrap == BOOTSTRAP_PROMISED && state->founder_id == p->node_id &&
-                    c->identity.cluster_id == cluster_id;
-    /* A crash may have left a promise half stored. Its IDs must match, because a promise never
-     * changes (invariant F2). */
-    bool first = state->bootstrap == BOOTSTRAP_WAIT &&
-                 (state->founder_id == 0 || state->founder_id == p->node_id) &&
-                 (c->identity.cluster_id == 0 || c->identity.cluster_id == cluster_id);
-    if (!repeated && !first) {
+    bool already_promised = state->bootstrap == BOOTSTRAP_PROMISED &&
+                            state->founder_id == p->node_id && c->identity.cluster_id == cluster_id;
+    /* This node agrees to join by storing the sender's node ID and then the cluster ID. After a
+     * crash, one of the two may already be stored. A stored ID must match this request, because the
+     * agreement never changes (invariant F2). */
+    bool may_promise = state->bootstrap == BOOTSTRAP_WAIT &&
+                       (state->founder_id == 0 || state->founder_id == p->node_id) &&
+                       (c->identity.cluster_id == 0 || c->identity.cluster_id == cluster_id);
+    if (!already_promised && !may_promise) {
         if (log_allowed(&state->bootstrap_log, now_ms(c), LOG_EVERY_MS)) {
             log_error("%s is bootstrapping a cluster, but this node has agreed to join a different "
                       "one; if that cluster is gone for good, remove %s and restart this node",
@@ -490,9 +508,12 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
         }
         return;
     }
-    if (first) {
-        /* The promise is stored as a vote for the founder in term 0, plus the cluster ID. */
-        int rv = state->founder_id == 0 ? journal_set_vote_now(c->journal, 0, p->node_id, &e) : 0;
+    if (may_promise) {
+        /* Store the agreement to join in two steps: first a vote in term 0 for the node that
+         * creates the cluster, and then the cluster ID. */
+        int rv = state->founder_id == 0
+                     ? journal_set_vote_now(c->journal, /*term=*/0, p->node_id, &e)
+                     : 0;
         state->founder_id = p->node_id;
         c->identity.cluster_id = cluster_id;
         if (rv != 0 || journal_set_identity(c->journal, &c->identity, &e) != 0) {
@@ -575,7 +596,7 @@ void bootstrap_skip(struct cluster *c) { c->members_state->bootstrap = BOOTSTRAP
 
 /* Chooses the initial bootstrap state of a node that has no cluster. If this node agreed to join a
  * new cluster before it restarted, `vote` is the ID of the node that is creating that cluster.
- * Otherwise `vote` is 0. */
+ * Otherwise `vote` is 0. `term` is not used. */
 void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote)
 {
     struct members_state *state = c->members_state;
@@ -585,10 +606,10 @@ void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote)
     if (vote == c->identity.node_id && c->identity.cluster_id != 0) {
         state->bootstrap = BOOTSTRAP_ASK; /* This node had started to create a cluster. */
     } else if (vote != 0 && vote != c->identity.node_id && c->identity.cluster_id != 0) {
-        state->bootstrap = BOOTSTRAP_PROMISED; /* It had agreed to join another node's cluster. */
+        state->bootstrap = BOOTSTRAP_PROMISED; /* This node had agreed to join a new cluster. */
     } else {
-        /* Start from the beginning. The founder creates the cluster, unless it has already voted
-         * for another node. */
+        /* Start from the beginning. The first listed node gathers peers to create the cluster,
+         * unless it has already voted for another node to create it. All other nodes wait. */
         state->bootstrap = bootstrap_is_founder(c) && (vote == 0 || vote == c->identity.node_id)
                                ? BOOTSTRAP_GATHER
                                : BOOTSTRAP_WAIT;

@@ -15,8 +15,8 @@
 #define QUIET_MS  1000
 #define REPEAT_MS 30000 /* An unchanged message is logged again at this interval. */
 
-/* Stores an error message in p->rejection that shows this node's list of nodes and the different
- * list in the peer's hello frame. */
+/* Records that the peer's hello frame has a different list of nodes than this node. The error
+ * message, which shows both lists, is stored in p->rejection. */
 void bootstrap_note_list_mismatch(struct cluster *c, struct cluster_peer *p,
                                   const struct wire_hello *h)
 {
@@ -60,8 +60,8 @@ size_t bootstrap_describe_wait(struct cluster *c, struct buf *out)
     case BOOTSTRAP_GATHER:
     case BOOTSTRAP_ASK:
         for (p = c->peers; p != NULL; p = p->next) {
-            /* A listed peer is missing if it is not eligible, or if it has been asked to join (in
-             * BOOTSTRAP_ASK) and has not agreed yet. */
+            /* This node waits for each listed peer that cannot join yet. In BOOTSTRAP_ASK, it also
+             * waits for each listed peer that has not agreed to join. */
             if (p->listed && !(bootstrap_peer_is_eligible(c, p) &&
                                (p->promised || c->members_state->bootstrap == BOOTSTRAP_GATHER))) {
                 describe_missing_peer(c, p, out);
@@ -103,9 +103,10 @@ void bootstrap_log_status(struct cluster *c)
     struct members_state *state = c->members_state;
     struct buf b = BUF_INIT;
     (void)bootstrap_describe_wait(c, &b);
-    buf_put_u8(&b, 0); /* Terminates the string, so an empty text has the length 1. */
+    buf_put_u8(&b, 0); /* Add the terminating NUL. */
     uint64_t now = now_ms(c);
-    if (!b.failed && b.len > 1 && now - state->bootstrap_since_ms >= QUIET_MS) {
+    bool has_text = !b.failed && b.len > 1; /* b.len includes the terminating NUL. */
+    if (has_text && now - state->bootstrap_since_ms >= QUIET_MS) {
         bool changed =
             strncmp(state->logged_status, (char *)b.data, sizeof state->logged_status - 1) != 0;
         bool due = log_allowed(&state->status_log, now, REPEAT_MS);

@@ -1,12 +1,15 @@
-/* Checks the node at an address before a change that adds it is logged.
+/* Checks whether a new node can join the cluster, before the leader logs the membership change.
  *
- * While add-node is polling, the leader keeps a connection to the address and sends it hello
- * frames. The handshake reveals a different secret, a different cluster, or an alias of a member's
- * address. The node's hello reveals whether it is empty, promised or a member.
+ * The add-node command polls the leader for its result. Meanwhile, the leader stays connected to
+ * the new node and sends it hello frames. The handshake shows whether the node has a different
+ * secret, belongs to another cluster, or is an existing member under another address. The node's
+ * own hello frame shows whether it has an empty data directory, has agreed to join a cluster that
+ * is being created, or is a member of a cluster.
  *
  * - If the node has not responded yet, the result is ERR_NOTREADY and the caller tries again. This
  *   lets an operator run add-node before starting the node.
- * - An empty node or a former member of this cluster is accepted. A former member keeps its log.
+ * - A node with an empty data directory or a former member of this cluster is accepted. A former
+ *   member keeps its log.
  * - Anything else is a final error that tells the operator what to do.
  *
  * The peer is forgotten some time after the last poll. */
@@ -21,7 +24,8 @@
 #include "base/released_texts.h"
 #include "cluster/members/members.h"
 
-/* A hello frame from the node that is to be added stays valid for this long. */
+/* A hello frame from a new node is used for this long. After that, the leader requests another
+ * one. */
 #define FRESH_MS       3000
 #define HELLO_EVERY_MS 300
 
@@ -52,6 +56,8 @@ static int explain_rejected(struct cluster *c, const struct cluster_peer *p,
                             struct cluster_change_state *st)
 {
     const struct raft_server *member_with_id = member_by_id(c, p->rejected_id);
+    /* First check whether the rejected node is this node or another member, reached under a
+     * different address. */
     if (p->rejected_id == c->raft.id ||
         (member_with_id != NULL && member_with_id->id == p->rejected_id)) {
         const char *name = p->rejected_id == c->raft.id ? c->o.address : member_with_id->address;
@@ -75,8 +81,8 @@ static int explain_rejected(struct cluster *c, const struct cluster_peer *p,
     return ERR_CONFLICT;
 }
 
-/* Explains in `st` why the node that is to be added is not connected. Returns ERR_NOTREADY if
- * waiting may help, and another error code if the change has failed. */
+/* Explains in `st` why the new node is not connected. Returns ERR_NOTREADY if waiting may help, and
+ * another error code if the change has failed. */
 static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
                                 struct cluster_change_state *st)
 {
@@ -97,9 +103,9 @@ static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
     return ERR_NOTREADY;
 }
 
-/* Checks the hello frame of a node that is to be added. Returns 0 and sets *node_id if the node can
- * join. Returns ERR_CONFLICT, with the reason in `st`, if its major version differs or it has
- * agreed to join another cluster. */
+/* Checks the hello frame of a node that the operator wants to add to the cluster. Returns 0 and
+ * sets *node_id if the node can join. Returns ERR_CONFLICT, with the reason in `st`, if its major
+ * version differs or it has agreed to join another cluster. */
 static int check_hello(struct cluster *c, struct cluster_peer *p, uint64_t *node_id,
                        struct cluster_change_state *st)
 {
@@ -152,11 +158,15 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
 
 /* Checks whether the member `old` can be replaced by a different node that now runs at the same
  * address, and sets *node_id if so. A node with an empty data directory cannot connect while `old`
- * is a member, so the check uses the IDs that the new node sent in its rejected handshake. */
+ * is a member, so the check uses the IDs that the new node sent in its rejected handshake. Returns
+ * 0 on success, ERR_NOTREADY if the caller should try again, or ERR_CONFLICT. `st` explains either
+ * error. */
 int candidate_check_replaced(struct cluster *c, const struct raft_server *old, uint64_t *node_id,
                              struct cluster_change_state *st)
 {
     struct cluster_peer *p = peer_find(c, old->address);
+    /* Fail if the old member is still running: it is this node, or it is connected with its old
+     * ID. */
     if (old->id == c->raft.id || (p != NULL && p->up && p->link_id == old->id)) {
         change_fail(st, ERR_CONFLICT,
                     "to rebuild it: stop it, remove its data directory, start it again, and repeat "
@@ -165,7 +175,8 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
                     old->address);
         return ERR_CONFLICT;
     }
-    /* The new node is connected, which is possible if it was a member of this cluster before. */
+    /* A node with a different ID is connected at that address. The handshake allows this if that
+     * node already has this cluster's ID, because it was a member before. */
     if (p != NULL && p->up) {
         *node_id = p->link_id;
         return 0;

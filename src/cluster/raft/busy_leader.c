@@ -30,15 +30,18 @@ void cluster_still_busy(struct cluster *c)
         return;
     }
     state->busy_sent_ms = now;
-    /* libraft makes a leader step down if no majority responds within an election timeout. The
-     * followers do not respond to these frames, so the blocked time must not count toward it. */
-    uint64_t shifted = c->raft.election_timer_start + (now - last_sent);
-    c->raft.election_timer_start = shifted < now ? shifted : now;
+    /* libraft makes a leader step down if no majority responds within an election timeout.
+     * Followers do not respond to WIRE_LEADING frames. Move the start of the election timer
+     * forward, so that the time for which the event loop was blocked does not count toward the
+     * timeout. */
+    uint64_t timer_start = c->raft.election_timer_start + (now - last_sent);
+    c->raft.election_timer_start = timer_start < now ? timer_start : now;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->member) {
             struct buf b = BUF_INIT;
             wire_put_words(&b, WIRE_LEADING, /*n=*/1, c->raft.current_term, 0, 0);
             if (peer_send(c, p, &b)) {
+                /* Send the frame now, because the event loop iteration will not end soon. */
                 transport_push(c->transport, p->address);
             }
         }

@@ -1,8 +1,9 @@
 /* Sends libraft's messages, but never before the term and vote that they depend on are durable.
  *
- * If a step changes the term or the vote, its messages and those of later steps wait in the outbox
- * until the journal has stored the change. Otherwise messages are sent immediately, so the leader
- * replicates entries while it is still writing them to its own disk. */
+ * If a call to raft_step() changes the term or the vote, the messages from that call and from later
+ * calls wait in a queue (the outbox) until the journal has stored the change. Otherwise messages
+ * are sent immediately, so the leader replicates entries while it is still writing them to its own
+ * disk. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/raft/raft_state.h"
@@ -15,7 +16,9 @@
 #include "cluster/core/peers.h"
 #include "cluster/wire/raft_message.h"
 
-/* Sends the queued Raft messages that were waiting for a term and vote that are now on disk. */
+/* Sends each queued Raft message whose term and vote have reached the disk. o->needs is the number
+ * of vote writes that must be durable first. A halted or quarantined node drops the messages
+ * instead. */
 static void outbox_flush(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
@@ -47,7 +50,8 @@ static void outbox_put(struct cluster *c, const char *address, struct buf *frame
     QUEUE_PUSH(&state->outbox, o, next);
 }
 
-/* Sends the messages that were waiting for the term and vote to reach the disk. */
+/* Sends the messages that were waiting for the term and vote to reach the disk. A failed write
+ * needs no handling here, because the journal reports it as a fatal error. */
 static void on_vote_durable(void *arg, int status)
 {
     struct cluster *c = arg;
@@ -67,7 +71,8 @@ void persist_vote(struct cluster *c)
 }
 
 /* Fills an outgoing AppendEntries with entries from the in-memory log, because libraft specifies
- * only their range. The caller frees a->entries. Returns false if an entry is missing, which is not
+ * only which indexes to send. At most MESSAGE_ENTRIES_MAX entries are included, and their data is
+ * not copied. The caller frees a->entries. Returns false if an entry is missing, which is not
  * expected to happen. */
 static bool fill_entries(struct cluster *c, struct raft_append_entries *a)
 {
@@ -94,9 +99,9 @@ static bool fill_entries(struct cluster *c, struct raft_append_entries *a)
     return true;
 }
 
-/* Corrects last_log_index in an outgoing AppendEntries result. libraft leaves the field
- * uninitialized when it responds to a message from an older term (`stale` is true). It may also set
- * the field beyond the rejected index. */
+/* Corrects last_log_index in an outgoing AppendEntries result. If the result responds to a message
+ * from an older term (`stale` is true), libraft leaves the field uninitialized, so it is set to 0.
+ * In a rejection, the field must be below the rejected index, but libraft may set it higher. */
 static void fix_last_log_index(struct raft_append_entries_result *r, bool stale)
 {
     if (stale) {
@@ -107,9 +112,9 @@ static void fix_last_log_index(struct raft_append_entries_result *r, bool stale)
     }
 }
 
-/* Corrects the term in this node's rejection of a pre-vote if this node's term is higher than the
- * candidate's. libraft would send back the candidate's own term, so the candidate would never learn
- * the higher one and could never win (workaround 12 in docs/internals/raft.md). */
+/* Puts this node's term into its rejection of a pre-vote, if that term is higher than the
+ * candidate's. libraft would send back the candidate's own term. The candidate would then never
+ * learn the higher term, and could never win (workaround 12 in docs/internals/raft.md). */
 static void fix_pre_vote_term(const struct cluster *c, struct raft_request_vote_result *r)
 {
     uint64_t own = raft_current_term(&c->raft);
@@ -118,14 +123,15 @@ static void fix_pre_vote_term(const struct cluster *c, struct raft_request_vote_
     }
 }
 
-/* Encodes and sends one of libraft's messages, after correcting the fields that libraft fills in
- * wrongly. `stale` is true if it responds to a message from an older term. An InstallSnapshot
- * starts a snapshot transfer instead. */
+/* Encodes and sends the libraft message `m`, after correcting the fields that libraft fills in
+ * wrongly. `stale` is true if `m` is a response to a message from an older term. An InstallSnapshot
+ * message is not sent, but starts a snapshot transfer. */
 void send_message(struct cluster *c, struct raft_message *m, bool stale)
 {
     struct driver_state *state = c->driver_state;
     if (m->server_id == c->raft.id) {
-        /* Drop the response to the vote request that this node sent to itself in raft_timer.c. */
+        /* Drop a message that is addressed to this node. It is libraft's response to the vote
+         * request with which raft_timer.c makes a sole voter start a new term. */
         return;
     }
     if (m->type == RAFT_INSTALL_SNAPSHOT) {
@@ -135,6 +141,8 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale)
     struct cluster_peer *p =
         m->type == RAFT_APPEND_ENTRIES ? peer_find(c, m->server_address) : NULL;
     if (p != NULL) {
+        /* Remember the commit index in this message, so that commit_notice.c does not send it
+         * again. */
         p->commit_sent = m->append_entries.leader_commit;
     }
     if (m->type == RAFT_APPEND_ENTRIES && !fill_entries(c, &m->append_entries)) {
@@ -142,6 +150,7 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale)
     }
     if (m->type == RAFT_APPEND_ENTRIES_RESULT) {
         fix_last_log_index(&m->append_entries_result, stale);
+        /* Tell raft_receive.c about a rejection, so that it drops the rest of a split message. */
         state->step_rejected = state->step_rejected || m->append_entries_result.rejected > 0;
     }
     if (m->type == RAFT_REQUEST_VOTE_RESULT) {

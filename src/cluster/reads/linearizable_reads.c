@@ -4,11 +4,12 @@
  * A read records the commit index when it arrives. It then waits until that index is applied, and
  * until one of two events confirms that this node is still the leader:
  *
- * - A majority of the voters echoes a round number that was sent after the read arrived.
- * - An entry of this term that was appended after the read arrived commits.
+ * - A round of leadership checks that started after the read arrived succeeds. In a round, the
+ *   leader sends a new number to the voters, and a majority must send that number back (an echo).
+ * - The leader commits an entry of its own term that it appended after the read arrived.
  *
- * A read that arrives during a round waits for the next one, because a voter may have sent its
- * echo for the current round before the read arrived. One round serves all waiting reads.
+ * A read that arrives during a round waits for the next one, because a voter may have sent its echo
+ * for the current round before the read arrived. One round serves all waiting reads.
  *
  * Invariants:
  * RD1: A round confirms only reads that arrived before it started.
@@ -85,6 +86,7 @@ void reads_on_echo(struct cluster *c, struct cluster_peer *p, uint64_t term, uin
     }
 }
 
+/* Removes and returns the oldest pending read. The queue must not be empty. */
 static struct pending_read *pop_read(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -95,7 +97,8 @@ static struct pending_read *pop_read(struct cluster *c)
 
 void reads_end_round(struct cluster *c) { c->reads_state->round_open = false; }
 
-/* Fails all pending linearizable reads with `status`. */
+/* Fails all pending linearizable reads with `status`, and abandons the leadership check that they
+ * were waiting for. */
 static void reads_fail(struct cluster *c, int status)
 {
     c->reads_state->round_open = false;
@@ -111,14 +114,15 @@ static void reads_fail(struct cluster *c, int status)
 static void mark_confirmed_reads(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
-    /* True if a majority has just responded to the current round of leadership checks. */
+    /* True if a round of leadership checks is in progress and a majority has responded to it. */
     bool confirmed = state->round_open && round_has_majority(c);
     if (confirmed) {
         state->round_open = false;
     }
     bool committed_in_term = log_cache_term(&c->log, c->commit) == c->raft.current_term;
     for (struct pending_read *w = state->reads.first; w != NULL; w = w->next) {
-        /* The round of leadership checks, or the committed entry, must be newer than the read. */
+        /* A read is confirmed by a successful round that started after the read arrived. It is also
+         * confirmed if the leader has since appended and committed an entry of its own term. */
         if ((confirmed && w->round <= state->round) ||
             (committed_in_term && c->commit > w->last_index)) {
             w->confirmed = true;
@@ -128,7 +132,8 @@ static void mark_confirmed_reads(struct cluster *c)
 
 /* Completes each linearizable read for which this node's leadership has been confirmed and the
  * required log index has been applied. If unconfirmed reads remain, it asks the voters to confirm
- * leadership again. */
+ * leadership again. If this node has lost leadership, the reads fail with ERR_NOTLEADER. This
+ * function also completes the cluster_wait_index() calls whose index has been applied. */
 void reads_run(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -141,7 +146,8 @@ void reads_run(struct cluster *c)
         return;
     }
     if (!c->ready) {
-        return; /* A new leader may not know the latest commit index yet. */
+        /* Keep the reads waiting, because a new leader may not know the latest commit index yet. */
+        return;
     }
     mark_confirmed_reads(c);
     while (state->reads.first != NULL && state->reads.first->confirmed &&
@@ -160,7 +166,7 @@ void reads_run(struct cluster *c)
 }
 
 /* Fails the reads that have timed out, and repeats unanswered requests to confirm this node's
- * leadership. */
+ * leadership. Also checks the timeouts of read index requests and cluster_wait_index() calls. */
 void reads_tick(struct cluster *c)
 {
     struct reads_state *state = c->reads_state;
@@ -178,6 +184,8 @@ void reads_tick(struct cluster *c)
     index_waits_expire(c, now);
 }
 
+/* Fails all pending linearizable reads, read index requests and cluster_wait_index() calls with
+ * ERR_CANCELED. */
 void reads_cancel(struct cluster *c)
 {
     reads_fail(c, ERR_CANCELED);
@@ -186,7 +194,8 @@ void reads_cancel(struct cluster *c)
 }
 
 /* Starts a linearizable read. `cb` is called once this node has confirmed that it is still the
- * leader and has applied all entries that were committed before this call. */
+ * leader and has applied all entries that were committed before this call. If the read fails, for
+ * example because this node is not the leader, `cb` gets an error code. */
 void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg)
 {
     struct reads_state *state = c->reads_state;
@@ -207,8 +216,9 @@ void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg)
      * started before the read arrived (invariant RD1). */
     w->round = state->round + 1;
     w->last_index = log_cache_last(&c->log);
-    /* The read normally waits for the commit index. A new leader may not know the latest commit
-     * index yet, so there the read waits until the whole log is applied. */
+    /* The read normally waits until the current commit index is applied. A new leader that is not
+     * ready yet may not know the latest commit index, so its reads wait until its whole log is
+     * applied. */
     w->index = c->ready ? c->commit : w->last_index;
     w->deadline_ms = now_ms(c) + READ_TIMEOUT_ELECTIONS * c->election_ms;
     QUEUE_PUSH(&state->reads, w, next);

@@ -1,8 +1,8 @@
 /* The files of a log archive: their names, and the entries in log files (see
  * docs/internals/storage-formats.md). The functions with an `env` parameter do blocking I/O.
  *
- * Each node writes a numbered sequence of files into its own folder. A base is a full backup.
- * A log file holds consecutive committed entries. */
+ * Each node writes a numbered sequence of files into its own folder. Each file is either a full
+ * backup (called a base) or a log file, which holds consecutive committed entries. */
 #ifndef USHER_CLUSTER_ARCHIVE_FILES_H
 #define USHER_CLUSTER_ARCHIVE_FILES_H
 

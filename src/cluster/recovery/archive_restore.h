@@ -1,6 +1,6 @@
-/* Rebuilds the state of a past moment from a log archive. This works offline, blocks, and does not
- * change the archive. The folders of several nodes are combined, so one fills the gaps of
- * another. */
+/* Rebuilds the state at a past moment from a log archive. The functions work without a running
+ * cluster, do blocking I/O, and do not change the archive. They combine the folders of several
+ * nodes, so an entry that is missing from one folder can come from another. */
 #ifndef USHER_CLUSTER_ARCHIVE_RESTORE_H
 #define USHER_CLUSTER_ARCHIVE_RESTORE_H
 
@@ -19,14 +19,15 @@ int archive_open(struct env *env, const char *dir, const char *const *keys, stru
                  struct error *e);
 void archive_free(struct archive *a); /* `a` may be NULL. */
 
-/* Loads the state as of `until` into *store, and describes it in result->head. It starts from the
- * backup `file`, or from a backup in the archive if `file` is NULL. It fails if the archive lacks
- * an entry that it needs. The caller must free *store, even after an error. */
+/* Loads a backup into *store, and applies the archived log entries up to the restore point `until`.
+ * The backup is `file`, or one from the archive if `file` is NULL. result->head describes the
+ * resulting state. Fails if a required entry is missing from the archive. The caller must free
+ * *store, even after an error. */
 int archive_load(struct archive *a, const char *file, struct restore_point until,
                  struct restore_result *result, struct store **store, struct error *e);
-/* Loads the newest state that the archive has for a cluster, after archive_load() has loaded an
- * earlier state. `restored` is the header that archive_load() produced, and `file` is the same
- * backup file as in that call, or NULL. After an error, *store is NULL or holds the newest state
+/* Like archive_load(), but loads the newest archived state of the cluster. Call it after
+ * archive_load(). Pass that call's result->head as `restored`, which identifies the cluster, and
+ * pass the same `file`, which may be NULL. After an error, *store is NULL or holds the newest state
  * that could be reached. */
 int archive_load_newest(struct archive *a, const char *file, const struct backup_head *restored,
                         struct restore_result *result, struct store **store, struct error *e);

@@ -1,7 +1,8 @@
 /* Writes the first snapshot of a restored or recovered cluster.
  *
- * The snapshot's log index is derived from the wall clock. Adding a fixed amount to the surviving
- * state's index instead would give the same index twice if one backup were restored twice. */
+ * The snapshot's log index is derived from the wall clock. Restoring the same backup twice
+ * therefore gives two different indexes, which adding a fixed amount to the backup's index would
+ * not. */
 #include "cluster/recovery/first_snapshot.h"
 
 #include <raft.h>
@@ -12,8 +13,8 @@
 
 /* The first log index of a restored cluster is (milliseconds since EPOCH_MS) * INDICES_PER_MS. No
  * cluster commits 50 entries per millisecond on average, so the result exceeds any index of the old
- * cluster. The factor is also small enough to keep indexes within 14 digits until 2087. That is the
- * most that the JSON library lua-cjson prints exactly. */
+ * cluster. The factor is also small enough to keep indexes within 14 digits until 2087. The JSON
+ * library lua-cjson prints at most 14 digits exactly. */
 #define INDICES_PER_MS  50
 #define EPOCH_MS        UINT64_C(1704067200000) /* 2024-01-01 00:00 UTC. */
 /* A restored cluster's first log index normally comes from the clock. If that value is not above
@@ -24,12 +25,14 @@
 #define FIRST_INDEX_MAX (UINT64_C(1) << 47)
 
 /* Chooses the snapshot's log index, which is derived from the wall clock and is always above
- * `old_last_index`, the last log index of the old cluster. */
+ * `old_last_index`, the last log index of the old cluster. Returns ERR_CONFLICT if the clock gives
+ * an index above FIRST_INDEX_MAX. */
 static int choose_index(struct env *env, uint64_t old_last_index, uint64_t *index, struct error *e)
 {
     uint64_t now = env->ops->wall_ms(env);
     uint64_t by_clock = now > EPOCH_MS ? (now - EPOCH_MS) * INDICES_PER_MS : 0;
-    /* If the clock gives too low an index, skip a fixed number of indexes instead. */
+    /* If the index from the clock is not above the old cluster's last index, continue FALLBACK_GAP
+     * above that last index instead. */
     *index = by_clock > old_last_index ? by_clock : old_last_index + FALLBACK_GAP;
     if (by_clock > FIRST_INDEX_MAX) {
         error_set(e, ERR_CONFLICT, "this machine's clock is too far in the future");
@@ -40,8 +43,8 @@ static int choose_index(struct env *env, uint64_t old_last_index, uint64_t *inde
 }
 
 /* Encodes snapshot metadata whose Raft configuration has this node as the only voter. */
-static int put_configuration(const struct first_snapshot *o, uint64_t index, struct buf *meta,
-                             struct error *e)
+static int encode_metadata(const struct first_snapshot *o, uint64_t index, struct buf *meta,
+                           struct error *e)
 {
     struct raft_configuration conf;
     struct raft_buffer encoded = { NULL, 0 };
@@ -57,6 +60,7 @@ static int put_configuration(const struct first_snapshot *o, uint64_t index, str
     return meta->failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
 }
 
+/* The state for encoding a store one chunk (piece) at a time. */
 struct pieces {
     struct snapshot *snapshot;
     struct buf piece;
@@ -70,6 +74,8 @@ static int next_piece(void *arg, const uint8_t **data, size_t *len, struct error
     struct pieces *p = arg;
     int rc = 0;
     buf_clear(&p->piece);
+    /* Repeat until the encoder produces data or finishes, because an empty chunk would signal the
+     * end. */
     while (rc == 0 && !p->done && p->piece.len == 0) {
         rc = store_snapshot_next(p->snapshot, SNAPSHOT_CHUNK_BYTES, &p->piece, &p->done, e);
     }
@@ -84,22 +90,22 @@ int first_snapshot_write(struct env *env, struct journal *j, const struct first_
                          uint64_t *index, struct error *e)
 {
     struct buf meta = BUF_INIT;
-    struct pieces p = { .piece = BUF_INIT };
+    struct pieces chunks = { .piece = BUF_INIT };
     int rc = choose_index(env, o->last_index, index, e);
-    rc = rc != 0 ? rc : put_configuration(o, *index, &meta, e);
+    rc = rc != 0 ? rc : encode_metadata(o, *index, &meta, e);
     if (rc == 0) {
-        /* Commit an empty group of transactions to advance the store's index, so that reads report
-         * the new index too. */
+        /* Set the store's log index to the new index, which is the one that reads must report. This
+         * is done by committing an entry without transactions. */
         store_group_begin(o->store, store_time_ms(o->store), *index);
         store_group_seal(o->store);
         store_group_commit(o->store);
-        rc = store_snapshot_begin(o->store, &p.snapshot, e);
+        rc = store_snapshot_begin(o->store, &chunks.snapshot, e);
     }
     if (rc == 0) {
-        rc = journal_import_snapshot(j, *index, o->term, buf_span(&meta), next_piece, &p, e);
-        store_snapshot_end(p.snapshot);
+        rc = journal_import_snapshot(j, *index, o->term, buf_span(&meta), next_piece, &chunks, e);
+        store_snapshot_end(chunks.snapshot);
     }
-    buf_free(&p.piece);
+    buf_free(&chunks.piece);
     buf_free(&meta);
     return rc;
 }

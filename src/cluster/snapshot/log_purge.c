@@ -1,4 +1,5 @@
-/* Removes all entries up to an index from this node's log, and the snapshots before that index.
+/* Purges old data from this node's disk: all log entries up to a given index, and all snapshots
+ * with a lower index.
  *
  * Segments can only be deleted whole, so a purge has three steps. It starts a new segment, waits
  * for a snapshot that covers all earlier segments, and deletes those segments and the older
@@ -30,9 +31,9 @@ static void on_deleted(void *arg, int status)
     p->retry_ms = status == 0 ? 0 : now_ms(c) + RETRY_MS;
 }
 
-/* Returns true if a snapshot covers the log segments that a purge must delete, and their entries
- * have been dropped from the in-memory log. The last of those entries may remain, because libraft
- * needs at least one. */
+/* A purge deletes the log entries up to the index purge.boundary. Returns true if a snapshot covers
+ * those entries and they have been dropped from the in-memory log. The entry at purge.boundary
+ * itself may remain in memory, because libraft needs at least one entry. */
 static bool is_compacted(const struct cluster *c)
 {
     uint64_t boundary = c->snapshot_state->purge.boundary;
@@ -47,17 +48,20 @@ bool purge_wants_snapshot(const struct cluster *c)
     return p->step == PURGE_SNAPSHOT && c->applied >= p->boundary && !is_compacted(c);
 }
 
-/* Performs the next step of deleting the log entries up to `index`, and the snapshots before it,
- * from this node's disk. Returns true once they are gone. */
+/* Performs the next step of a purge, which deletes from this node's disk the log entries up to
+ * `index` and the snapshots with a lower index. Call it repeatedly until it returns true, which
+ * means that the files are gone. */
 bool cluster_purge(struct cluster *c, uint64_t index)
 {
     struct log_purge *p = &c->snapshot_state->purge;
+    /* Do nothing while a journal operation of this purge is pending, Raft is not running, a
+     * snapshot is being installed, or the entry at `index` has not been applied. */
     if (p->waiting || !raft_is_running(c) || c->installing || c->applied < index) {
         return false;
     }
-    /* Restart the purge if `index` has changed or the log was truncated below p->boundary. The
-     * purge waits for a snapshot that covers the entry at p->boundary, and after a truncation an
-     * idle cluster might never reach that index again. */
+    /* Restart the purge if `index` has changed. Also restart it if a truncation has removed the
+     * entry at p->boundary. The purge waits for a snapshot that covers that entry, and the log of
+     * an idle cluster might never grow to that index again. */
     if (index != p->index || log_cache_last(&c->log) < p->boundary) {
         *p = (struct log_purge){ .step = PURGE_NEW_SEGMENT, .index = index };
     }
@@ -68,7 +72,8 @@ bool cluster_purge(struct cluster *c, uint64_t index)
     } else if (p->step == PURGE_SNAPSHOT && !is_compacted(c)) {
         cluster_schedule(c); /* The work loop takes the snapshot that the purge is waiting for. */
     } else if (p->step == PURGE_SNAPSHOT && now_ms(c) >= p->retry_ms) {
-        /* Delete the files now, including the older snapshots that were kept for replays. */
+        /* Delete the files now. This includes the older snapshots that replay_window.c keeps for
+         * replaying past requests, so clear its list of them. */
         c->snapshot_state->older_count = 0;
         p->waiting = true;
         journal_compact(c->journal, p->boundary + 1);

@@ -5,8 +5,8 @@
  * 2. After the last chunk, the loader verifies the checksum, the digest and the store's invariants.
  *    The file is then synced and renamed. During slow steps, the last acknowledgement is repeated
  *    to keep the sender from timing out.
- * 3. libraft receives an InstallSnapshot message. If it accepts the snapshot, the journal restarts
- *    after the snapshot's index.
+ * 3. libraft receives an InstallSnapshot message. If it accepts the snapshot, the journal discards
+ *    the whole log. The new log starts with the entry that follows the snapshot.
  * 4. The store pointer is swapped, and libraft receives RAFT_PERSISTED_SNAPSHOT.
  *
  * Until step 3, the node keeps following, voting and serving its old state. If libraft does not
@@ -18,11 +18,11 @@
  * pause.
  *
  * Invariants:
- * SR1: There is one transfer at a time. A new transfer replaces it unless the new one has an older
- *      term.
+ * SR1: There is one transfer at a time. A new transfer replaces the current one, unless the new
+ *      sender's Raft term is older.
  * SR2: A file gets its final name only after its contents have been loaded and verified.
- * SR3: Between steps 3 and 4, nothing is applied, and pending appends are not reported to libraft
- *      because their log has been discarded. */
+ * SR3: Between steps 3 and 4, no entries are applied. Log writes that were still pending are not
+ *      reported to libraft, because the log that they belong to has been discarded. */
 #define LOG_MODULE "snapshot"
 
 #include "cluster/snapshot/cluster_snapshot.h"
@@ -67,7 +67,11 @@ struct snapshot_receiving {
     uint64_t expected, processed;
     struct env_job job;
     struct buf feed; /* The loader's copy of the current chunk. */
-    bool feeding, writing, finishing, ending, aborted;
+    bool feeding;    /* The loader's background job is running. */
+    bool writing;    /* A chunk is being written to the file. */
+    bool finishing;  /* The file is being synced and renamed. */
+    bool ending;     /* The current chunk is the empty one that marks the end. */
+    bool aborted;    /* The transfer was abandoned, and is freed once no work is pending. */
     int status;
     struct error error;
     /* Times of the last frame from the sender and of the last acknowledgement to it. */
@@ -154,12 +158,14 @@ static void pass_snapshot_to_raft(struct cluster *c, struct snapshot_receiving *
     m.install_snapshot.last_term = r->term;
     int rv =
         snapshot_meta_get(span_make((char *)r->meta.data, r->meta.len), &conf_index, &conf, NULL);
-    struct raft_buffer b = { (void *)(uintptr_t)conf.data, conf.len };
-    if (rv != 0 || raft_configuration_decode(&b, &m.install_snapshot.conf) != 0) {
+    struct raft_buffer encoded_conf = { (void *)(uintptr_t)conf.data, conf.len };
+    if (rv != 0 || raft_configuration_decode(&encoded_conf, &m.install_snapshot.conf) != 0) {
         log_error("the snapshot's configuration cannot be read");
         return;
     }
     m.install_snapshot.conf_index = conf_index;
+    /* If libraft accepts the snapshot, driver_must_step() calls snapshot_install(), which needs
+     * install_store and sets c->installing. */
     c->snapshot_state->install_store = r->loaded;
     struct raft_event event = { .type = RAFT_RECEIVE };
     event.receive.message = &m;
@@ -167,11 +173,13 @@ static void pass_snapshot_to_raft(struct cluster *c, struct snapshot_receiving *
     if (c->installing) {
         r->loaded = NULL; /* libraft accepted the snapshot, and on_restarted() will install it. */
     } else {
-        c->snapshot_state->install_store = NULL; /* libraft does not need the snapshot. */
+        c->snapshot_state->install_store = NULL; /* libraft ignored the snapshot. */
     }
 }
 
-/* Acknowledges and installs the snapshot once its file has been synced and renamed. */
+/* Runs after the received snapshot file has been synced and renamed, or after that has failed.
+ * Reports the result to the sender, and offers the snapshot to libraft if this node can install it
+ * now. An aborted transfer skips both steps. The transfer is freed in every case. */
 static void on_finished(void *arg, int status)
 {
     struct snapshot_receiving *r = arg;
@@ -193,7 +201,8 @@ static void on_finished(void *arg, int status)
 
 /* ---- Install ----------------------------------------------------------------------------- */
 
-/* Replaces the store with the received one, after the journal has discarded the old log. */
+/* Replaces the store with the received one, after the journal has discarded the old log. Does
+ * nothing if the journal has failed or this node is stopping. */
 static void on_restarted(void *arg, int status)
 {
     struct cluster *c = arg;
@@ -223,7 +232,8 @@ static void on_restarted(void *arg, int status)
 }
 
 /* Starts replacing the log and the store with a received snapshot. This runs inside driver_step(),
- * after libraft has discarded its log (invariant SR3). */
+ * after libraft has accepted the snapshot and discarded its own view of the log. No entries are
+ * applied until on_restarted() has finished the replacement (invariant SR3). */
 void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 {
     struct snapshot_state *state = c->snapshot_state;
@@ -232,15 +242,16 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
     snapshot_abandon(c);
     c->installing = true;
     state->install_meta = *meta;
-    struct raft_buffer b;
-    if (raft_configuration_encode(&meta->configuration, &b) == 0) {
-        apply_set_conf(c, meta->configuration_index, b.base, b.len);
-        raft_free(b.base);
+    struct raft_buffer encoded_conf;
+    if (raft_configuration_encode(&meta->configuration, &encoded_conf) == 0) {
+        apply_set_conf(c, meta->configuration_index, encoded_conf.base, encoded_conf.len);
+        raft_free(encoded_conf.base);
     } else {
         cluster_fail(c, /*stop_process=*/true, ERR_NOMEM, "out of memory");
     }
     log_cache_restart(&c->log, meta->index, meta->term);
     appends_invalidate(c);
+    /* Restart the count of bytes that were applied since the last snapshot. */
     state->bytes_before = applied_bytes(c);
     journal_restart(c->journal, meta->index, on_restarted, c);
 }
@@ -249,9 +260,10 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 
 static void process_next_chunk(struct snapshot_receiving *r);
 
-/* Continues an incoming snapshot. Each chunk is both written to the file and parsed into the new
- * store, and this function runs after each of the two steps. Once both are done, it acknowledges
- * the chunk, or finishes the file if that was the last chunk. */
+/* Runs each time a chunk of an incoming snapshot has been written to the file or parsed into the
+ * new store. Once both steps are done, this function acknowledges the chunk and starts the next
+ * one. After the last chunk, it finishes the file instead. If a step has failed, the transfer
+ * fails. An aborted transfer is only freed. */
 static void on_step_done(struct snapshot_receiving *r)
 {
     struct cluster *c = r->c;
@@ -300,6 +312,7 @@ static void run_feed(struct env_job *job)
     if (r->ending) {
         rv = store_load_end(r->loader, &r->loaded, &r->error);
         r->loader = NULL;
+        /* Also check that this binary supports the data format of the new store. */
         rv = rv != 0 ? rv : feature_check_store(r->c, r->loaded, &r->error);
     } else {
         rv = store_load_feed(r->loader, r->feed.data, r->feed.len, &r->error);
@@ -327,7 +340,7 @@ static void on_feed_done(struct env_job *job)
 static void start_feed(struct snapshot_receiving *r)
 {
     r->feeding = true;
-    r->c->jobs++;
+    r->c->jobs++; /* A shutdown waits for this job. */
     r->job.run = run_feed;
     r->job.done = on_feed_done;
     r->job.arg = r;
@@ -351,6 +364,7 @@ static void process_next_chunk(struct snapshot_receiving *r)
         start_feed(r);
         return;
     }
+    /* The loader needs its own copy, because journal_snapshot_write() takes over chunk.bytes. */
     buf_put(&r->feed, chunk.bytes.data, chunk.bytes.len);
     if (r->feed.failed) {
         buf_free(&chunk.bytes);
@@ -359,7 +373,7 @@ static void process_next_chunk(struct snapshot_receiving *r)
         return;
     }
     r->writing = true;
-    r->c->jobs++; /* Counts the write. start_feed() counts its own job. */
+    r->c->jobs++; /* A shutdown waits for the write. start_feed() counts the loader's job. */
     start_feed(r);
     journal_snapshot_write(r->writer, &chunk.bytes, on_written, r);
 }
@@ -377,10 +391,9 @@ void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct re
         return;
     }
     r->heard_ms = now_ms(c);
-    /* The chunk must be the next one and fit into the queue. The last chunk must be empty, and any
-     * other must have 1 to SNAPSHOT_CHUNK_BYTES bytes. */
-    if (offset != r->expected || r->queued == CHUNKS_MAX || (last && len > 0) ||
-        (!last && (len == 0 || len > SNAPSHOT_CHUNK_BYTES))) {
+    /* The last chunk only marks the end, so it must be empty. */
+    bool size_is_valid = last ? len == 0 : len > 0 && len <= SNAPSHOT_CHUNK_BYTES;
+    if (offset != r->expected || r->queued == CHUNKS_MAX || !size_is_valid) {
         fail_transfer(r, "a chunk is missing");
         return;
     }
@@ -398,14 +411,17 @@ void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct re
 }
 
 /* Starts receiving the snapshot that a leader has announced, in place of any current transfer. The
- * snapshot is rejected if it is outdated or this node cannot install it now. */
+ * snapshot is rejected if it is outdated or this node cannot install it now. If memory runs out,
+ * the announcement is ignored. */
 void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
                             const struct wire_snapshot *s)
 {
     struct snapshot_state *state = c->snapshot_state;
     uint64_t conf_index;
     struct span conf;
-    /* s->raft_term is the sender's current term, and s->index is the snapshot's last entry. */
+    /* Reject the snapshot if Raft is not running, another snapshot is being installed, the sender's
+     * term is older than this node's, this node already has a snapshot that is at least as new, or
+     * the metadata is invalid. */
     if (!raft_is_running(c) || c->installing || s->raft_term < c->raft.current_term ||
         s->index <= c->log.snapshot_index ||
         snapshot_meta_get(s->meta, &conf_index, &conf, NULL) != 0) {
@@ -415,7 +431,7 @@ void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
         return;
     }
     if (state->receiving != NULL && state->receiving->raft_term > s->raft_term) {
-        return; /* Keep the transfer from the newer term (invariant SR1). */
+        return; /* A leader of a newer term is already sending a snapshot (invariant SR1). */
     }
     snapshot_receive_abort(c);
     struct snapshot_receiving *r = mem_zalloc(sizeof *r);

@@ -1,15 +1,16 @@
 /* Encodes, decodes and validates libraft's messages.
  *
- * libraft trusts its input, so the decoder checks the type, the exact length, the range of terms
- * and indices, the types and term order of entries, and configurations. A message does not contain
- * the sender's identity, which the transport has authenticated. After decoding, the caller must
- * fill in server_id and server_address, and compare candidate_id with the sender.
+ * libraft trusts its input, so the decoder validates each message. It checks the message's type and
+ * exact length, and that terms and indices are in range. It also checks each entry's type, that the
+ * entries' terms are in order, and that configurations are valid. A message does not contain the
+ * sender's identity, which the transport has authenticated. After decoding, the caller must fill in
+ * server_id and server_address, and compare candidate_id with the sender.
  *
  * A decoded AppendEntries owns two raft_malloc() blocks: the `entries` array, and one block with
  * all payloads, to which each entry's `batch` points. raft_step() takes ownership of the payload
- * block, which it frees or returns in update.entries, but never of the array. It also takes
- * ownership of the configuration of an InstallSnapshot. A message is therefore freed in one of two
- * ways:
+ * block, and either frees it or returns it in update.entries. The array stays with the caller.
+ * raft_step() also takes ownership of the configuration of an InstallSnapshot. A message is
+ * therefore freed in one of two ways:
  *
  * - After raft_step(), once update.entries has been used, message_consumed() frees only the array.
  * - If the message is not passed to raft_step(), message_release() frees everything.
@@ -40,8 +41,9 @@ int message_encode(const struct raft_message *m, struct buf *out);
  * or ERR_NOMEM, there is nothing to free. */
 int message_decode(const uint8_t *data, size_t len, struct raft_message *out, struct error *e);
 
-/* Splits an AppendEntries before the first CHANGE entry that follows other entries (workaround 1 in
- * docs/internals/raft.md). Returns true if it did so: `m` keeps the earlier entries, and `rest`
+/* Splits an AppendEntries so that a configuration entry (RAFT_CHANGE) starts a new message. libraft
+ * records the wrong index for such an entry unless it comes first (workaround 1 in
+ * docs/internals/raft.md). Returns true after a split: `m` keeps the earlier entries, and `rest`
  * becomes an independent message that may need to be split again. Returns false if `m` is
  * unchanged. *status is set to 0 or ERR_NOMEM. */
 bool message_split(struct raft_message *m, struct raft_message *rest, int *status);
